@@ -44,12 +44,13 @@ for (const program of ['go', ...(options.etcd ? ['etcd'] : [])]) {
 
 const histories = resolve(options.folder ?? (await mkdtemp(join(tmpdir(), 'quorate-robustness-'))));
 leaveNothingBehind();
-const endsAtMs = performance.now() + options.minutes * 60_000;
 const tests = await EtcdTests.build(await mkdtemp(join(tmpdir(), 'etcd-tests-')));
 const profiles = chosen('profile', options.profile, await tests.profiles());
 const faults = faultsOf(options.etcd ? 'etcd' : 'Quorate');
 const faultNames = chosen('fault', options.fault, [...faults.keys(), ...(options.etcd ? [] : [RESTORED])]);
 
+// The first build of the judge takes minutes, in which nothing is judged.
+const endsAtMs = performance.now() + options.minutes * 60_000;
 const counts = { passed: 0, unknown: 0 };
 for (let n = 0; performance.now() < endsAtMs; n++) {
   const place = n % faultNames.length;
