@@ -18,6 +18,11 @@ const SLOW_MS = 20;
 
 /** The oldest version that hands out its log from the beginning, as the judge wants it. */
 const UPGRADED_FROM: Release = { version: '0.1.0', commit: '8e9b50e6a26b216eb79a591b647d82939bc41b0d' };
+/**
+ * That version tells a watch of the future of progress before its beginning, from where etcd's client goes on after a restart
+ * (docs/upgrading.md). The judge would end with that fault, which no later version can mend, so those members tell of no progress.
+ */
+const NO_PROGRESS = '--watch-progress-notify-interval=1h';
 
 export type Fault = {
   /** Ends when everything that was broken works again. */
@@ -135,7 +140,7 @@ const ofQuorate: Readonly<Record<string, Fault>> = {
     },
   },
   upgraded: {
-    store: async () => quorate([], programOf(await releasedTree(UPGRADED_FROM))),
+    store: async () => quorate([NO_PROGRESS], programOf(await releasedTree(UPGRADED_FROM))),
     strike: async (cluster) => {
       for (const member of cluster.members) {
         await cluster.stopCleanly(member);
