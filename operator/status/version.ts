@@ -1,6 +1,8 @@
 /** The version of a cluster as a whole: during an upgrade, the lowest one that a member still runs. */
 import type { MemberStatus } from '../api/types.ts';
 
+const byNumbers = new Intl.Collator('en', { numeric: true });
+
 /** Undefined if no member has reported its version. */
 export function lowestVersion(members: readonly MemberStatus[]): string | undefined {
   return members
@@ -14,8 +16,8 @@ function compareVersions(a: string, b: string): number {
   const [coreA = '', preA] = a.split(/-(.*)/s);
   const [coreB = '', preB] = b.split(/-(.*)/s);
   return (
-    coreA.localeCompare(coreB, 'en', { numeric: true }) ||
+    byNumbers.compare(coreA, coreB) ||
     (preA === undefined ? 1 : 0) - (preB === undefined ? 1 : 0) ||
-    (preA ?? '').localeCompare(preB ?? '', 'en', { numeric: true })
+    byNumbers.compare(preA ?? '', preB ?? '')
   );
 }

@@ -103,8 +103,14 @@ export class ObjectStore {
   }
 }
 
+/** The value as it arrives when it is sent as JSON. Writing and parsing the text would take a sixth of a run's time. */
 export function copy<T>(value: T): T {
-  return JSON.parse(JSON.stringify(value)) as T;
+  if (Array.isArray(value)) return value.map(copy) as T;
+  if (value instanceof Date) return value.toJSON() as T;
+  if (!isFields(value)) return value;
+  const copied: Fields = {};
+  for (const name in value) if (value[name] !== undefined) copied[name] = copy(value[name]);
+  return copied as T;
 }
 
 function merge(before: unknown, patch: unknown): unknown {
