@@ -8,6 +8,12 @@ import type { Outcome } from './serve-seeds.ts';
 const workers = { Members: 'test/simulation/worker.ts', Operator: 'test/operator/simulation/worker.ts' } as const;
 export type Subject = keyof typeof workers;
 
+/**
+ * Nearly all that a run makes is garbage by its end. With room for it, and without threads that collect on the processors of the
+ * other workers, a seed takes a quarter less processor time.
+ */
+const WORKER_FLAGS = ['--min-semi-space-size=64', '--max-semi-space-size=128', '--single-threaded-gc'];
+
 export type BatchOptions = {
   readonly subject?: Subject;
   readonly seeds: readonly string[];
@@ -60,6 +66,7 @@ export async function runBatch(options: BatchOptions): Promise<Outcome[]> {
 function startWorker(root: string, subject: Subject): ChildProcess {
   return fork(join(root, workers[subject]), {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
+    execArgv: [...process.execArgv, ...WORKER_FLAGS],
     // A copy of the tree shares `node_modules` with it, and so what was compiled: the cache goes by the path from its folder.
     env: {
       ...process.env,
