@@ -110,6 +110,7 @@ export class Draft {
   readonly #base: Meta;
   readonly #keys = new Map<string, DraftKey>();
   #keyCount: number;
+  #takenCounts: BlockCounts | null = null;
   /** How many keys the running command has changed: the position of its next event within its revision. */
   #sub = 0;
 
@@ -187,7 +188,7 @@ export class Draft {
 
   /** No range had more keys than this when the batch began. Tells it without a look at them. */
   mostKeys(keys: Keys): number {
-    return this.#stored.blocks.counts?.most(keys) ?? this.#keyCount;
+    return this.#counts?.most(keys) ?? this.#keyCount;
   }
 
   /** Whether so many more events can be held in memory with those of the batch. */
@@ -302,7 +303,7 @@ export class Draft {
   /** Deletes all keys of a range that is too large for their events to be held. Returns how many they are. */
   async clear(keys: Keys): Promise<number> {
     const source = this.source(0);
-    const { counts } = this.#stored.blocks;
+    const counts = this.#counts;
     invariant(counts !== null, 'a draft that is only read from deletes nothing');
     const count = await source.count(keys);
     // A range without keys would take the place of the next one, by which the row of that is found.
@@ -327,7 +328,7 @@ export class Draft {
   async clearBetween(first: Buffer, last: Buffer, count: number): Promise<boolean> {
     const keys = { key: first, rangeEnd: keyAfter(last) };
     for (const { key, isChanged } of this.#keys.values()) if (isChanged && includes(keys, key)) return false;
-    const known = this.#stored.blocks.counts!.within(keys);
+    const known = this.#counts!.within(keys);
     let left = count - known.count;
     if (left > MAX_KEYS_LOOKED_AT) return false;
     for (const part of known.parts) {
@@ -344,9 +345,10 @@ export class Draft {
    * its own: it calls this with all that it deletes, in order of key and some at a time.
    */
   async deleteAhead(keys: readonly Buffer[]): Promise<void> {
-    const { reader, blocks, writeAhead } = this.#stored;
-    invariant(blocks.counts !== null && writeAhead !== null, 'a draft that is only read from deletes nothing');
-    this.deletedAhead ??= new DeletedAhead(reader, blocks.counts, this.authorship);
+    const { reader, writeAhead } = this.#stored;
+    const counts = this.#counts;
+    invariant(counts !== null && writeAhead !== null, 'a draft that is only read from deletes nothing');
+    this.deletedAhead ??= new DeletedAhead(reader, counts, this.authorship);
     const stored = await this.deletedAhead.find(keys);
     for (const [n, key] of keys.entries()) {
       const keyText = textOf(key);
@@ -378,9 +380,17 @@ export class Draft {
       .filter(({ isChanged }) => isChanged)
       .map(({ key, version, wasStored }) => ({ key, row: version, wasStored }))
       .sort((a, b) => a.key.compare(b.key));
-    const { counts } = this.#stored.blocks;
-    const current = new CurrentSource(this.reader, this.#keyCount, changed, counts, this.#gone);
+    const current = new CurrentSource(this.reader, this.#keyCount, changed, this.#counts, this.#gone);
     return withoutRanges(current, new KeyRanges(this.cleared.map(({ keys }) => keys)));
+  }
+
+  /**
+   * The counts by blocks, the same ones for the whole batch though blocks are cut meanwhile: `KeyBlocks.clear` relies on that. They
+   * are taken only when they are needed, since the blocks are copied for whoever holds them.
+   */
+  get #counts(): BlockCounts | null {
+    this.#takenCounts ??= this.#stored.blocks.counts;
+    return this.#takenCounts;
   }
 
   /** Where those keys lie that were deleted without an event among `events`. */

@@ -139,6 +139,33 @@ test('puts into a range that is being cleared do as little as a few keys take, w
   assert.equal((await subject.store.leaseKeys(7n)).length, 6);
 });
 
+test('keys are counted right after two large deletes in one transaction, whenever their blocks are cut meanwhile', async () => {
+  for (let cutAt = 0; ; cutAt += 1) {
+    const subject = await StoreUnderTest.found(OPTIONS);
+    const { engine, store } = subject;
+    // Keys that come in descending order stay in one block until it is cut.
+    const keys = ['k', 'm', 'z'].flatMap((letter) => Array.from({ length: 15 }, (_, n) => `${letter}${10 + n}`));
+    await subject.applyAll(keys.toReversed().map((key) => put(key, 'x')));
+    const learnKeys = async (): Promise<void> => {
+      while (await store.learnKeysStep(100));
+    };
+    let scans = 0;
+    const scan = engine.scan.bind(engine);
+    engine.scan = async (rows, options) => {
+      if (scans++ === cutAt) await learnKeys();
+      return scan(rows, options);
+    };
+    await subject.apply(txn(del('m', 'n'), del('k', 'l')));
+    if (scans <= cutAt) return assert.ok(cutAt > 2, 'the deletes read nothing');
+    await store.settle();
+    await learnKeys();
+    const { count } = await store.range(range('a', '\0', { countOnly: true }));
+    assert.equal(count, 15, `cut before scan ${cutAt}`);
+    const result = await subject.apply(del('a', '\0'));
+    assert.deepEqual(result, { kind: 'DeleteRange', revision: store.revision, deleted: 15, previous: [] });
+  }
+});
+
 test('what follows a large delete in its transaction sees it', async () => {
   const subject = await filled(30);
   const { revision } = subject.store;

@@ -190,10 +190,11 @@ test('ranges that are cleared together have no keys any more, and others keep th
           blocks.joinIfMany();
           cutOnce();
           let left = there;
+          const { counts } = blocks;
           const cleared = ranges.slice(n, n + 2).map(([start, length]) => {
             const keys = span(String(start), String(start + length));
-            const ends = new Removal(blocks.counts);
-            for (const part of blocks.counts.within(keys).parts) {
+            const ends = new Removal(counts);
+            for (const part of counts.within(keys).parts) {
               ends.add(left.filter((key) => isInSpan(textSpan(part), key)));
             }
             left = left.filter((key) => !isInSpan(textSpan(keys), key));

@@ -71,7 +71,8 @@ export class KeyBlocks {
 
   /**
    * Takes away all keys of a range. To be called in the moment in which readers see it, after `change` was told of what had come
-   * before.
+   * before. All ranges and removals of a batch must be counted by the same `counts`: one of them may join the pieces of a block that
+   * was cut since, and another that took a piece for a whole block would leave its keys counted.
    *
    * @param ends those of the range's keys that `counts.within` did not count
    */
