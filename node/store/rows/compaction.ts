@@ -30,6 +30,11 @@ export class Compaction {
   readonly #writes: Exclusive;
   #progress: CompactionProgress;
   #erasedEvents = 0;
+  /**
+   * How many events are likely to fill a page. The engine fetches dozens of rows at once, and drops those for which the page
+   * has no room: asked for more, it would read each large value many times.
+   */
+  #pageRows = Number.POSITIVE_INFINITY;
 
   /** @param reader sees everything that is applied, also what the engine does not have yet */
   constructor(engine: Engine, reader: EngineReader, writes: Exclusive, progress: CompactionProgress) {
@@ -58,7 +63,9 @@ export class Compaction {
     const { target, next } = progress;
     const range = { from: historyKey(next.revision, next.sub), to: historyKey(target + 1, 0) };
     const hasSmallValues = next.revision > largeValueRevision;
-    const rows = await this.#reader.scan(range, { limit: maxRows, maxBytes: PAGE_BYTES, hasSmallValues });
+    const limit = Math.min(maxRows, this.#pageRows);
+    const rows = await this.#reader.scan(range, { limit, maxBytes: PAGE_BYTES, hasSmallValues });
+    this.#pageRows = rowsInPage(rows);
     const last = rows.at(-1);
     if (last === undefined) progress = { target, next: { revision: target, sub: 0 }, isDone: true };
     else progress = { target, next: after(positionOfHistory(last.key)), isDone: false };
@@ -88,6 +95,13 @@ function encodeProgress({ target, next, isDone }: CompactionProgress): Buffer {
   writer.varint(next.revision);
   writer.varint(next.sub);
   return writer.finish();
+}
+
+/** How many rows of the size of these fill a page. */
+function rowsInPage(rows: readonly Row[]): number {
+  let bytes = 0;
+  for (const { key, value } of rows) bytes += key.length + value.length;
+  return bytes === 0 ? Number.POSITIVE_INFINITY : Math.ceil((rows.length * PAGE_BYTES) / bytes);
 }
 
 type Erased = { readonly key: Buffer; readonly at: Position };
