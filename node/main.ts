@@ -21,7 +21,9 @@ import { metricsObserver } from './metrics/observer.ts';
 import { openFolder } from './open-folder.ts';
 import { assertCanListen } from './process/can-listen.ts';
 import { collectAfterStart } from './process/collect-after-start.ts';
+import { containerMemoryBytes } from './process/container-memory.ts';
 import { createLogger, type Logger } from './process/logging.ts';
+import { RoomForBuffers } from './process/room-for-buffers.ts';
 import { clientCredentials, reloadingTls } from './process/tls-files.ts';
 import { transportLog } from './process/transport-log.ts';
 import { VERSION } from './process/version.ts';
@@ -198,12 +200,25 @@ async function startMember(parts: MemberParts): Promise<LocalMember> {
     createNetwork: () => createNetwork(config, addresses, peerTls, log),
     clock: systemClock,
     random: Math.random,
-    observer: { log, ...metricsObserver(metrics) },
+    observer: createObserver(log, metrics),
     onFatal,
   });
   noteDamage(member, config.terminationLog);
   collectAfterStart(member, member.phase.state === 'Member');
   return member;
+}
+
+function createObserver(log: Log, metrics: Metrics): Observer {
+  const counting = metricsObserver(metrics);
+  const room = new RoomForBuffers(systemClock, containerMemoryBytes());
+  return {
+    ...counting,
+    log,
+    logAppended: (seconds, entries, bytes) => {
+      counting.logAppended(seconds, entries, bytes);
+      room.appended(entries, bytes);
+    },
+  };
 }
 
 function createNetwork(config: Config, addresses: Addresses, tls: ReloadingTls | null, log: Log): Network {

@@ -47,6 +47,7 @@ little of it: [performance.md](performance.md) says how much.
 | keys of leases, where there are users | 16 MiB |
 | which keys there are not | 2 bytes a key, 32 MiB at the most |
 | leases | some 200 bytes each, on the leader 500 |
+| what is used no more and not collected yet, while large writes come in a row | some 64 MiB; less in a container below 512 MiB |
 `;
 
 function section(group: string, rows: readonly About[]): string {
