@@ -21,6 +21,7 @@ import { metricsObserver } from './metrics/observer.ts';
 import { openFolder } from './open-folder.ts';
 import { assertCanListen } from './process/can-listen.ts';
 import { collectAfterStart } from './process/collect-after-start.ts';
+import { collectingChunks } from './process/collect-chunks.ts';
 import { containerMemoryBytes } from './process/container-memory.ts';
 import { createLogger, type Logger } from './process/logging.ts';
 import { RoomForBuffers } from './process/room-for-buffers.ts';
@@ -200,7 +201,7 @@ async function startMember(parts: MemberParts): Promise<LocalMember> {
     createNetwork: () => createNetwork(config, addresses, peerTls, log),
     clock: systemClock,
     random: Math.random,
-    observer: createObserver(log, metrics),
+    observer: collectingChunks(createObserver(log, metrics)),
     onFatal,
   });
   noteDamage(member, config.terminationLog);
