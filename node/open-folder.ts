@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { describeState, initializeState } from './server/stored-state.ts';
 import { openDataFolder } from './storage/data-folder.ts';
 import { openRocksDbEngine } from './storage/rocksdb-engine.ts';
+import { rocksDbFiles } from './storage/rocksdb-files.ts';
 import { systemDisk } from './storage/system-disk.ts';
 import type { DataFolder } from './storage/types.ts';
 
@@ -16,6 +17,7 @@ export function openFolder(folder: string, maxLogArchiveBytes: number): Promise<
     disk: systemDisk,
     folder,
     openEngine: openRocksDbEngine,
+    engineFiles: rocksDbFiles,
     initializeState,
     describeState,
     maxLogArchiveBytes,

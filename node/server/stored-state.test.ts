@@ -3,9 +3,17 @@ import { test } from 'node:test';
 import { type Entry, EntryKind } from '../raft/types.ts';
 import { encodeProposal } from '../store/codec/codec.ts';
 import { Store } from '../store/store.ts';
-import { foundedEngine, put, range, STORE_OPTIONS } from '../store/testing/store-under-test.ts';
+import {
+  del,
+  FOUNDERS,
+  foundedEngine,
+  put,
+  range,
+  STORE_OPTIONS,
+  StoreUnderTest,
+} from '../store/testing/store-under-test.ts';
 import type { Command } from '../store/types.ts';
-import { initializeState } from './stored-state.ts';
+import { initializeState, snapshotHeaderOf } from './stored-state.ts';
 
 function logged(index: number, command: Command): Entry {
   const data = encodeProposal({ origin: 1, sequence: index, timeMs: 0, idempotency: null, command });
@@ -26,4 +34,17 @@ test('a survivor applies its whole log, also where the answers in it are larger 
   const store = await Store.open(engine, STORE_OPTIONS);
   assert.equal(store.appliedIndex, commands.length + 1);
   assert.equal((await store.range(range('last'))).count, 1);
+});
+
+test('a state tells the header of its snapshot, but not amid a large delete', async () => {
+  const subject = await StoreUnderTest.found({ ...STORE_OPTIONS, maxHeldEvents: 10 });
+  const { store, engine } = subject;
+  await subject.applyAll([...Array.from({ length: 30 }, (_, n) => put(`k${n}`, 'x')), del('k', 'l')]);
+  await store.writeOut();
+  assert.equal(await snapshotHeaderOf(engine), null);
+  await store.settle();
+  await store.writeOut();
+  const { format, clusterId, revision } = store;
+  const expected = { format, clusterId, index: 32, term: 1, membership: FOUNDERS, revision };
+  assert.deepEqual(await snapshotHeaderOf(engine), expected);
 });

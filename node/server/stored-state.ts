@@ -1,12 +1,12 @@
 /** What a data folder asks about the state that it keeps: storage holds the rows, the store knows what they mean. */
 import { type Entry, EntryKind } from '../raft/types.ts';
 import type { StateOrigin } from '../storage/data-folder.ts';
-import type { FoundingRecord, LogPosition } from '../storage/types.ts';
+import type { FoundingRecord, LogPosition, SnapshotHeader } from '../storage/types.ts';
 import { decodeProposal } from '../store/codec/codec.ts';
 import type { Engine, EngineReader } from '../store/engine.ts';
 import { FORMAT } from '../store/formats.ts';
 import { foundingRows, recoveryOperations, restoredRows } from '../store/initial-state.ts';
-import { readMeta } from '../store/rows/meta.ts';
+import { isAmidDelete, readMeta } from '../store/rows/meta.ts';
 import { Store } from '../store/store.ts';
 import type { Membership } from '../store/types.ts';
 
@@ -30,6 +30,14 @@ export async function initializeState(engine: Engine, origin: StateOrigin): Prom
 export async function describeState(reader: EngineReader): Promise<LogPosition & { readonly membership: Membership }> {
   const { applied, cluster } = await readMeta(reader);
   return { index: applied.index, term: applied.term, membership: cluster.membership };
+}
+
+/** The header of a snapshot of this state. Null amid a large delete: whoever installs a snapshot expects all events in it. */
+export async function snapshotHeaderOf(reader: EngineReader): Promise<SnapshotHeader | null> {
+  if (await isAmidDelete(reader)) return null;
+  const { applied, cluster } = await readMeta(reader);
+  const { format, clusterId, membership } = cluster;
+  return { format, clusterId, index: applied.index, term: applied.term, membership, revision: applied.revision };
 }
 
 /**

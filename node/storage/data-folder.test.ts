@@ -8,7 +8,7 @@ import type { Disk } from './disk.ts';
 import { DataDamaged, GrantConflict, SnapshotDamaged } from './errors.ts';
 import type { StateDescription } from './incoming-snapshot.ts';
 import { FaultyDisk, type Survival, seededRandom } from './testing/faulty-disk.ts';
-import { openRecordEngine } from './testing/record-engine.ts';
+import { openRecordEngine, recordEngineFiles } from './testing/record-engine.ts';
 import type {
   DataFolder,
   FoundingRecord,
@@ -16,7 +16,7 @@ import type {
   JoinRecord,
   RestoredLog,
   SnapshotHeader,
-  SnapshotSource,
+  SnapshotToSend,
 } from './types.ts';
 
 const FOLDER = '/data/member';
@@ -60,6 +60,7 @@ function optionsOn(disk: Disk): DataFolderOptions {
     disk,
     folder: FOLDER,
     openEngine: (folder) => openRecordEngine(disk, folder),
+    engineFiles: recordEngineFiles(disk),
     initializeState,
     describeState,
     drawIncarnation: () => INCARNATION,
@@ -76,16 +77,17 @@ function headerAt(index: number, term: number, clusterId = CLUSTER): SnapshotHea
   return { format: 1, clusterId, index, term, membership: membershipAt(index), revision: index };
 }
 
-/** A snapshot as some leader has it. */
-async function leaderSnapshot(index: number, term: number): Promise<SnapshotSource> {
+/** A snapshot as some leader has it: of files at an odd index, and of rows at an even one. */
+async function leaderSnapshot(index: number, term: number): Promise<SnapshotToSend> {
   const { disk } = new FaultyDisk(Math.random).boot();
   const folder = await openDataFolder(optionsOn(disk));
   await folder.acceptFounding(FOUNDING, 1);
   await writeState(folder.engine!, index, term, index);
+  if (index % 2 === 1) return (await folder.openSnapshotOfFiles(async () => headerAt(index, term)))!;
   return folder.openSnapshot(folder.engine!.snapshot(), headerAt(index, term));
 }
 
-async function receive(folder: DataFolder, source: SnapshotSource): Promise<void> {
+async function receive(folder: DataFolder, source: SnapshotToSend): Promise<void> {
   const incoming = await folder.startSnapshot(source.id, source.header);
   for await (const chunk of source.chunks(0)) await incoming.write(chunk);
   await incoming.finish();

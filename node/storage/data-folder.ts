@@ -3,7 +3,7 @@
  *
  *   identity        who this member is, what it was granted, which state is current (folder-record.ts)
  *   log/            the Raft log (log/)
- *   state-N/        the applied state, an engine; others than the current one are being made or removed
+ *   state-N/        the applied state, an engine; others than the current one are being made, sent or removed
  *
  * What start does with every combination that a crash can leave: start-plan.ts.
  */
@@ -17,15 +17,17 @@ import type { Disk } from './disk.ts';
 import { DataDamaged, NewerFormat, SnapshotDamaged } from './errors.ts';
 import { FOLDER_FORMAT, type FolderRecord, RECORD_NAME, readFolderRecord, writeFolderRecord } from './folder-record.ts';
 import { clusterIdOf, grantFounding, grantJoin, grantRecovery } from './grants.ts';
-import { StagedSnapshot, type StagedState, type StateDescription } from './incoming-snapshot.ts';
+import { type ArrivingState, receiveRows, StagedSnapshot, type StateDescription } from './incoming-snapshot.ts';
 import { type OpenedLog, openLog } from './log/open-log.ts';
 import type { SegmentLog } from './log/segment-log.ts';
+import { type FilesPlace, hasRoomForFiles, keepFiles, receiveFiles } from './snapshot-of-files.ts';
 import { EngineSnapshotSource } from './snapshot-source.ts';
 import { checkApplied, planStart } from './start-plan.ts';
-import { StateFolders, stateFoldersAmong } from './state-folders.ts';
+import { type StagedState, StateFolders, stateFoldersAmong } from './state-folders.ts';
 import { type RowPages, rowsOfSnapshotFile } from './state-rows.ts';
 import type {
   DataFolder,
+  EngineFiles,
   FoundingRecord,
   Identity,
   IncomingSnapshot,
@@ -36,6 +38,7 @@ import type {
   RestoredLog,
   SnapshotHeader,
   SnapshotSource,
+  SnapshotToSend,
 } from './types.ts';
 
 /**
@@ -57,6 +60,8 @@ export type DataFolderOptions = {
   readonly folder: string;
   /** Opens the engine in this folder, which exists; an empty one gets a new engine. */
   readonly openEngine: (folder: string) => Promise<Engine>;
+  /** Without it snapshots consist of rows. */
+  readonly engineFiles?: EngineFiles;
   /** Turns the engine's rows, of which a new cluster has none, into the state that a cluster begins with. */
   readonly initializeState: (engine: Engine, origin: StateOrigin) => Promise<void>;
   /** Reads from the state's own rows what it stands for; throws when they are not there. */
@@ -154,6 +159,7 @@ class OpenDataFolder implements DataFolder {
   readonly #options: DataFolderOptions;
   readonly #segments: SegmentLog;
   readonly #states: StateFolders;
+  readonly #filesPlace: FilesPlace | null;
   readonly log: RaftLog;
   #record: FolderRecord;
   #restored: RestoredLog | null;
@@ -169,6 +175,8 @@ class OpenDataFolder implements DataFolder {
     this.#segments = opened.log;
     this.#restored = opened.restored;
     this.#states = new StateFolders(options.disk, options.folder, options.openEngine, stateFolders);
+    const { disk, engineFiles } = options;
+    this.#filesPlace = engineFiles === undefined ? null : { disk, states: this.#states, engineFiles };
     this.log = this.#letGoOfRestored(opened.log);
   }
 
@@ -260,7 +268,7 @@ class OpenDataFolder implements DataFolder {
         throw new SnapshotDamaged(`the snapshot is of cluster ${header.clusterId}, this member of ${clusterId}`);
       }
       await this.#staged?.discard();
-      this.#staged = new StagedSnapshot(id, header, await this.#states.stage(), this.#options.describeState);
+      this.#staged = new StagedSnapshot(id, header, await this.#receive(header), this.#options.describeState);
       return this.#staged;
     });
   }
@@ -282,10 +290,10 @@ class OpenDataFolder implements DataFolder {
           `a snapshot at ${index} cannot replace a log that begins after ${this.#segments.state.base.index}`,
         );
       }
-      staged.installed();
+      const state = staged.handOver();
       this.#staged = null;
-      await this.#putInPlace(staged.staged, this.identity.grant, { index, term, membership }, hardState);
-      return staged.staged.engine;
+      await this.#putInPlace(state, this.identity.grant, { index, term, membership }, hardState);
+      return state.engine;
     });
   }
 
@@ -295,17 +303,38 @@ class OpenDataFolder implements DataFolder {
     return new EngineSnapshotSource(id, header, snapshot);
   }
 
+  openSnapshotOfFiles(
+    headerOf: (state: EngineReader) => Promise<SnapshotHeader | null>,
+  ): Promise<SnapshotToSend | null> {
+    return this.#changes.run(async () => {
+      if (this.#filesPlace === null || this.#engine === null) return null;
+      if (!hasRoomForFiles(await this.freeBytes(), await this.#engine.sizeBytes())) return null;
+      await this.#engine.flush();
+      // The id is drawn: after a restart one index may come with other files, and a receiver must not go on with those.
+      const id = `files-${this.#options.drawIncarnation()}`;
+      return keepFiles(this.#filesPlace, this.#record.current!.folder, id, headerOf);
+    });
+  }
+
   freeBytes(): Promise<number> {
     return this.#options.disk.freeBytes(this.#options.folder);
   }
 
   close(): Promise<void> {
     return this.#changes.run(async () => {
-      if (this.resumableSnapshot() !== null || this.#staged?.phase === 'Finished')
-        await this.#staged?.staged.engine.close();
+      await this.#staged?.close();
       await this.#engine?.close();
       await this.#segments.close();
     });
+  }
+
+  async #receive({ filesBytes }: SnapshotHeader): Promise<ArrivingState> {
+    if (filesBytes === undefined) return receiveRows(await this.#states.stage());
+    if (this.#filesPlace === null) throw new Error('this engine cannot begin with the files of another');
+    if (!hasRoomForFiles(await this.freeBytes(), filesBytes)) {
+      throw new Error(`the disk has too little room for files of ${filesBytes} bytes: the leader sends rows next`);
+    }
+    return receiveFiles(this.#filesPlace);
   }
 
   /** Makes the state that a grant begins with. State and grant become durable in the same moment. */

@@ -1,38 +1,56 @@
-/** Receives a snapshot: verifies it chunk by chunk, and writes it to an engine that nothing refers to yet. */
+/** Receives a snapshot: verifies it chunk by chunk, and writes it to a state that nothing refers to yet. */
 import { isDeepStrictEqual } from 'node:util';
-import type { Engine, EngineReader } from '../store/engine.ts';
+import type { EngineReader, Row } from '../store/engine.ts';
 import type { Membership } from '../store/types.ts';
 import { SnapshotDamaged } from './errors.ts';
 import { afterChunk, CHAIN_BEGIN, type ChainPosition, type ChunkContent, decodeChunk } from './snapshot-format.ts';
+import type { StagedState } from './state-folders.ts';
 import type { IncomingSnapshot, SnapshotHeader } from './types.ts';
 
 /** What a state's own rows say that it stands for. */
 export type StateDescription = { readonly index: number; readonly term: number; readonly membership: Membership };
 
-export type StagedState = {
-  readonly engine: Engine;
-  readonly stateFolder: string;
-  /** Closes the engine and removes its folder. */
+/** Makes a state of what the chunks hold. */
+export type ArrivingState = {
+  take(rows: readonly Row[]): Promise<void>;
+  /** Resolves when the state is durable. */
+  finish(): Promise<StagedState>;
+  close(): Promise<void>;
+  /** Closes, and removes the state's folder. */
   drop(): Promise<void>;
 };
+
+export function receiveRows(staged: StagedState): ArrivingState {
+  const { engine } = staged;
+  return {
+    take: (rows) => engine.write(rows.map(({ key, value }) => ({ kind: 'Put', key, value }))),
+    finish: async () => {
+      await engine.flush();
+      return staged;
+    },
+    close: () => engine.close(),
+    drop: () => staged.drop(),
+  };
+}
 
 export class StagedSnapshot implements IncomingSnapshot {
   readonly id: string;
   readonly header: SnapshotHeader;
-  readonly staged: StagedState;
+  readonly #arriving: ArrivingState;
   readonly #describe: (reader: EngineReader) => Promise<StateDescription>;
+  #staged: StagedState | null = null;
   #at: ChainPosition = CHAIN_BEGIN;
   #phase: 'Receiving' | 'Complete' | 'Finished' | 'Gone' = 'Receiving';
 
   constructor(
     id: string,
     header: SnapshotHeader,
-    staged: StagedState,
+    arriving: ArrivingState,
     describe: (reader: EngineReader) => Promise<StateDescription>,
   ) {
     this.id = id;
     this.header = header;
-    this.staged = staged;
+    this.#arriving = arriving;
     this.#describe = describe;
   }
 
@@ -57,8 +75,8 @@ export class StagedSnapshot implements IncomingSnapshot {
   async finish(): Promise<void> {
     await this.#orDiscard(async () => {
       if (this.#phase !== 'Complete') throw new SnapshotDamaged(`the snapshot ends after chunk ${this.#at.number - 1}`);
-      await this.staged.engine.flush();
-      const { index, term, membership } = await this.#describe(this.staged.engine);
+      this.#staged = await this.#arriving.finish();
+      const { index, term, membership } = await this.#describe(this.#staged.engine);
       const { header } = this;
       if (index !== header.index || term !== header.term || !isDeepStrictEqual(membership, header.membership)) {
         throw new SnapshotDamaged(
@@ -72,12 +90,18 @@ export class StagedSnapshot implements IncomingSnapshot {
   async discard(): Promise<void> {
     if (this.#phase === 'Gone') return;
     this.#phase = 'Gone';
-    await this.staged.drop();
+    await this.#arriving.drop();
   }
 
-  /** Notes that this is the current state, which must not be dropped any more. */
-  installed(): void {
+  /** Lets go of what is open. The folder stays, for the next start to remove. */
+  async close(): Promise<void> {
+    if (this.#phase !== 'Gone') await this.#arriving.close();
+  }
+
+  /** Hands out the finished state to be the current one, which must not be dropped any more. */
+  handOver(): StagedState {
     this.#phase = 'Gone';
+    return this.#staged!;
   }
 
   async #take(content: ChunkContent): Promise<void> {
@@ -86,7 +110,7 @@ export class StagedSnapshot implements IncomingSnapshot {
         throw new SnapshotDamaged('the header of the snapshot is not the one that was announced');
       }
     } else if (content.rows.length > 0) {
-      await this.staged.engine.write(content.rows.map(({ key, value }) => ({ kind: 'Put', key, value })));
+      await this.#arriving.take(content.rows);
     }
   }
 

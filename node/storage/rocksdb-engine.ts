@@ -74,7 +74,7 @@ async function forgetUnflushed(folder: string): Promise<void> {
   if (logs.length > 0) await systemDisk.syncFolder(folder);
 }
 
-class RocksDbReader implements EngineReader {
+export class RocksDbReader implements EngineReader {
   protected readonly folder: string;
   protected readonly db: RocksDB;
   /** The iterators of walks that are under way. RocksDB closes only once there are none. */

@@ -25,6 +25,9 @@ declare module 'rocksdb-native' {
     read(options?: BatchOptions): ReadBatch;
     write(options?: BatchOptions): WriteBatch;
     iterator(range: Range, options?: IteratorOptions): RocksDB.Iterator;
+    deleteRange(start: Uint8Array, end: Uint8Array): Promise<void>;
+    /** Flushes, and merges all files. */
+    compact(): Promise<void>;
     getProperty(name: string): Promise<string>;
     /** About how many bytes the files have that hold these keys, deleted ones counted. */
     approximateSize(start: string, end: string): Promise<number>;
@@ -47,6 +50,8 @@ declare module 'rocksdb-native' {
       destroy(reason?: Error): void;
     }
     type Options = {
+      readOnly?: boolean;
+      createIfMissing?: boolean;
       maxBackgroundJobs?: number;
       maxOpenFiles?: number;
       writeBufferSize?: number;

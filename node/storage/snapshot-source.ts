@@ -1,4 +1,4 @@
-/** Makes a snapshot's chunks from the rows of an engine's snapshot, the same ones each time. */
+/** Makes a snapshot's chunks from rows, the same ones each time. */
 import type { EngineReader, EngineSnapshot, Row } from '../store/engine.ts';
 import { keyAfter } from '../store/key-range.ts';
 import { allRows } from './all-rows.ts';
@@ -18,37 +18,54 @@ export class EngineSnapshotSource implements SnapshotSource {
   readonly id: string;
   readonly header: SnapshotHeader;
   readonly #snapshot: EngineSnapshot;
-  readonly #chunkBytes: number;
-  /** The places at which chunk 1, 2, … begin, as far as they were ever made. */
-  readonly #starts: Start[] = [];
+  readonly #rowChunks: RowChunks;
 
   constructor(id: string, header: SnapshotHeader, snapshot: EngineSnapshot, chunkBytes: number = CHUNK_BYTES) {
     this.id = id;
     this.header = header;
     this.#snapshot = snapshot;
-    this.#chunkBytes = chunkBytes;
+    this.#rowChunks = new RowChunks(header, (first) => allRows(snapshot, first), chunkBytes);
   }
 
   get rows(): EngineReader {
     return this.#snapshot;
   }
 
+  chunks(from: number): AsyncIterable<Buffer> {
+    return this.#rowChunks.chunks(from);
+  }
+
+  close(): Promise<void> {
+    return this.#snapshot.close();
+  }
+}
+
+export class RowChunks {
+  readonly #header: SnapshotHeader;
+  readonly #rowsFrom: (first: Buffer) => RowPages;
+  readonly #chunkBytes: number;
+  /** The places at which chunk 1, 2, … begin, as far as they were ever made. */
+  readonly #starts: Start[] = [];
+
+  /** @param rowsFrom gives the rows whose keys are not before `first`, the same ones each time */
+  constructor(header: SnapshotHeader, rowsFrom: (first: Buffer) => RowPages, chunkBytes: number = CHUNK_BYTES) {
+    this.#header = header;
+    this.#rowsFrom = rowsFrom;
+    this.#chunkBytes = chunkBytes;
+  }
+
   async *chunks(from: number): AsyncIterable<Buffer> {
-    const header = encodeHeaderChunk(this.header);
+    const header = encodeHeaderChunk(this.#header);
     if (from === 0) yield header;
     if (this.#starts.length === 0) this.#starts.push({ at: afterChunk(header, CHAIN_BEGIN), from: Buffer.alloc(0) });
     const start = this.#starts[Math.min(Math.max(from, 1), this.#starts.length) - 1]!;
     let { at } = start;
-    for await (const { rows, isLast } of contentsOf(allRows(this.#snapshot, start.from), this.#chunkBytes)) {
+    for await (const { rows, isLast } of contentsOf(this.#rowsFrom(start.from), this.#chunkBytes)) {
       const chunk = encodeRowsChunk(rows, isLast, at);
       if (at.number >= from) yield chunk;
       at = afterChunk(chunk, at);
       if (!isLast && at.number > this.#starts.length) this.#starts.push({ at, from: keyAfter(rows.at(-1)!.key) });
     }
-  }
-
-  close(): Promise<void> {
-    return this.#snapshot.close();
   }
 }
 

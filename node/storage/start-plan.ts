@@ -16,7 +16,7 @@
  *
  * A log that is due is restarted even if its base is right: it may hold entries after the position that the new state
  * has replaced. Nothing is appended between the two records, so doing it twice loses nothing.
- * States that are not current are what an unfinished grant or snapshot, or an installed one, has left: removed.
+ * States that are not current are what an unfinished grant or snapshot, or a sent or installed one, has left: removed.
  * Then the applied state must fit the log (`checkApplied`).
  */
 import type { FolderRecord } from './folder-record.ts';

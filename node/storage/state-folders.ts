@@ -2,7 +2,13 @@
 import { join } from 'node:path';
 import type { Engine } from '../store/engine.ts';
 import type { Disk } from './disk.ts';
-import type { StagedState } from './incoming-snapshot.ts';
+
+export type StagedState = {
+  readonly engine: Engine;
+  readonly stateFolder: string;
+  /** Closes the engine and removes its folder. */
+  drop(): Promise<void>;
+};
 
 const NAME = /^state-(\d+)$/;
 
@@ -28,11 +34,21 @@ export class StateFolders {
     return this.#openEngine(this.pathOf(name));
   }
 
-  /** Makes an empty state in a folder with a new name. */
-  async stage(): Promise<StagedState> {
+  /** Makes an empty folder with a new name, and tells that. */
+  async make(): Promise<string> {
     const stateFolder = `state-${++this.#lastNumber}`;
     await this.#disk.makeFolder(this.pathOf(stateFolder));
     await this.#disk.syncFolder(this.#folder);
+    return stateFolder;
+  }
+
+  /** Makes an empty state in a folder with a new name. */
+  async stage(): Promise<StagedState> {
+    return this.stageIn(await this.make());
+  }
+
+  /** Opens the state in a folder that `make` has made. */
+  async stageIn(stateFolder: string): Promise<StagedState> {
     const engine = await this.open(stateFolder);
     const drop = async (): Promise<void> => {
       await engine.close();

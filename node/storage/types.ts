@@ -116,19 +116,50 @@ export interface IncomingSnapshot {
   discard(): Promise<void>;
 }
 
-/** A snapshot to send or to save. The same `id` always gives the same chunks. */
-export interface SnapshotSource {
+/** A snapshot for another member. The same `id` always gives the same chunks. */
+export interface SnapshotToSend {
   readonly id: string;
   /** The position and membership that the content stands for. */
   readonly header: SnapshotHeader;
-  /** The content itself, for whoever writes it in another format. */
-  readonly rows: EngineReader;
   /** The chunks from number `from` on. The last chunk says that it is the last and carries the hash of them all. */
   chunks(from: number): AsyncIterable<Buffer>;
   close(): Promise<void>;
 }
 
+/** A snapshot of rows, which may also be saved. */
+export interface SnapshotSource extends SnapshotToSend {
+  /** The content itself, for whoever writes it in another format. */
+  readonly rows: EngineReader;
+}
+
+export type StateFile = { readonly name: string; readonly sizeBytes: number };
+
+/** What an engine offers whose files another member can begin with. Folders are given by their paths. */
+export interface EngineFiles {
+  /**
+   * Puts into the empty folder `to` what the engine that runs in `from` has flushed, without copying its rows. The engine's
+   * later work changes nothing of it.
+   *
+   * @param read is given the state that was kept
+   * @returns the files that make up that state, and what `read` has found
+   */
+  keep<T>(
+    from: string,
+    to: string,
+    read: (state: EngineReader) => Promise<T>,
+  ): Promise<{ readonly files: readonly StateFile[]; readonly found: T }>;
+  /**
+   * Reads all rows of the state in `folder`, which is not open and stays as it is.
+   *
+   * @param scratch an empty folder beside it
+   * @throws SnapshotDamaged
+   */
+  check(folder: string, scratch: string): Promise<void>;
+}
+
 export type SnapshotHeader = {
+  /** Only between members: the chunks hold the engine's files in place of its rows, and these are so large. */
+  readonly filesBytes?: number;
   /** What it takes to read and check the snapshot. */
   readonly format: number;
   /** What it takes to begin a cluster with the snapshot, where that is more. */
@@ -176,6 +207,15 @@ export interface DataFolder {
    */
   installSnapshot(snapshot: IncomingSnapshot, hardState: HardState): Promise<Engine>;
   openSnapshot(snapshot: EngineSnapshot, header: SnapshotHeader): SnapshotSource;
+  /**
+   * Flushes the engine, and opens a snapshot of its files, while writes go on. Null where the engine has no files to give,
+   * the disk no room to keep them, or `headerOf` no header.
+   *
+   * @param headerOf tells what the files stand for, which is not less than what was written before this call
+   */
+  openSnapshotOfFiles(
+    headerOf: (state: EngineReader) => Promise<SnapshotHeader | null>,
+  ): Promise<SnapshotToSend | null>;
   freeBytes(): Promise<number>;
   close(): Promise<void>;
 }

@@ -55,6 +55,7 @@ const offer = z.object({
   id: z.string(),
   term: natural,
   header: z.object({
+    filesBytes: z.exactOptional(natural),
     format: natural,
     clusterId: z.string(),
     index: natural,

@@ -23,9 +23,10 @@ import { ProtocolError } from './protocol-error.ts';
 
 /**
  * The newest format of these messages that this build reads, as it says in the handshake. Format 2: votes tell what is
- * committed.
+ * committed. Format 3: a snapshot may consist of the files of RocksDB 10.
  */
-export const MESSAGE_FORMAT = 2;
+export const MESSAGE_FORMAT = 3;
+export const SNAPSHOT_FILES_FORMAT = 3;
 const TELLING_VOTES_FORMAT = 2;
 
 const MessageType = {

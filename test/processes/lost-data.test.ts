@@ -1,10 +1,12 @@
 /** Tests data folders that are wiped, damaged or on a full disk. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { appendFile, mkdir, open, readdir, rm, stat, statfs } from 'node:fs/promises';
+import { appendFile, mkdir, open, readdir, readFile, rm, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { joinCluster } from '../../client/index.ts';
+import { readFolderRecord } from '../../node/storage/folder-record.ts';
+import { systemDisk } from '../../node/storage/system-disk.ts';
 import { Load } from './load.ts';
 import { LocalCluster, type Member, until } from './local-cluster.ts';
 
@@ -32,10 +34,18 @@ test('a member that lost its data does not act under its old id, and takes its p
     assert.notEqual(id, before.member_id);
     await cluster.settled();
     await load.verify();
+    const databases = new Set(await Promise.all(cluster.members.map(databaseIdOf)));
+    assert.equal(databases.size, 2, "it has begun with its leader's files, not with rows");
   } finally {
     await cluster.remove();
   }
 });
+
+/** RocksDB draws an id for each database that it makes, and keeps it among the files that make up the state. */
+async function databaseIdOf({ folder }: Member): Promise<string> {
+  const { current } = (await readFolderRecord(systemDisk, folder))!;
+  return readFile(join(folder, current!.folder, 'IDENTITY'), 'latin1');
+}
 
 test('a follower that is too far behind for the log gets a snapshot', async () => {
   const cluster = await LocalCluster.form(3, ['--max-log-size=1MiB', '--log-tail-size=256KiB']);

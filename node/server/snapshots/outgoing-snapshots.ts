@@ -1,16 +1,20 @@
 /**
- * Sends snapshots to followers that are too far behind for the log: one stream for each peer, with the content as it is
- * between two applies.
+ * Sends snapshots to followers that are too far behind for the log: one stream for each peer. The engine's files cost a
+ * fraction of what its rows do, so those are sent wherever they can be.
  */
 import type { MemberId } from '../../raft/types.ts';
-import type { SnapshotSource } from '../../storage/types.ts';
+import type { SnapshotToSend } from '../../storage/types.ts';
+import { SNAPSHOT_FILES_FORMAT } from '../../transport/messages.ts';
 import type { Network } from '../../transport/types.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 
 export type OutgoingSnapshotsEvents = {
-  /** Opens consistent content, and tells what it stands for. */
-  open(): Promise<{ readonly source: SnapshotSource; readonly raftTerm: number }>;
+  /** Null where there are no files to send. */
+  openFiles(): Promise<SnapshotToSend | null>;
+  openRows(): Promise<SnapshotToSend>;
+  /** The term in which this member leads; null when it does not. */
+  leadingTerm(): number | null;
   finished(to: MemberId, outcome: 'Installed' | 'Failed'): void;
 };
 
@@ -20,6 +24,8 @@ export class OutgoingSnapshots {
   readonly #observer: Observer;
   readonly #events: OutgoingSnapshotsEvents;
   readonly #sending = new Set<MemberId>();
+  /** Peers to which files did not get through. Whatever was in their way, rows may pass it. */
+  readonly #needingRows = new Set<MemberId>();
   #isStopped = false;
 
   constructor(network: Network, clock: Clock, observer: Observer, events: OutgoingSnapshotsEvents) {
@@ -53,13 +59,29 @@ export class OutgoingSnapshots {
   }
 
   async #transfer(to: MemberId): Promise<void> {
-    const { source, raftTerm } = await this.#events.open();
-    const { header } = source;
+    let source: SnapshotToSend | null = null;
+    if (this.#takesFiles(to)) {
+      this.#needingRows.add(to);
+      source = await this.#events.openFiles();
+    }
+    await this.#deliver(to, source ?? (await this.#events.openRows()));
+    this.#needingRows.delete(to);
+  }
+
+  #takesFiles(to: MemberId): boolean {
+    const hello = this.#network.peers().find(({ id }) => id === to)?.hello;
+    return (hello?.messageFormat ?? 0) >= SNAPSHOT_FILES_FORMAT && !this.#needingRows.has(to);
+  }
+
+  async #deliver(to: MemberId, source: SnapshotToSend): Promise<void> {
+    const { id, header } = source;
     try {
-      this.#observer.log('info', 'snapshot_send_started', { to, index: header.index, term: header.term });
-      await this.#network.sendSnapshot(to, { id: source.id, term: raftTerm, header }, (from) =>
-        this.#counted(source.chunks(from)),
-      );
+      // To open a snapshot takes time. An offer in a term that another member has won would pass this one off as its leader.
+      const term = this.#events.leadingTerm();
+      if (term === null) throw new Error('this member does not lead any more');
+      const content = header.filesBytes === undefined ? 'rows' : 'files';
+      this.#observer.log('info', 'snapshot_send_started', { to, index: header.index, term: header.term, content });
+      await this.#network.sendSnapshot(to, { id, term, header }, (from) => this.#counted(source.chunks(from)));
       this.#observer.log('info', 'snapshot_sent', { to, index: header.index });
     } finally {
       await source.close();

@@ -47,10 +47,9 @@ export class SnapshotExchange {
       },
     });
     this.#outgoing = new OutgoingSnapshots(network, clock, observer, {
-      open: async () => {
-        const source = await state.openSnapshot(NEWEST_FORMAT);
-        return { source, raftTerm: raft.term };
-      },
+      openFiles: () => state.openSnapshotOfFiles(),
+      openRows: () => state.openSnapshot(NEWEST_FORMAT),
+      leadingTerm: () => (raft.leader === self ? raft.term : null),
       finished: (to, outcome) => {
         raft.reportSnapshot(to, outcome);
         schedule();

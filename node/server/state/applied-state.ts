@@ -3,7 +3,13 @@
  * snapshot.
  */
 import type { Entry, HardState, MemberId } from '../../raft/types.ts';
-import type { ClusterId, DataFolder, DurableConfiguration, SnapshotSource } from '../../storage/types.ts';
+import type {
+  ClusterId,
+  DataFolder,
+  DurableConfiguration,
+  SnapshotSource,
+  SnapshotToSend,
+} from '../../storage/types.ts';
 import type { Engine } from '../../store/engine.ts';
 import { OLDEST_FORMAT } from '../../store/formats.ts';
 import { Store, type StoreOptions } from '../../store/store.ts';
@@ -13,6 +19,7 @@ import { closed } from '../closed.ts';
 import type { Observer } from '../observer.ts';
 import { RequestError } from '../request-error.ts';
 import type { StagedSnapshot } from '../snapshots/incoming-snapshots.ts';
+import { snapshotHeaderOf } from '../stored-state.ts';
 import { Applier } from './applier.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { newerOf } from './state-at-start.ts';
@@ -152,6 +159,16 @@ export class AppliedState {
       });
     });
     return snapshot ?? this.openSnapshot(highestFormat);
+  }
+
+  /**
+   * Opens a snapshot of the engine's files, with all that was applied before the call and perhaps more: applying does not wait
+   * for the flush that this takes. Null where rows have to be sent.
+   */
+  async openSnapshotOfFiles(): Promise<SnapshotToSend | null> {
+    await this.servingStore().settle();
+    await this.servingStore().writeOut();
+    return this.#with.folder.openSnapshotOfFiles(snapshotHeaderOf);
   }
 
   /**

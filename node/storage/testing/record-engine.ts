@@ -4,6 +4,7 @@ import type { Engine, EngineOperation, EngineReader, KeyRange, Row, ScanOptions 
 import { pagesByScans } from '../../store/testing/pages-by-scans.ts';
 import type { Disk } from '../disk.ts';
 import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from '../record-file.ts';
+import type { EngineFiles } from '../types.ts';
 
 type Rows = ReadonlyMap<string, string>;
 
@@ -25,6 +26,17 @@ export async function openRecordEngine(disk: Disk, folder: string): Promise<Engi
     reclaim: async () => 0,
     sizeBytes: async () => [...rows].join('').length,
     close: async () => {},
+  };
+}
+
+export function recordEngineFiles(disk: Disk): EngineFiles {
+  return {
+    keep: async (from, to, read) => {
+      const bytes = (await readWholeFile(disk, join(from, NAME)))!;
+      await writeRecordFile(disk, to, NAME, bytes);
+      return { files: [{ name: NAME, sizeBytes: bytes.length }], found: await read(await openRecordEngine(disk, to)) };
+    },
+    check: async () => {},
   };
 }
 

@@ -74,6 +74,11 @@ export async function readMeta(engine: EngineReader): Promise<Meta> {
   };
 }
 
+/** Whether a large delete was under way when these rows were written. */
+export async function isAmidDelete(engine: EngineReader): Promise<boolean> {
+  return (await engine.get(APPLIED))?.[0] === VERSION_WHILE_DELETING;
+}
+
 /** @param isDeleting whether a large delete has left rows that earlier releases would misread */
 export function putApplied(applied: Applied, isDeleting: boolean = false): EngineOperation & { readonly kind: 'Put' } {
   const writer = new ByteWriter(64);

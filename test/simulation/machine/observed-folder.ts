@@ -86,6 +86,7 @@ export function observedFolder(
       return engine;
     },
     openSnapshot: (snapshot, header) => folder.openSnapshot(snapshot, header),
+    openSnapshotOfFiles: (headerOf) => folder.openSnapshotOfFiles(headerOf),
     freeBytes: () => folder.freeBytes(),
     close: () => folder.close(),
   };

@@ -1,0 +1,85 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { SnapshotHeader, SnapshotToSend } from '../../storage/types.ts';
+import { MESSAGE_FORMAT, SNAPSHOT_FILES_FORMAT } from '../../transport/messages.ts';
+import type { Network, SnapshotOffer } from '../../transport/types.ts';
+import { silentObserver } from '../observer.ts';
+import { ManualClock } from '../testing/manual-clock.ts';
+import { OutgoingSnapshots, type OutgoingSnapshotsEvents } from './outgoing-snapshots.ts';
+
+const PEER = 2;
+
+class Leader {
+  messageFormat = MESSAGE_FORMAT;
+  term: number | null = 5;
+  isRefused = false;
+  openSnapshots = 0;
+  openFiles: OutgoingSnapshotsEvents['openFiles'] = async () => this.open('files');
+  openRows: OutgoingSnapshotsEvents['openRows'] = async () => this.open('rows');
+  #offered = 'nothing';
+  #finished: (outcome: string) => void = () => {};
+  readonly #outgoing = new OutgoingSnapshots(this.#network(), new ManualClock(), silentObserver, {
+    openFiles: () => this.openFiles(),
+    openRows: () => this.openRows(),
+    leadingTerm: () => this.term,
+    finished: (_to, outcome) => this.#finished(outcome),
+  });
+
+  open(id: string): SnapshotToSend {
+    this.openSnapshots += 1;
+    const close = async (): Promise<void> => {
+      this.openSnapshots -= 1;
+    };
+    return { id, header: {} as SnapshotHeader, chunks: async function* () {}, close };
+  }
+
+  /** Tells what was offered, and what has come of it. */
+  async send(): Promise<string> {
+    this.#offered = 'nothing';
+    const outcome = await new Promise<string>((resolve) => {
+      this.#finished = resolve;
+      this.#outgoing.send(PEER);
+    });
+    assert.equal(this.openSnapshots, 0);
+    return `${this.#offered}: ${outcome}`;
+  }
+
+  #network(): Network {
+    return {
+      peers: () => [{ id: PEER, hello: { messageFormat: this.messageFormat } }],
+      sendSnapshot: async (_to: number, { id }: SnapshotOffer) => {
+        this.#offered = id;
+        if (this.isRefused) throw new Error('refused');
+      },
+    } as unknown as Network;
+  }
+}
+
+test('files go to a peer that says that it reads them, where there are some; rows go otherwise', async () => {
+  const leader = new Leader();
+  assert.equal(await leader.send(), 'files: Installed');
+  leader.messageFormat = SNAPSHOT_FILES_FORMAT - 1;
+  assert.equal(await leader.send(), 'rows: Installed');
+  leader.messageFormat = SNAPSHOT_FILES_FORMAT;
+  leader.openFiles = async () => null;
+  assert.equal(await leader.send(), 'rows: Installed');
+});
+
+test('where files have failed, rows are sent until they are installed', async () => {
+  const leader = new Leader();
+  leader.isRefused = true;
+  assert.deepEqual([await leader.send(), await leader.send()], ['files: Failed', 'rows: Failed']);
+  leader.isRefused = false;
+  assert.deepEqual([await leader.send(), await leader.send()], ['rows: Installed', 'files: Installed']);
+  leader.openFiles = () => Promise.reject(new Error('this file system has no hard links'));
+  assert.deepEqual([await leader.send(), await leader.send()], ['nothing: Failed', 'rows: Installed']);
+});
+
+test('a member that has lost its leadership while it opened a snapshot offers none', async () => {
+  const leader = new Leader();
+  leader.openFiles = async () => {
+    leader.term = null;
+    return leader.open('files');
+  };
+  assert.equal(await leader.send(), 'nothing: Failed');
+});

@@ -1,0 +1,94 @@
+/**
+ * Files as rows, so that they travel in the chunks of any snapshot, with their hashes and their way to resume. A row's value
+ * is a piece of a file; its key is the number of the piece among all (u32, big endian), then the name of the file.
+ */
+import { join } from 'node:path';
+import type { Row } from '../store/engine.ts';
+import type { Disk, DiskFile } from './disk.ts';
+import { SnapshotDamaged } from './errors.ts';
+import type { StateFile } from './types.ts';
+
+const PIECE_BYTES = 512 * 1024;
+const NUMBER_BYTES = 4;
+/** No name leads out of the folder. */
+const NAME = /^\w[\w.-]*$/;
+
+/** The pieces of these files, one a page, from the first whose key is not before `first`. */
+export async function* piecesOf(
+  disk: Disk,
+  folder: string,
+  files: readonly StateFile[],
+  first: Buffer,
+): AsyncGenerator<Row[], void, undefined> {
+  let number = 0;
+  for (const { name, sizeBytes } of files) {
+    const file = await disk.open(join(folder, name), 'read');
+    try {
+      for (let position = 0; position < sizeBytes; position += PIECE_BYTES) {
+        const key = Buffer.concat([Buffer.alloc(NUMBER_BYTES), Buffer.from(name)]);
+        key.writeUInt32BE(number++);
+        if (key.compare(first) < 0) continue;
+        yield [{ key, value: await file.read(position, Math.min(PIECE_BYTES, sizeBytes - position)) }];
+      }
+    } finally {
+      await file.close();
+    }
+  }
+}
+
+/** Makes files of pieces, which come in order. */
+export class PieceWriter {
+  readonly #disk: Disk;
+  readonly #folder: string;
+  #open: { readonly name: string; readonly file: DiskFile; sizeBytes: number } | null = null;
+  /** The file before is synced while the next one arrives: the sender would otherwise wait for the disk after each. */
+  #earlierSynced: Promise<void> = Promise.resolve();
+
+  constructor(disk: Disk, folder: string) {
+    this.#disk = disk;
+    this.#folder = folder;
+  }
+
+  async write({ key, value }: Row): Promise<void> {
+    const name = key.toString('latin1', NUMBER_BYTES);
+    if (this.#open?.name !== name) {
+      if (!NAME.test(name)) throw new SnapshotDamaged(`the snapshot has a file of the name ${JSON.stringify(name)}`);
+      await this.#endFile();
+      this.#open = { name, file: await this.#disk.open(join(this.#folder, name), 'create'), sizeBytes: 0 };
+    }
+    const open = this.#open;
+    await open.file.write([value], open.sizeBytes);
+    open.sizeBytes += value.length;
+  }
+
+  /** Resolves when all files are durable. */
+  async finish(): Promise<void> {
+    await this.#endFile();
+    await this.#earlierSynced;
+    await this.#disk.syncFolder(this.#folder);
+  }
+
+  /** Lets go of the files, whatever has become of them. */
+  async close(): Promise<void> {
+    await Promise.allSettled([this.#earlierSynced, this.#open?.file.close()]);
+    this.#open = null;
+  }
+
+  async #endFile(): Promise<void> {
+    await this.#earlierSynced;
+    if (this.#open === null) return;
+    const { file } = this.#open;
+    this.#open = null;
+    this.#earlierSynced = syncAndClose(file);
+    // A failure is thrown when the next file ends. Until then nobody waits for it, which must not end the process.
+    this.#earlierSynced.catch(() => {});
+  }
+}
+
+async function syncAndClose(file: DiskFile): Promise<void> {
+  try {
+    await file.sync();
+  } finally {
+    await file.close();
+  }
+}
