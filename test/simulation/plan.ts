@@ -176,8 +176,8 @@ function drawMixture(random: Random): Omit<Plan, 'ordeal'> {
       syncLatencyMs: random.pick([0.1, 1, 5]),
       slowChance: random.pick([0, 0.01]),
       // Only a fault fills this disk: clients in simulated time write faster than a member measures its disk, once in
-      // half a second.
-      capacityBytes: 1 << 26,
+      // half a second. The smaller one has no room for snapshots of files, so that rows are sent.
+      capacityBytes: random.fork('capacity').pick([1 << 26, 1 << 30]),
     },
     faults: {
       crash: often(0.6, 300, 3_000),

@@ -84,6 +84,8 @@ const EXERCISED = [
   'serializable reads',
   'snapshot Failed',
   'snapshot Installed',
+  'snapshot of files',
+  'snapshot of rows',
   'syncError',
   'transfer',
   'turned away',

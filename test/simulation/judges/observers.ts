@@ -191,7 +191,10 @@ export class Observers implements MachineObserver {
   memberObserver(machine: Machine): Observer {
     return {
       ...silentObserver,
-      log: (_level, event, fields) => this.#world.trace.add(`${machine.name} ${event} ${JSON.stringify(fields)}`),
+      log: (_level, event, fields) => {
+        this.#world.trace.add(`${machine.name} ${event} ${JSON.stringify(fields)}`);
+        if (event === 'snapshot_send_started') this.#world.count(`snapshot of ${fields['content']}`);
+      },
       raftEvent: (event) => this.#world.count(event.kind),
       snapshotReceived: (_seconds, outcome) => this.#world.count(`snapshot ${outcome}`),
     };

@@ -80,7 +80,8 @@ function open(folder: Folder, isHashed: (key: string) => boolean): ModelRows {
   return folder.rows;
 }
 
-function snapshotOf(disk: SimulatedDisk, life: Life, path: string, rows: OrderedRows): EngineSnapshot {
+/** Reads rows that no write changes any more. */
+export function snapshotOf(disk: SimulatedDisk, life: Life, path: string, rows: OrderedRows): EngineSnapshot {
   let isOpen = true;
   const perform = <T>(effect: () => T): Promise<T> => {
     if (!isOpen) return Promise.reject(new Error('the snapshot is closed'));

@@ -16,6 +16,7 @@ import type { World } from '../world.ts';
 import { processClock, SkewedTime } from './clock.ts';
 import { SimulatedDisk } from './disk.ts';
 import { openModelEngine } from './engine.ts';
+import { modelEngineFiles, takeInFiles } from './engine-files.ts';
 import { Life } from './life.ts';
 import { memberOptions } from './member-options.ts';
 import type { SimulatedNetwork } from './network.ts';
@@ -167,7 +168,12 @@ export class Machine {
     return openDataFolder({
       disk: this.disk.mount(life),
       folder: DATA_FOLDER,
-      openEngine: (path) => openModelEngine(this.disk, life, path, isInCommon),
+      openEngine: async (path) => {
+        const engine = await openModelEngine(this.disk, life, path, isInCommon);
+        await takeInFiles(engine, this.disk, life, path);
+        return engine;
+      },
+      engineFiles: modelEngineFiles(this.disk, life),
       initializeState,
       describeState,
       drawIncarnation: () => random.hex(32),

@@ -1,0 +1,46 @@
+/** The model engine's rows as one file, so that simulated members send each other files, as real ones do. */
+import { join } from 'node:path';
+import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from '../../../node/storage/record-file.ts';
+import type { EngineFiles } from '../../../node/storage/types.ts';
+import type { Engine } from '../../../node/store/engine.ts';
+import type { SimulatedDisk } from './disk.ts';
+import { snapshotOf } from './engine.ts';
+import type { Life } from './life.ts';
+
+const TABLE = 'table';
+const FORMAT = 1;
+
+/** Keys and values as Latin-1 text. */
+type Table = readonly (readonly [key: string, value: string])[];
+
+export function modelEngineFiles(disk: SimulatedDisk, life: Life): EngineFiles {
+  const mounted = disk.mount(life);
+  return {
+    keep: async (from, to, read) => {
+      // RocksDB may have flushed more than it was asked for: all that was written by now.
+      const rows = await disk.perform(life, 'read', from, () => disk.folderAt(from).rows!.share());
+      const table: Table = rows.keysIn('', '\xff').map((key) => [key, rows.get(key)!.toString('latin1')]);
+      const bytes = encodeRecord(table, FORMAT);
+      await writeRecordFile(mounted, to, TABLE, bytes);
+      return { files: [{ name: TABLE, sizeBytes: bytes.length }], found: await read(snapshotOf(disk, life, to, rows)) };
+    },
+    check: async (folder) => void (await readTable(disk, life, folder)),
+  };
+}
+
+/** Has an engine take in the file that has arrived in its folder, if there is one. */
+export async function takeInFiles(engine: Engine, disk: SimulatedDisk, life: Life, folder: string): Promise<void> {
+  if (!disk.folderAt(folder).entries.has(TABLE)) return;
+  const table = await readTable(disk, life, folder);
+  const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1');
+  await engine.write(table.map(([key, value]) => ({ kind: 'Put', key: bytesOf(key), value: bytesOf(value) })));
+  await engine.flush();
+  const mounted = disk.mount(life);
+  await mounted.remove(join(folder, TABLE));
+  await mounted.syncFolder(folder);
+}
+
+async function readTable(disk: SimulatedDisk, life: Life, folder: string): Promise<Table> {
+  const path = join(folder, TABLE);
+  return decodeRecord(path, (await readWholeFile(disk.mount(life), path))!, FORMAT) as Table;
+}
