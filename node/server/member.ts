@@ -383,8 +383,7 @@ export class LocalMember implements Member {
 
   async hash(revision: number): Promise<StateHash> {
     if (!this.#serving().hasCaughtUp) await this.caughtUp(CATCHING_UP);
-    const store = this.#serving().state.servingStore();
-    return asRequestErrors(() => store.hash(revision));
+    return this.#serving().state.hash(revision);
   }
 
   async quorumHash(revision: number): Promise<string> {

@@ -18,6 +18,7 @@ export type ScenarioSize = {
   readonly machines: number;
   readonly maxLogBytes?: number;
   readonly diskBytes?: number;
+  readonly maxHeldEvents?: number;
 };
 
 /** @param script waits for nothing but what this object gives it: the real event loop stands still meanwhile */
@@ -112,6 +113,7 @@ export function quietPlan(size: ScenarioSize): Plan {
     maxLogBytes,
     logTailBytes: maxLogBytes / 4,
     maxLogSegmentBytes: 4_096,
+    maxHeldEvents: size.maxHeldEvents ?? plan.maxHeldEvents,
     network: { leastDelayMs: 0.2, mostDelayMs: 0.5, lossChance: 0, duplicateChance: 0, reorderChance: 0 },
     disk: { latencyMs: 0.02, syncLatencyMs: 0.2, slowChance: 0, capacityBytes: diskBytes },
     faults: Object.fromEntries(Object.keys(plan.faults).map((kind) => [kind, null])) as unknown as FaultRates,

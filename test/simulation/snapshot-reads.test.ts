@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { LocalMember } from '../../node/server/member.ts';
 import { rangeOf } from '../../node/store/reads/range-of.ts';
+import { keysUnder } from './actors/prefixes.ts';
 import { ALL_KEYS } from './actors/workload.ts';
 import { putOf } from './actors/writer.ts';
 import { scenario } from './scenario.ts';
@@ -36,3 +38,30 @@ test('reads are answered while a snapshot takes the place of the state that they
     assert.deepEqual([...new Set(await Promise.all(reads))], ['answered']);
     assert.ok(behind.member!.replica!.state.store!.appliedIndex > appliedBefore);
   }));
+
+const askedOfAllKeys: Readonly<Record<string, (member: LocalMember) => Promise<unknown>>> = {
+  'a backup': (member) => member.openSnapshot(),
+  'a hash': (member) => member.hash(0),
+  "a quorum's hash": (member) => member.quorumHash(0),
+};
+
+for (const [what, ask] of Object.entries(askedOfAllKeys)) {
+  test(`who waits for ${what} while large deletes are settled hears that the member stops`, () =>
+    scenario({ founders: 1, machines: 1, maxHeldEvents: 4 }, async (scene) => {
+      const machine = scene.leader()!;
+      const prefixes = Array.from({ length: 20 }, (_, at) => `p${at}/`);
+      const puts = prefixes.flatMap((prefix) => [1, 2, 3, 4, 5].map((at) => putOf(`${prefix}${at}`, 'x', 0n)));
+      const deletes = prefixes.map(
+        (prefix) => ({ kind: 'DeleteRange', ...keysUnder(prefix), returnPrevious: false }) as const,
+      );
+      const outcome = await scene.ask(machine, async (member) => {
+        for (const success of [puts, deletes]) {
+          await member.propose({ kind: 'Txn', compares: [], success, failure: [] }, { timeoutMs: TIMEOUT_MS });
+        }
+        const asked = ask(member);
+        void scene.sleep(0.1).then(() => member.stop());
+        return asked;
+      });
+      assert.deepEqual(outcome, { code: 'stopping' });
+    }));
+}

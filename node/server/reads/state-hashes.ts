@@ -7,7 +7,6 @@ import type { Clock } from '../clock.ts';
 import type { Calls } from '../peers/calls.ts';
 import { RequestError } from '../request-error.ts';
 import type { AppliedState } from '../state/applied-state.ts';
-import { asRequestErrors } from '../store-errors.ts';
 import { agreedHash } from './agreed-hash.ts';
 import type { ReadPath } from './read-path.ts';
 
@@ -63,6 +62,6 @@ export class StateHashes {
     const { state, reads, electionTimeoutMs } = this.#with;
     // Some member has applied the revision that is asked for, but this one may not have yet.
     await reads.barrier({ timeoutMs: electionTimeoutMs });
-    return (await asRequestErrors(() => state.servingStore().hash(revision))).hash;
+    return (await state.hash(revision)).hash;
   }
 }

@@ -12,13 +12,14 @@ import type {
 } from '../../storage/types.ts';
 import type { Engine } from '../../store/engine.ts';
 import { OLDEST_FORMAT } from '../../store/formats.ts';
-import { Store, type StoreOptions } from '../../store/store.ts';
+import { type StateHash, Store, type StoreOptions } from '../../store/store.ts';
 import type { CommittedEntry, Membership, Result, Watch, WatchOptions } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
 import { closed } from '../closed.ts';
 import type { Observer } from '../observer.ts';
 import { RequestError } from '../request-error.ts';
 import type { StagedSnapshot } from '../snapshots/incoming-snapshots.ts';
+import { asRequestErrors } from '../store-errors.ts';
 import { snapshotHeaderOf } from '../stored-state.ts';
 import { Applier } from './applier.ts';
 import { Housekeeping } from './housekeeping.ts';
@@ -134,12 +135,21 @@ export class AppliedState {
     return this.#writeOut.isStalled;
   }
 
+  /** See `Store.hash`. @throws RequestError */
+  hash(revision: number): Promise<StateHash> {
+    return this.#readWhole((store) => asRequestErrors(() => store.hash(revision)));
+  }
+
   /**
    * Opens a snapshot of the state as it is between two applied batches.
    *
    * @param highestFormat what the header tells at most as the snapshot's own format
    */
-  async openSnapshot(highestFormat: number): Promise<SnapshotSource> {
+  openSnapshot(highestFormat: number): Promise<SnapshotSource> {
+    return this.#readWhole(() => this.#openSnapshot(highestFormat));
+  }
+
+  async #openSnapshot(highestFormat: number): Promise<SnapshotSource> {
     if (this.#applier === null) throw stateless();
     await this.servingStore().settle();
     const snapshot = await this.#applier.between(async () => {
@@ -158,7 +168,19 @@ export class AppliedState {
         revision: store.revision,
       });
     });
-    return snapshot ?? this.openSnapshot(highestFormat);
+    return snapshot ?? this.#openSnapshot(highestFormat);
+  }
+
+  /** Neither a stop nor a snapshot waits for what may take minutes: the engine is closed under it, and its caller is told why. */
+  async #readWhole<T>(read: (store: Store) => Promise<T>): Promise<T> {
+    const store = this.servingStore();
+    try {
+      return await read(store);
+    } catch (error) {
+      if (this.#isStopped) throw closed('Stopping');
+      if (this.#phase === 'Following' && this.store === store) throw error;
+      throw new RequestError('not_ready', 'this member takes a snapshot in place of its state: ask another one');
+    }
   }
 
   /**
