@@ -196,10 +196,14 @@ export class Draft {
     return this.events.length + events <= this.#maxHeldEvents;
   }
 
-  /** Those of some keys, as latin1 text, that are not gone with a range whose rows are still there. */
+  /** Those of some keys, as latin1 text, that are not gone with a range whose rows are still there: an earlier one, or one of this batch. */
   notCleared(keyTexts: string[]): string[] {
-    if (this.#gone.isEmpty) return keyTexts;
-    return keyTexts.filter((keyText) => !this.#gone.includes(Buffer.from(keyText, 'latin1')));
+    if (this.#gone.isEmpty && this.cleared.length === 0) return keyTexts;
+    const cleared = new KeyRanges(this.cleared.map(({ keys }) => keys));
+    return keyTexts.filter((keyText) => {
+      const key = Buffer.from(keyText, 'latin1');
+      return !this.#gone.includes(key) && !cleared.includes(key);
+    });
   }
 
   async isTooLarge(keys: Keys): Promise<boolean> {

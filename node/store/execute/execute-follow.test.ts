@@ -140,6 +140,24 @@ test('a lease that has ended there ends here once it has no keys', async () => {
   assert.equal(subject.store.stats().leaseCount, 0);
 });
 
+test('a lease ends with the revision that deletes its many keys, whether or not rows of earlier deletes lie between them', async () => {
+  const keys = Array.from({ length: 1001 }, (_, n) => `k${1000 + n}`);
+  const deletions = (gone: readonly string[], revision: number): KeyEvent[] =>
+    gone.map((key) => deletionOf(Buffer.from(key), revision));
+  // How far a member has come with these rows is its own affair, and decides in which way it deletes the keys.
+  for (const isSettled of [false, true]) {
+    const subject = await follower();
+    const between = keys.map((key) => `k1999${key}`);
+    const leased = keys.map((key) => putEvent(key, 2, { lease: key < 'k1500' ? 0n : 7n }));
+    const leases = [{ id: 7n, ttlSeconds: 60 }];
+    await subject.apply({ ...replay(1, 2, ...leased, ...between.map((key) => putEvent(key, 2))), leases });
+    await subject.apply(replay(2, 3, ...deletions(between, 3)));
+    if (isSettled) await subject.store.settle();
+    await subject.apply({ ...replay(3, 4, ...deletions(keys, 4)), endedLeases: [7n] });
+    assert.equal(subject.store.lease(7n), null, `settled: ${isSettled}`);
+  }
+});
+
 test('a store that is switched to gives each lease its whole time, and no revision twice where it may lack some', async () => {
   const subject = await follower();
   await subject.apply({ ...replay(1, 2, putEvent('a', 2)), leases: [{ id: 7n, ttlSeconds: 60 }] });
