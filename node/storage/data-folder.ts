@@ -20,7 +20,7 @@ import { clusterIdOf, grantFounding, grantJoin, grantRecovery } from './grants.t
 import { type ArrivingState, receiveRows, StagedSnapshot, type StateDescription } from './incoming-snapshot.ts';
 import { type OpenedLog, openLog } from './log/open-log.ts';
 import type { SegmentLog } from './log/segment-log.ts';
-import { type FilesPlace, hasRoomForFiles, keepFiles, receiveFiles } from './snapshot-of-files.ts';
+import { type FilesPlace, hasRoomBesideFiles, keepFiles, receiveFiles } from './snapshot-of-files.ts';
 import { EngineSnapshotSource } from './snapshot-source.ts';
 import { checkApplied, planStart } from './start-plan.ts';
 import { type StagedState, StateFolders, stateFoldersAmong } from './state-folders.ts';
@@ -308,7 +308,7 @@ class OpenDataFolder implements DataFolder {
   ): Promise<SnapshotToSend | null> {
     return this.#changes.run(async () => {
       if (this.#filesPlace === null || this.#engine === null) return null;
-      if (!hasRoomForFiles(await this.freeBytes(), await this.#engine.sizeBytes())) return null;
+      if (!hasRoomBesideFiles(await this.freeBytes(), await this.#engine.sizeBytes())) return null;
       await this.#engine.flush();
       // The id is drawn: after a restart one index may come with other files, and a receiver must not go on with those.
       const id = `files-${this.#options.drawIncarnation()}`;
@@ -331,7 +331,7 @@ class OpenDataFolder implements DataFolder {
   async #receive({ filesBytes }: SnapshotHeader): Promise<ArrivingState> {
     if (filesBytes === undefined) return receiveRows(await this.#states.stage());
     if (this.#filesPlace === null) throw new Error('this engine cannot begin with the files of another');
-    if (!hasRoomForFiles(await this.freeBytes(), filesBytes)) {
+    if (!hasRoomBesideFiles((await this.freeBytes()) - filesBytes, filesBytes)) {
       throw new Error(`the disk has too little room for files of ${filesBytes} bytes: the leader sends rows next`);
     }
     return receiveFiles(this.#filesPlace);

@@ -39,7 +39,8 @@ export const rocksDbFiles: EngineFiles = {
 
   /**
    * Deletes all rows of a linked copy, and has that merged: RocksDB then reads each block of each table, compares it with its
-   * checksum, and writes nothing. That takes a twentieth of what it takes to read the rows across the binding.
+   * checksum, and writes nothing. That takes a twentieth of what it takes to read the rows across the binding. Merges that were
+   * due at the sender begin as the copy is opened, though, and do write: the binding cannot turn them off.
    */
   async check(folder, scratch) {
     try {

@@ -212,9 +212,13 @@ test('no files are kept where the disk could not hold them twice, or where they 
   assert.deepEqual(await statesIn(leader), ['state-1']);
 });
 
-test('files that would fill the disk are refused before any of them is written', async (t) => {
+test('files that could fill the disk, with what is merged of them during their check, are refused before any is written', async (t) => {
   const leader = await leaderPlace(t);
-  const joiner = await joinerPlace(t, { ...systemDisk, freeBytes: async () => 2 ** 29 });
-  await assert.rejects(receive(joiner.folder, (await leader.folder.openSnapshotOfFiles(headerOf))!), /too little room/);
+  const source = (await leader.folder.openSnapshotOfFiles(headerOf))!;
+  let freeBytes = 2 ** 29 + 2 * source.header.filesBytes! - 1;
+  const joiner = await joinerPlace(t, { ...systemDisk, freeBytes: async () => freeBytes });
+  await assert.rejects(receive(joiner.folder, source), /too little room/);
   assert.deepEqual(await statesIn(joiner), []);
+  freeBytes += 1;
+  await receive(joiner.folder, source);
 });

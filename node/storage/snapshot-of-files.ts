@@ -16,10 +16,10 @@ export type FilesPlace = { readonly disk: Disk; readonly states: StateFolders; r
 const SPARED_BYTES = 512 * 1024 * 1024;
 
 /**
- * Whether a disk can take part in sending files of this size. The receiver needs their size, which counts rows that are deleted.
- * So may the sender: kept files stay when the engine has merged them into new ones, and it may do that to all.
+ * Whether a disk has room beside linked files of this size, which counts rows that are deleted. They stay when the engine has
+ * merged them into new ones, and it may do that to all: at the sender while they are sent, at the receiver while they are checked.
  */
-export function hasRoomForFiles(freeBytes: number, filesBytes: number): boolean {
+export function hasRoomBesideFiles(freeBytes: number, filesBytes: number): boolean {
   return freeBytes >= filesBytes + SPARED_BYTES;
 }
 
