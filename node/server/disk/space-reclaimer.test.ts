@@ -68,6 +68,17 @@ test('where space is low it is done at once, also for what an earlier process ha
   assert.equal(pieces.length, PIECES, 'nothing was erased since');
 });
 
+test('where space is low it is done once more after a snapshot, whose files bring what the leader has erased', async () => {
+  const { pieces, reclaimer, pass } = start();
+  await pass(6, true);
+  await reclaimer.hold();
+  reclaimer.goOn();
+  await pass(20);
+  assert.equal(pieces.length, PIECES, 'there is space');
+  await pass(6, true);
+  assert.equal(pieces.length, 2 * PIECES);
+});
+
 test('what found no room is tried again', async () => {
   const { pieces, pass } = start({ missingBytes: 5 });
   await pass(30, true);

@@ -87,8 +87,10 @@ export class SpaceReclaimer {
     return this.#isHeld;
   }
 
+  /** Goes on with the engine of a snapshot, whose files may hold rows that their sender has deleted. */
   goOn(): void {
     this.#isHeld = false;
+    if (this.#deletedRows === 'None') this.#deletedRows = 'Unknown';
   }
 
   #start(isUrgent: boolean): Promise<number> {
