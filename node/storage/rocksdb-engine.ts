@@ -218,10 +218,15 @@ async function named<T>(folder: string, outcome: Promise<T>): Promise<T> {
     return await outcome;
   } catch (error) {
     if (error instanceof MergesStopped) throw error;
-    const { message } = (error as Error).cause instanceof Error ? ((error as Error).cause as Error) : (error as Error);
+    const message = reasonOf(error as Error);
     if (DAMAGE.test(message) && !NO_DAMAGE.test(message)) throw new DataDamaged(folder, 0, message, { cause: error });
     throw new Error(`RocksDB in ${folder}: ${message}`, { cause: error });
   }
+}
+
+/** What RocksDB has said. Of a batch that fails, the binding tells that only as the cause. */
+export function reasonOf(error: Error): string {
+  return (error.cause instanceof Error ? error.cause : error).message;
 }
 
 const DAMAGE =

@@ -7,7 +7,7 @@ import { copyFile, link, readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import RocksDB from 'rocksdb-native';
 import { SnapshotDamaged } from './errors.ts';
-import { RocksDbReader } from './rocksdb-engine.ts';
+import { RocksDbReader, reasonOf } from './rocksdb-engine.ts';
 import type { EngineFiles, StateFile } from './types.ts';
 
 /** Left to itself RocksDB opens all tables at once, and keeps their indexes and filters in memory. */
@@ -56,7 +56,7 @@ export const rocksDbFiles: EngineFiles = {
         await db.close();
       }
     } catch (error) {
-      const message = `the files of the snapshot did not pass their check: ${(error as Error).message}`;
+      const message = `the files of the snapshot did not pass their check: ${reasonOf(error as Error)}`;
       throw new SnapshotDamaged(message, { cause: error });
     }
   },

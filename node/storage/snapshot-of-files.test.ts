@@ -3,6 +3,7 @@ import { mkdtemp, open, readdir, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
+import RocksDB from 'rocksdb-native';
 import type { Engine, EngineReader, Row } from '../store/engine.ts';
 import { allRows } from './all-rows.ts';
 import { openDataFolder } from './data-folder.ts';
@@ -174,6 +175,14 @@ test('a bit that has flipped in any table of the sender is not handed on', async
     await flipBitAmid(join(kept, table));
   }
   await receive(joiner.folder, source);
+});
+
+test('damage that a merge has met first is named, though the binding only says that a write failed', async (t) => {
+  const [leader, joiner] = [await leaderPlace(t), await joinerPlace(t)];
+  const source = (await leader.folder.openSnapshotOfFiles(headerOf))!;
+  const refusal = new Error('Batch was not applied', { cause: new Error('block checksum mismatch') });
+  t.mock.method(RocksDB.prototype, 'deleteRange', () => Promise.reject(refusal));
+  await assert.rejects(receive(joiner.folder, source), { name: 'SnapshotDamaged', message: /checksum mismatch/ });
 });
 
 async function flipBitAmid(path: string): Promise<void> {
