@@ -43,7 +43,7 @@ export const bugs: readonly Bug[] = [
     find: 'vote: hardState.term >= base.term ? hardState.vote : NO_MEMBER,',
     replace: 'vote: NO_MEMBER,',
     seeds: 400,
-    lastFoundBy: 63,
+    lastFoundBy: 7,
   },
   {
     name: "commits an old term's entry directly",
@@ -62,7 +62,7 @@ export const bugs: readonly Bug[] = [
     replace:
       'const { log } = core;\n  const configuration = { ...core.configuration, voters: [...core.configuration.voters, ...core.configuration.learners] };\n  const acknowledged',
     seeds: 200,
-    lastFoundBy: 14,
+    lastFoundBy: 17,
   },
   {
     name: 'forgets the old half of a joint configuration',
@@ -71,7 +71,7 @@ export const bugs: readonly Bug[] = [
     find: 'return quorum.leaving === null ? current : Math.min(current, majorityIndex(quorum.leaving, acknowledged));',
     replace: 'return current;',
     seeds: 200,
-    lastFoundBy: 102,
+    lastFoundBy: 31,
   },
   {
     name: 'acknowledges entries before they are durable',
@@ -107,7 +107,7 @@ export const bugs: readonly Bug[] = [
     find: 'const coveredIndex = appliedIndex();\n    await flush();',
     replace: 'await flush();\n    const coveredIndex = appliedIndex();',
     seeds: 200,
-    lastFoundBy: 7,
+    lastFoundBy: 9,
   },
   {
     name: 'cuts what is applied without a flush',
@@ -132,7 +132,7 @@ export const bugs: readonly Bug[] = [
     name: 'does not flush a received state',
     finds: /parks as damaged/,
     file: 'node/storage/incoming-snapshot.ts',
-    find: '      await this.staged.engine.flush();\n',
+    find: '      await engine.flush();\n',
     replace: '',
     seeds: 400,
     lastFoundBy: 99,
@@ -162,7 +162,7 @@ export const bugs: readonly Bug[] = [
     find: '    this.#waiting.push(read);',
     replace: '    (this.#round === null ? this.#waiting : (this.#round.reads as Read[])).push(read);',
     seeds: 400,
-    lastFoundBy: 42,
+    lastFoundBy: 3,
   },
   {
     name: 'serves linearizable reads before it has committed in its term',
@@ -198,7 +198,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (pending.isIdempotent) again.push(pending);',
     replace: 'if (pending.sequence > 0) again.push(pending);',
     seeds: 1000,
-    lastFoundBy: 9,
+    lastFoundBy: 7,
   },
   {
     name: 'keeps a lease alive without asking whether it still leads',
@@ -370,7 +370,7 @@ export const bugs: readonly Bug[] = [
     find: 'nextSub: numbered % HAS_AUTHOR,',
     replace: 'nextSub: 0,',
     seeds: 200,
-    lastFoundBy: 7,
+    lastFoundBy: 112,
   },
   {
     name: 'puts a key into a range that is still being deleted',
