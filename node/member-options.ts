@@ -16,6 +16,9 @@ const MOST_HELD_ANSWER_BYTES = 256 << 20;
  * V8's heap may take half of the memory.
  */
 const HELD_ANSWERS_SHARE = 1 / 8;
+/** A store of 10 GB takes 160 s to arrive, in which 4,000 small writes a second make this much. */
+const MOST_AWAITED_LOG_BYTES = 256 << 20;
+const AWAITED_LOG_SHARE = 1 / 8;
 
 export function memberOptions(config: Config, addresses: Addresses, version: string): MemberOptions {
   const initialCluster = toldToFormWith(addresses);
@@ -34,6 +37,7 @@ export function memberOptions(config: Config, addresses: Addresses, version: str
       // A setting has the same name here, so that a new limit of the driver needs no line of its own.
       ...config,
       maxHeldAnswerBytes: Math.min(MOST_HELD_ANSWER_BYTES, containerMemoryBytes() * HELD_ANSWERS_SHARE),
+      maxAwaitedLogBytes: Math.min(MOST_AWAITED_LOG_BYTES, containerMemoryBytes() * AWAITED_LOG_SHARE),
     },
     historyRetentionMs: config.historyRetentionMs,
     stopTimeoutMs: config.stopTimeoutMs,

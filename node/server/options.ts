@@ -27,6 +27,8 @@ export type MemberOptions = {
     readonly maxLogBytes: number;
     /** How many bytes of the log a cut leaves for slow followers. */
     readonly logTailBytes: number;
+    /** How long the log may become while a follower that gets a snapshot has yet to get what comes after it. */
+    readonly maxAwaitedLogBytes: number;
     readonly maxEntriesBytesPerMessage: number;
     readonly maxInflightMessages: number;
     readonly maxInflightBytes: number;

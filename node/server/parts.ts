@@ -135,7 +135,7 @@ function agreementParts(
 ): AgreementParts {
   const { clusterId, id, folder, network, clock, random, options, observer, callHandlers, refused } = given;
   const { electionTimeoutMs } = options.timing;
-  const { maxLogBytes, logTailBytes } = options.limits;
+  const { maxLogBytes, logTailBytes, maxAwaitedLogBytes } = options.limits;
   const schedule = (): void => wheel.schedule();
   const fatal = (error: unknown): void => wheel.fatal(error);
 
@@ -151,6 +151,8 @@ function agreementParts(
       raft,
       maxLogBytes,
       logTailBytes,
+      maxAwaitedLogBytes,
+      isAwaited: (index): boolean => snapshots.isAwaited(index),
       appliedIndex: () => state.appliedIndex,
       flush: () => state.flush(),
       cut: (base) => log.cut(base),

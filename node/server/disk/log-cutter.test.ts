@@ -9,7 +9,7 @@ const DATA_BYTES = 872;
 
 /** A cutter of a log that is cut above 64,000 bytes and keeps 16,000, and where it was cut. */
 function cutterOf(restored = 0, applied = 0) {
-  const at = { firstIndex: 1, applied, covered: Number.POSITIVE_INFINITY };
+  const at = { firstIndex: 1, applied, covered: Number.POSITIVE_INFINITY, awaitedFrom: Number.POSITIVE_INFINITY };
   const cuts: LogPosition[] = [];
   const flushes: number[] = [];
   const entryAt = (index: number): Entry => ({
@@ -30,6 +30,8 @@ function cutterOf(restored = 0, applied = 0) {
       raft,
       maxLogBytes: 64_000,
       logTailBytes: 16_000,
+      maxAwaitedLogBytes: 200_000,
+      isAwaited: (index) => index >= at.awaitedFrom,
       appliedIndex: () => Math.min(at.applied, at.covered),
       flush: async () => void flushes.push(at.applied),
       cut: async (base) => void cuts.push(base),
@@ -57,6 +59,25 @@ test('a log that is too long is cut down to its tail, again and again', async ()
   assert.equal(cuts.length, 1);
   await apply(1);
   assert.deepEqual(cuts[1], { index: 98, term: 3 });
+});
+
+test('a cut waits until a follower has what it would take away', async () => {
+  const { at, cuts, flushes, apply } = cutterOf();
+  at.awaitedFrom = 30;
+  await apply(100);
+  assert.deepEqual(flushes, []);
+  at.awaitedFrom = 90;
+  await apply(1);
+  assert.deepEqual(cuts, [{ index: 85, term: 3 }]);
+});
+
+test('it waits for no follower once the log has all the memory that it may have', async () => {
+  const { at, cuts, apply } = cutterOf();
+  at.awaitedFrom = 30;
+  await apply(200);
+  assert.deepEqual(cuts, []);
+  await apply(1);
+  assert.deepEqual(cuts, [{ index: 185, term: 3 }]);
 });
 
 test('it is not cut above what a flush covers', async () => {

@@ -1,6 +1,7 @@
 /**
  * Keeps the log short: when it holds more than its limit, the applied state is flushed and what the flush covers is cut,
- * but for a tail that lets slow followers catch up without a snapshot.
+ * but for a tail that lets slow followers catch up without a snapshot. For a follower that gets a snapshot the log grows further:
+ * a large store takes minutes to arrive, and without what was written meanwhile the follower would need one snapshot after the other.
  */
 import type { Entry, RaftCore } from '../../raft/types.ts';
 import type { LogPosition } from '../../storage/types.ts';
@@ -9,6 +10,9 @@ export type LogCutterDependencies = {
   readonly raft: RaftCore;
   readonly maxLogBytes: number;
   readonly logTailBytes: number;
+  readonly maxAwaitedLogBytes: number;
+  /** Whether a follower that is sent a snapshot, or has just got one, has yet to get entries through this index. */
+  readonly isAwaited: (index: number) => boolean;
   readonly appliedIndex: () => number;
   /** Resolves when everything applied before the call is durable. */
   readonly flush: () => Promise<void>;
@@ -74,11 +78,14 @@ export class LogCutter {
     this.#forgetThrough(index);
   }
 
-  /** The last place up to `lastIndex` where a cut leaves the wanted tail. */
+  /** The last place up to `lastIndex` where a cut leaves the wanted tail; none while the log may wait for a follower. */
   #placeThrough(lastIndex: number): Place | undefined {
-    return this.#places.findLast(
-      ({ index, bytes }) => index <= lastIndex && this.#appliedBytes - bytes >= this.#with.logTailBytes,
+    const { logTailBytes, maxAwaitedLogBytes, isAwaited } = this.#with;
+    const place = this.#places.findLast(
+      ({ index, bytes }) => index <= lastIndex && this.#appliedBytes - bytes >= logTailBytes,
     );
+    const mayWait = this.#appliedBytes - this.#cutBytes <= maxAwaitedLogBytes;
+    return place !== undefined && mayWait && isAwaited(place.index) ? undefined : place;
   }
 
   #forgetThrough(index: number): void {

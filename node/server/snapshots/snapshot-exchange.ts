@@ -31,6 +31,8 @@ export class SnapshotExchange {
   readonly #with: SnapshotExchangeDependencies;
   readonly #incoming: IncomingSnapshots;
   readonly #outgoing: OutgoingSnapshots;
+  /** Followers that are sent a snapshot, or have got one and may still lack what was written meanwhile. */
+  readonly #catchingUp = new Set<MemberId>();
   /** Whether the core has taken the snapshot that was offered to it last. */
   #isAccepted = false;
   #isStopped = false;
@@ -51,6 +53,7 @@ export class SnapshotExchange {
       openRows: () => state.openSnapshot(NEWEST_FORMAT),
       leadingTerm: () => (raft.leader === self ? raft.term : null),
       finished: (to, outcome) => {
+        if (outcome === 'Failed') this.#catchingUp.delete(to);
         raft.reportSnapshot(to, outcome);
         schedule();
       },
@@ -58,7 +61,20 @@ export class SnapshotExchange {
   }
 
   send(to: MemberId): void {
+    this.#catchingUp.add(to);
     this.#outgoing.send(to);
+  }
+
+  /** Whether a follower that is sent a snapshot, or has just got one, has yet to get entries through this index. */
+  isAwaited(index: number): boolean {
+    const { raft, network } = this.#with;
+    for (const follower of this.#catchingUp) {
+      const isBehind = raft.status().peers.some(({ id, match }) => id === follower && match < index);
+      if (!isBehind) this.#catchingUp.delete(follower);
+      // A follower that has died since its snapshot would have the log grow to its limit again and again.
+      else if (network.peers().some(({ id, isConnected }) => id === follower && isConnected)) return true;
+    }
+    return false;
   }
 
   /** A leader offers a snapshot; null declines it. */

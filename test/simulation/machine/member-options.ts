@@ -19,6 +19,7 @@ export function memberOptions(plan: Plan, name: string, address: string): Member
       maxUncommittedBytes: 100_000,
       maxLogBytes: plan.maxLogBytes,
       logTailBytes: plan.logTailBytes,
+      maxAwaitedLogBytes: 8 * plan.maxLogBytes,
       maxEntriesBytesPerMessage: 2_000,
       maxInflightMessages: 8,
       maxInflightBytes: 20_000,
