@@ -78,7 +78,9 @@ export class BareMajority {
     const leader = machines.find(({ member }) => member?.replica?.leader.isSelf);
     const membership = leader?.member?.replica?.state.membership ?? null;
     if (leader === undefined || membership === null) return;
-    const ids = this.#random.shuffled(membership.voters);
+    // A voter whose disk is lost leaves first. The leader may have heard of it a moment ago, and would let the quorum depend on it.
+    const lostFirst = (a: number, b: number): number => Number(this.#losses.isLost(b)) - Number(this.#losses.isLost(a));
+    const ids = this.#random.shuffled(membership.voters).toSorted(lostFirst);
     const staying = ids.slice(Math.min(2, ids.length - 1)).sort((a, b) => a - b);
     // One member can leave an even number of voters, and two an odd number, so that a majority of those who stay was
     // none before.
