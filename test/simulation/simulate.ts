@@ -192,8 +192,8 @@ function demandProgress(
   for (const watcher of watchers) watcher.isStopped = true;
   const isAllApplied = (): boolean => new Set(members().map(({ applied }) => applied)).size === 1;
   if (!demand(cluster, 'all members apply everything', isAllApplied)) return;
-  const lastApplied = members()[0]!.applied;
-  demand(cluster, 'the archive has everything', () => archivist.nextIndex > lastApplied);
+  // A write that was on its way may be committed even now, and its revision be restored.
+  demand(cluster, 'the archive has everything', () => archivist.nextIndex > observers.oracle.history.lastIndex);
   archivist.isStopped = true;
 }
 

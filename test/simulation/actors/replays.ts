@@ -26,8 +26,9 @@ export async function replayAndJudge(
       yield following.filter((entry) => entry.index > index);
     },
   };
+  const newest = oracle.model.revision;
   for (let count = 0; count < REVISIONS; count++) {
-    const wanted = Math.floor(random.between(header.revision, oracle.model.revision + 1));
+    const wanted = Math.floor(random.between(header.revision, newest + 1));
     const engine = new MemoryEngine();
     await loadSnapshot(verifiedChunks(piecesOf(bytes)), engine);
     const revision = await replay(engine, archive, { revision: wanted });
