@@ -10,6 +10,8 @@ export type TrafficOptions = {
   readonly members?: number;
   /** The node on which it runs, when others are to break. */
   readonly node?: string;
+  /** `NAME:PASSWORD` of one with the role root, where the cluster has users. Default: it shows the administrative token. */
+  readonly user?: string;
 };
 
 /** A selector for `kubectl drain --pod-selector=` that leaves the traffic's own pods where they are. */
@@ -45,7 +47,7 @@ export class Traffic {
             // More writers keep a processor busy that members, and the tests beside these, need.
             '--writers=2',
             `--endpoints=${endpoints.join()}`,
-            `--token-file=${TOKEN_FOLDER}/token`,
+            options.user === undefined ? `--token-file=${TOKEN_FOLDER}/token` : `--user=${options.user}`,
           ],
           // The pod requests processor time: without that it gets a hundredth of what members get, and a busy node
           // stops the writers for seconds.

@@ -1,6 +1,7 @@
 /** Three teams share a cluster, each by the Secret of its RaftUser: what they may do, a limit, a wrong password, a new one. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ApiKeyValue } from '../../client/types.ts';
 import { type KubeJson, until } from './kubectl.ts';
 import {
   changeSpec,
@@ -8,6 +9,7 @@ import {
   createCluster,
   isSettled,
   type RaftClusterUnderTest,
+  startTraffic,
   untilCluster,
   useNamespace,
 } from './raft-cluster.ts';
@@ -21,7 +23,7 @@ test('three teams log in with their Secrets, and reach their own keys; a wrong p
   const cluster = await useNamespace(t);
   if (cluster === null) return;
   const { kubectl, name: clusterName } = cluster;
-  await createCluster(cluster, { replicas: 1 });
+  await createCluster(cluster, { replicas: 3 });
   await kubectl.apply(
     ...teams.map((name) => ({
       apiVersion: 'quorate.dev/v1',
@@ -41,6 +43,7 @@ test('three teams log in with their Secrets, and reach their own keys; a wrong p
   await changeSpec(cluster, { authentication: 'Enabled' });
   await isSettled(cluster);
   for (const team of teams) await untilReady(cluster, team, /logs in with the Secret/);
+  const traffic = await startTraffic(cluster, { user: await giveRootPassword(cluster) });
   assert.match((await put(cluster, 'nobody', null, 'anybody', [])).log, /this cluster has users/);
   assert.equal((await put(cluster, 'orders', 'orders', 'orders/1', [])).phase, 'Succeeded');
   assert.match((await put(cluster, 'elsewhere', 'bills', 'orders/1', [])).log, /no right to this/);
@@ -61,6 +64,8 @@ test('three teams log in with their Secrets, and reach their own keys; a wrong p
   const old = { name: 'QUORATE_USER', value: before };
   assert.equal((await put(cluster, 'old', 'orders', 'orders/2', [old])).phase, 'Succeeded');
   assert.equal((await put(cluster, 'new', 'orders', 'orders/3', [])).phase, 'Succeeded');
+  await traffic.goesOn();
+  await traffic.verify();
 
   await changeSpec(cluster, { authentication: 'Disabled' });
   await untilCluster(cluster, 'nothing to do', ({ status }) => status?.plan?.action === 'Steady');
@@ -68,6 +73,11 @@ test('three teams log in with their Secrets, and reach their own keys; a wrong p
     const pod = `again-${Date.now()}`;
     return (await put(cluster, pod, null, 'anybody', [])).phase === 'Succeeded';
   });
+  assert.deepEqual(
+    await keysOf(cluster),
+    ['anybody', 'bills/1', 'orders/1', 'orders/2', 'orders/3', 'orders/4', 'stock/1'],
+    'what was acknowledged to a team is there, and nothing that was refused',
+  );
 });
 
 test('an application that shows its certificate reaches its own keys, and administers nothing', async (t) => {
@@ -99,6 +109,19 @@ function untilReady({ kubectl }: RaftClusterUnderTest, user: string, message: Re
     },
     () => kubectl.run(['get', 'raftusers', '-o', 'wide']),
   );
+}
+
+/** Does it as docs/teams.md has it, and returns the login. */
+async function giveRootPassword({ kubectl, name }: RaftClusterUnderTest): Promise<string> {
+  const login = 'root:of-the-traffic';
+  const passwd = ['user', 'passwd', login, '--token-file', '/etc/quorate/admin/token'];
+  await kubectl.run(['exec', `${name}-0`, '-c', 'member', '--', 'node', '/app/cli/main.js', ...passwd]);
+  return login;
+}
+
+async function keysOf({ kubectl, name }: RaftClusterUnderTest): Promise<readonly ApiKeyValue['key'][]> {
+  const page = await kubectl.read(`/api/v1/namespaces/${kubectl.namespace}/pods/${name}-0:2379/proxy/v1/kv?prefix=`);
+  return (JSON.parse(page) as { items: ApiKeyValue[] }).items.map(({ key }) => key);
 }
 
 async function loginOf({ kubectl }: RaftClusterUnderTest, user: string): Promise<string> {
