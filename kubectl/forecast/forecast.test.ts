@@ -38,6 +38,18 @@ test('a cluster that is as it shall be has nothing before it', () => {
   assert.deepEqual(told(of({ replicas: 3 })), ['Done']);
 });
 
+test('members go on saying that users are needed, also those that restart or are new', () => {
+  const slots = ledSlots().map((slot) =>
+    slot.report?.kind === 'Answered'
+      ? { ...slot, report: { ...slot.report, status: { ...slot.report.status, auth_enabled: true } } }
+      : slot,
+  );
+  assert.deepEqual(told(of({ authentication: 'Enabled' }, {}, { slots })), ['Done']);
+  assert.deepEqual(told(of({ authentication: 'Disabled' }, {}, { slots })), ['SetAuthentication db', 'Done']);
+  const change = { replicas: 5, restartedAt: '2026-01-01T00:00:00Z' };
+  assert.deepEqual(told(of({ ...change, authentication: 'Enabled' }, {}, { slots })), told(of(change, {}, { slots })));
+});
+
 test('from three to five: each newcomer learns before it votes, one after the other', () => {
   const newcomer = (ordinal: number) => [
     `AddLearner db-${ordinal}`,

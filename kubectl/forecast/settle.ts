@@ -217,7 +217,21 @@ function asMember(
     last_index: lastIndex,
     commit: lastIndex,
     applied: lastIndex,
+    ...storeOf(said?.state === 'Member' ? said : anyMemberOf(now), now),
   };
+}
+
+function anyMemberOf({ slots }: Observed): ApiStatus | undefined {
+  const said = slots.flatMap(({ report }) => (report?.kind === 'Answered' ? [report.status] : []));
+  return said.find(({ state }) => state === 'Member');
+}
+
+/** What all members of a cluster say alike. Where none runs, a cluster that has formed before is taken to be as its spec says. */
+function storeOf(said: ApiStatus | undefined, { cluster }: Observed): Pick<ApiStatus, 'auth_enabled' | 'following'> {
+  if (said === undefined)
+    return { auth_enabled: cluster.status.founding === undefined && cluster.spec.authentication === 'Enabled' };
+  const { auth_enabled, following } = said;
+  return { ...(auth_enabled === undefined ? {} : { auth_enabled }), ...(following === undefined ? {} : { following }) };
 }
 
 function identityOf(slot: Slot, said: ApiStatus | undefined, incarnation: string) {
