@@ -118,7 +118,8 @@ export class UserKeeper {
       pass = await this.#look(cluster, fence);
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
-      const message = wholeSentence(`The members do not tell which users there are: ${stableMessage(error)}`);
+      const why = membersToAsk(cluster).length === 0 ? 'none of them is ready yet' : stableMessage(error);
+      const message = wholeSentence(`The members do not tell which users there are: ${why}`);
       for (const user of users) await this.#tell(namespace, user, { reason: 'ClusterUnavailable', message }, fence);
       return { againAfterMs: users.length === 0 ? LOOK_AGAIN_MS : FAILED_MS };
     }
