@@ -1,8 +1,11 @@
 /** `kubectl quorate drill` on a real cluster: each fault once, with a backup that is restored, and nothing left behind. */
 import assert from 'node:assert/strict';
+import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { gapLength } from '../../cli/drill/gaps.ts';
+import { temporaryFolder } from '../cli/testing/folder.ts';
+import { Program } from '../cli/testing/program.ts';
 import { command, until } from './kubectl.ts';
 import { createCluster, isSettled, untilCluster, useNamespace, volumeClaim } from './raft-cluster.ts';
 
@@ -12,11 +15,7 @@ test('a drill passes, tells each fault with its gap, and leaves nothing behind',
   const cluster = await useNamespace(t);
   if (cluster === null) return;
   const { kubectl, environment } = cluster;
-  const drill = async (...args: readonly string[]): Promise<string> =>
-    command(process.execPath, [
-      ...[MAIN, 'drill', 'db', '-o', 'json', '--context', environment.context, '-n', kubectl.namespace],
-      ...args,
-    ]);
+  const args = ['drill', 'db', '--for=10m', '--context', environment.context, '-n', kubectl.namespace];
   await kubectl.apply(volumeClaim('backups'));
   await createCluster(cluster, {
     replicas: 3,
@@ -33,7 +32,15 @@ test('a drill passes, tells each fault with its gap, and leaves nothing behind',
   await untilCluster(cluster, 'a proved backup', (object) => object.status.backup?.lastProved !== undefined);
   await isSettled(cluster);
 
-  const report = JSON.parse(await drill('--for=4m'));
+  await using folder = await temporaryFolder();
+  const reportFile = path.join(folder.path, 'report.json');
+  await using drill = new Program(MAIN, [...args, `--report-file=${reportFile}`]);
+  // Ctrl-C comes once each fault was there: a time that is enough for them on a slow machine is minutes too long on others.
+  await drill.printed('restart every member');
+  drill.child.kill('SIGINT');
+  const { stdout, stderr } = await drill.ended;
+  assert.match(stdout, /^PASSED, report in /m, `${stdout}${stderr}`);
+  const report = JSON.parse(await readFile(reportFile, 'utf8'));
   assert.equal(report.verdict, 'PASSED', JSON.stringify(report));
   assert.ok(report.restored_revision > 0);
   assert.deepEqual(
@@ -50,5 +57,5 @@ test('a drill passes, tells each fault with its gap, and leaves nothing behind',
   );
 
   await kubectl.patch('raftcluster', 'db', { spec: { paused: true } });
-  await assert.rejects(drill('--for=4m'), /no drill on db now: it is paused/);
+  await assert.rejects(command(process.execPath, [MAIN, ...args]), /no drill on db now: it is paused/);
 });
