@@ -33,17 +33,27 @@ if (local.length + endToEnd.length + endToEndAlone.length === 0) {
 
 const totals: Totals = { passed: 0, times: [], failed: [], skipped: [] };
 
+/** Runs the files of a queue, so many at a time. */
+async function runSideBySide(queue: string[], count: number): Promise<void> {
+  await Promise.all(Array.from({ length: count }, () => runTests(queue, totals)));
+}
+
+const sharingEnded = Promise.withResolvers<void>();
+
 async function runEndToEnd(): Promise<void> {
   if (endToEnd.length + endToEndAlone.length === 0) return;
   await withSetup(OPERATOR, totals, async () => {
-    await Promise.all([runTests(endToEnd, totals), runTests(endToEnd, totals)]);
-    await runTests(endToEndAlone, totals);
+    await runSideBySide(endToEnd, 3);
+    sharingEnded.resolve();
+    await runSideBySide(endToEndAlone, 1);
   });
 }
 
-// Three files at most run at a time, since more of them keep two processors no busier, and each runs out of its time.
-const kubernetes = runEndToEnd();
-await Promise.all([runTests(local, totals), kubernetes.then(() => runTests(local, totals))]);
+// The other files fill the time in which those on Kubernetes wait. More of them would keep two processors no busier, and each
+// would run out of its time.
+const kubernetes = runEndToEnd().finally(sharingEnded.resolve);
+const placesFreed = [Promise.resolve(), sharingEnded.promise, kubernetes];
+await Promise.all(placesFreed.map((freed) => freed.then(() => runSideBySide(local, 1))));
 
 const slowest = totals.times.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST);
 if (slowest.length > 1)
