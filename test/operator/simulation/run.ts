@@ -401,7 +401,8 @@ class Run {
     const isGrowing = this.#store.list('PersistentVolumeClaim').some(waitsForRestart) && !this.#hasWaitedForDisks;
     const isShared = this.#cluster.status().operator?.other !== undefined;
     if (!isLimited && !isGrowing && !isShared) return false;
-    this.#hasWaitedForDisks ||= isGrowing;
+    // After a limit's time volumes may grow once more, and their file systems are waited for anew.
+    this.#hasWaitedForDisks = !isLimited && (this.#hasWaitedForDisks || isGrowing);
     this.#nowMs += 3_600_000;
     return true;
   }
