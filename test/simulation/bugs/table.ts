@@ -135,7 +135,7 @@ export const bugs: readonly Bug[] = [
     find: '      await engine.flush();\n',
     replace: '',
     seeds: 400,
-    lastFoundBy: 99,
+    lastFoundBy: 109,
   },
   {
     name: 'tells its incarnation before it is durable',
