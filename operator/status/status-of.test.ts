@@ -411,6 +411,21 @@ test('volumes that are pending, small, stuck, lost or full', () => {
   }
 });
 
+test("a newcomer whose volume cannot become like the members' is not told to ask for less", () => {
+  const large = { requestedBytes: 100 * 2 ** 30, capacityBytes: 100 * 2 ** 30 };
+  const unmarked = { incarnation: null, clusterId: null, memberId: null };
+  const failed = volumeOf(1, { ...large, ...unmarked, capacityBytes: 10 * 2 ** 30, hasGrowthFailed: true });
+  const status = statusAfterHealth({
+    cluster: clusterOf({ replicas: 2, storage: { size: '10Gi' } }),
+    configuration: configurationOf(1),
+    slots: [slotOf(0, { volume: volumeOf(0, large) }), slotOf(1, { volume: failed, report: null })],
+  });
+  assert.equal(
+    conditionIn(status, 'StorageReady').message,
+    "The storage cannot give data-db-1 the 100Gi that the members' volumes have, and db-1 does not join with less: make room in the storage, or raise its quota.",
+  );
+});
+
 test('a growth that failed for some volumes alone can be taken back to more than those have', () => {
   const grown = volumeOf(0, { requestedBytes: 100 * 2 ** 30, capacityBytes: 100 * 2 ** 30 });
   const failed = volumeOf(1, { requestedBytes: 100 * 2 ** 30, capacityBytes: 10 * 2 ** 30, hasGrowthFailed: true });

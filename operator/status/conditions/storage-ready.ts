@@ -3,7 +3,7 @@
 import { listed } from '../../api/listed.ts';
 import { quantityValue } from '../../api/quantity.ts';
 import { verb } from '../../api/verb.ts';
-import { growthOf, wantedSize } from '../../decide/volume-size.ts';
+import { growthOf, isTooSmallToJoin, wantedSize, wantedSizeIn } from '../../decide/volume-size.ts';
 import type { Slot } from '../../observe/types.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
@@ -43,6 +43,17 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
     return no(
       'CannotGrow',
       `The storage class of ${listed(stuck)} does not let volumes grow to ${size}: set allowVolumeExpansion there, or ${field} back to what it was.`,
+    );
+  }
+  const newcomer = view.places.find(
+    (place) =>
+      place.isWanted && !place.isMember && place.volume?.hasGrowthFailed === true && isTooSmallToJoin(view, place),
+  );
+  // A smaller size in the spec does not help where it is the members' volumes that a newcomer has to match.
+  if (newcomer !== undefined && wantedSizeIn(view, newcomer) !== size) {
+    return no(
+      'GrowthFailed',
+      `The storage cannot give ${newcomer.volume!.name} the ${wantedSizeIn(view, newcomer)} that the members' volumes have, and ${newcomer.name} does not join with less: make room in the storage, or raise its quota.`,
     );
   }
   const failed = volumesWhere(({ hasGrowthFailed }) => hasGrowthFailed);

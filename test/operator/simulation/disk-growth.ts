@@ -32,7 +32,8 @@ export class DiskGrowth {
     const asked = requestedSize(claim);
     if (capacity?.storage === undefined) return this.#patch(claim, { capacity: { storage: asked } });
     if (capacity.storage === asked) return this.#patch(claim, { allocatedResourceStatuses: null });
-    if (bytesOf(asked) > bytesOf(LARGEST)) {
+    // What the storage has given to one volume it gives to others: a newcomer does not join with less than the members have.
+    if (bytesOf(asked) > Math.max(bytesOf(LARGEST), largestOf(this.#store.list('PersistentVolumeClaim')))) {
       return this.#patch(claim, { allocatedResourceStatuses: { storage: 'ControllerResizeInfeasible' } });
     }
     const pod = this.#store.get('Pod', claim.metadata.namespace ?? '', claim.metadata.name.replace(/^data-/, ''));
