@@ -75,6 +75,11 @@ export function waitsForRestart(claim: Live): boolean {
   return ((claim['status'] ?? {}) as ClaimStatus).grownFor !== undefined;
 }
 
+/** Tells one growth from all others: by its volume, and the size that is asked for. */
+export function growthOf(claim: Live): string {
+  return `${claim.metadata.uid} ${requestedSize(claim)}`;
+}
+
 /** No smaller size can be asked for, by a rule of the CRD. */
 export function largestOf(claims: readonly Live[]): number {
   return Math.max(0, ...claims.map(capacityOf));

@@ -32,6 +32,7 @@ import {
   capacityOf,
   DiskGrowth,
   LARGEST,
+  growthOf,
   largestOf,
   sizes,
   storageClass,
@@ -146,7 +147,7 @@ class Run {
   /** What was written in passes without a Kubernetes event. */
   readonly #silent: string[] = [];
 
-  #hasWaitedForDisks = false;
+  readonly #awaitedGrowths = new Set<string>();
 
   /** @param isMutated whether a webhook changes StatefulSets as they are written */
   constructor(random: () => number, decide: Decide, isMutated: boolean, trace: string[]) {
@@ -356,7 +357,7 @@ class Run {
     this.#startProcess({ kind: 'Slow', atWrite: 1 + Math.floor(this.#random() * 12) });
     let still = 0;
     let seen = '';
-    this.#hasWaitedForDisks = false;
+    this.#awaitedGrowths.clear();
     for (let step = 0; step < MOST_CALM_STEPS; step++) {
       this.#nowMs += 20_000;
       const { gate, caches, audit } = this.#leader();
@@ -398,11 +399,12 @@ class Run {
       this.#cluster
         .status()
         .plan?.blockers.some((blocker) => /in the last hour|six hours after the last time/.test(blocker)) === true;
-    const isGrowing = this.#store.list('PersistentVolumeClaim').some(waitsForRestart) && !this.#hasWaitedForDisks;
+    // Each growth is waited for once: another one may follow it at any time.
+    const growths = this.#store.list('PersistentVolumeClaim').filter(waitsForRestart).map(growthOf);
+    const isGrowing = growths.some((growth) => !this.#awaitedGrowths.has(growth));
     const isShared = this.#cluster.status().operator?.other !== undefined;
     if (!isLimited && !isGrowing && !isShared) return false;
-    // After a limit's time volumes may grow once more, and their file systems are waited for anew.
-    this.#hasWaitedForDisks = !isLimited && (this.#hasWaitedForDisks || isGrowing);
+    for (const growth of growths) this.#awaitedGrowths.add(growth);
     this.#nowMs += 3_600_000;
     return true;
   }
