@@ -2,7 +2,7 @@
  * Takes up a new size from the spec, at a safe point: not in the middle of a replacement, nor of a removal whose ordinal
  * and volume are still there.
  */
-import { type ClusterView, type ConfiguredView, endOfMembers, placesOf, setNames } from './cluster-view.ts';
+import { type ClusterView, type ConfiguredView, endOfMembers, type Place, placesOf, setNames } from './cluster-view.ts';
 import { note, type Outcome, pass, type Rule, record } from './rule.ts';
 
 export const latchTarget: Rule<ConfiguredView> = (view) => {
@@ -18,11 +18,16 @@ export const latchTarget: Rule<ConfiguredView> = (view) => {
     const live = sets[set];
     const isLeaving =
       live !== null && live.start === 0 && live.replicas > Math.max(target[set], endOfMembers(view, set));
-    const stale = placesOf(view, set).find(
+    const stale = placesOf(view, set).filter(
       ({ ordinal, volume, member }) =>
         ordinal >= target[set] && member === null && volume !== null && !volume.isReleased && volume.clusterId !== null,
     );
-    if (isLeaving || stale !== undefined) return note(`${subject} waits until what was scaled away is gone`);
+    const isOurs = ({ volume }: Place): boolean => volume!.ownerUid === view.cluster.metadata.uid;
+    if (isLeaving || stale.some(isOurs)) return note(`${subject} waits until what was scaled away is gone`);
+    // The operator deletes no volume that an earlier RaftCluster of this name has marked, so it would wait for that in vain.
+    const inTheWay = stale.find(({ ordinal }) => ordinal < wanted)?.volume?.name;
+    if (inTheWay !== undefined)
+      return note(`${subject} waits until you delete the volume ${inTheWay}, which an earlier RaftCluster has left`);
   }
   return latch(view);
 };
