@@ -21,7 +21,6 @@ import { metricsObserver } from './metrics/observer.ts';
 import { openFolder } from './open-folder.ts';
 import { assertCanListen } from './process/can-listen.ts';
 import { collectAfterStart } from './process/collect-after-start.ts';
-import { collectingChunks } from './process/collect-chunks.ts';
 import { containerMemoryBytes } from './process/container-memory.ts';
 import { createLogger, type Logger } from './process/logging.ts';
 import { RoomForBuffers } from './process/room-for-buffers.ts';
@@ -201,7 +200,7 @@ async function startMember(parts: MemberParts): Promise<LocalMember> {
     createNetwork: () => createNetwork(config, addresses, peerTls, log),
     clock: systemClock,
     random: Math.random,
-    observer: collectingChunks(createObserver(log, metrics)),
+    observer: createObserver(log, metrics),
     onFatal,
   });
   noteDamage(member, config.terminationLog);
@@ -218,6 +217,10 @@ function createObserver(log: Log, metrics: Metrics): Observer {
     logAppended: (seconds, entries, bytes) => {
       counting.logAppended(seconds, entries, bytes);
       room.appended(entries, bytes);
+    },
+    snapshotBytes: (direction, bytes) => {
+      counting.snapshotBytes(direction, bytes);
+      room.chunkPassed(bytes);
     },
   };
 }

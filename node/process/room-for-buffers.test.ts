@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
+import { GCProfiler } from 'node:v8';
 import { ManualClock } from '../server/testing/manual-clock.ts';
 import { RoomForBuffers } from './room-for-buffers.ts';
 
@@ -14,6 +15,7 @@ function subject(containerBytes: number, usedBytes: number) {
     setGrowthPercent: (percent: number) => {
       heap.percent = percent;
     },
+    collectYoung: () => {},
   };
   return { clock, heap, room: new RoomForBuffers(clock, containerBytes, heap) };
 }
@@ -46,6 +48,21 @@ test('a small container and a large heap are left to V8', () => {
     room.appended(10, 15 * MIB);
     assert.equal(heap.percent, 0);
   }
+});
+
+test('the chunks of a snapshot make room as large entries do', () => {
+  const { heap, room } = subject(1024 * MIB, 32 * MIB);
+  for (let chunks = 0; chunks < 4; chunks++) room.chunkPassed(MIB);
+  assert.equal(heap.percent, 200);
+});
+
+test('what is young is collected every few megabytes of chunks, in a small container too', () => {
+  const room = new RoomForBuffers(new ManualClock(), 256 * MIB);
+  const profiler = new GCProfiler();
+  profiler.start();
+  for (let chunks = 0; chunks < 80; chunks++) room.chunkPassed(MIB);
+  const young = profiler.stop().statistics.filter(({ gcType }) => gcType === 'Scavenge').length;
+  assert.ok(young >= 20 && young < 40, `${young} collections`);
 });
 
 test('this V8 knows the flag: it would only complain of one that it does not', () => {
