@@ -45,6 +45,26 @@ test('what is too large is refused by its head alone', () => {
   });
 });
 
+test('a large message is given its room once an eighth of it is there, and no more than it needs', () => {
+  const bytes = framed(Buffer.alloc(1_500_000, 7));
+  const CHUNK_BYTES = 16_384;
+  const held: number[] = [];
+  const watched = new (class extends BufferBudget {
+    override change(_before: number, bytes: number): void {
+      held.push(bytes);
+    }
+  })(0, tooMany);
+  const reader = new MessageReader(bytes.length, 'identity', watched);
+  let message: Buffer | null = null;
+  for (let at = 0; message === null; at += CHUNK_BYTES) {
+    reader.push(bytes.subarray(at, at + CHUNK_BYTES));
+    message = reader.next();
+    reader.charge();
+  }
+  assert.ok(message.equals(bytes.subarray(5)));
+  assert.deepEqual(held, [16_384, 32_768, 65_536, 131_072, 262_144, bytes.length, 0]);
+});
+
 test('what is compressed is refused', () => {
   const reader = new MessageReader(100, 'identity', budget);
   reader.push(Buffer.from([1, 0, 0, 0, 1, 7]));

@@ -11,6 +11,7 @@ export type Encoding = 'identity' | 'gzip';
 
 const HEAD_BYTES = 5;
 const COMPRESSED = 1;
+const BELIEVED_FACTOR = 8;
 const EMPTY = Buffer.alloc(0);
 
 /** The message in a chunk that is exactly one message, as most are; null when it takes a `MessageReader` to tell. */
@@ -49,7 +50,7 @@ export class MessageReader {
     }
     const left = this.#end - this.#start;
     const hasRoom = this.#isOwn && this.#end + chunk.length <= this.#bytes.length;
-    if (!hasRoom) this.#moveTo(Math.max(left + chunk.length, 2 * left));
+    if (!hasRoom) this.#moveTo(Math.max(left + chunk.length, this.#roomAfter(left)));
     this.#end += chunk.copy(this.#bytes, this.#end);
   }
 
@@ -93,6 +94,15 @@ export class MessageReader {
     this.#start = 0;
     this.#end = 0;
     this.#change(0);
+  }
+
+  /**
+   * How much room to make when so many bytes fill it. What a head announces is believed only once an eighth of it is here: five
+   * bytes must not take megabytes of the budget.
+   */
+  #roomAfter(bytes: number): number {
+    const announced = bytes < HEAD_BYTES ? 0 : HEAD_BYTES + this.#bytes.readUInt32BE(this.#start + 1);
+    return announced > bytes && announced <= BELIEVED_FACTOR * bytes ? announced : 2 * bytes;
   }
 
   #moveTo(bytes: number): void {
