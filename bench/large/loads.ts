@@ -12,6 +12,7 @@ import { limits } from './loads/limits.ts';
 import { listedPrefixes } from './loads/listed-prefixes.ts';
 import { pages } from './loads/pages.ts';
 import { restart } from './loads/restart.ts';
+import { restartAll } from './loads/restart-all.ts';
 import { watches } from './loads/watches.ts';
 import { watchesReturn } from './loads/watches-return.ts';
 
@@ -29,6 +30,7 @@ export const largeLoads: readonly Load[] = [
   leases,
   largeValues,
   listedPrefixes,
+  restartAll,
   watches,
   connections,
   limits,

@@ -1,4 +1,5 @@
 /** What loads do to members and ask of them, whichever system they are of. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { endProcess } from '../../test/processes/end-process.ts';
 import { until } from '../../test/processes/local-cluster.ts';
 import { EtcdClient } from '../client/etcd-client.ts';
@@ -7,6 +8,8 @@ import { forgetPeak, peakResidentBytes, usageOf } from '../process-usage.ts';
 
 /** The largest stores take so long for what they do in one piece. */
 const PATIENCE_MS = 60 * 60 * 1000;
+/** Members are at rest when they use no more than this share of a core together, for so long. */
+const REST = { cores: 0.25, seconds: 1 };
 
 /** Waits until there is an answer. @throws Error as soon as a member has ended by itself */
 export function waitFor<T>(
@@ -20,6 +23,15 @@ export function waitFor<T>(
     return ask();
   };
   return until(what, askOfLiving, patienceMs);
+}
+
+/** Waits for the end of what earlier loads have left to do in the background, which would be held against the next one. */
+export async function waitForRest(cluster: RunningCluster): Promise<void> {
+  await waitFor(cluster, 'the members to come to rest', async () => {
+    const cpuBefore = cpuSecondsOf(cluster.members);
+    await sleep(1000 * REST.seconds);
+    return cpuSecondsOf(cluster.members) - cpuBefore <= REST.cores * REST.seconds ? true : null;
+  });
 }
 
 /** @throws Error that names the members that have ended */

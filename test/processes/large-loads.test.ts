@@ -26,6 +26,7 @@ const sizes: Readonly<Record<string, number>> = {
   leases: 500,
   'large-values': 4,
   'listed-prefixes': 5,
+  'restart-all': 100,
   watches: 2000,
   connections: 100,
   limits: 1,

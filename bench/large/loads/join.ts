@@ -2,7 +2,7 @@
 
 import { leaderOf } from '../../etcd/member-process.ts';
 import type { Load } from '../load.ts';
-import { cpuSecondsOf, secondsSince, waitFor, withEtcdClient } from '../members.ts';
+import { cpuSecondsOf, secondsSince, waitFor, waitForRest, withEtcdClient } from '../members.ts';
 import { KEYS_PREFIX } from '../store/fill-store.ts';
 
 export const join: Load = {
@@ -12,6 +12,7 @@ export const join: Load = {
   startsWith: 'keys',
   run: async (cluster, _keys, report) => {
     const keys = await withEtcdClient(await leaderOf(cluster), (client) => client.count(KEYS_PREFIX));
+    await waitForRest(cluster);
     const senders = [...cluster.members];
     const cpuBefore = cpuSecondsOf(senders);
     const startedMs = performance.now();
@@ -24,8 +25,11 @@ export const join: Load = {
       }).catch(() => null),
     );
     report('time until it votes and serves', secondsSince(startedMs), 's');
-    report('processor time of the others, a key', ((cpuSecondsOf(senders) - cpuBefore) / keys) * 1e6, 'µs');
-    report('its processor time, a key', (cpuSecondsOf([member]) / keys) * 1e6, 'µs');
+    const ofOthers = ((cpuSecondsOf(senders) - cpuBefore) / keys) * 1e6;
+    const itsOwn = (cpuSecondsOf([member]) / keys) * 1e6;
+    report('processor time a key', ofOthers + itsOwn, 'µs');
+    report('of which the others', ofOthers, 'µs');
+    report('of which its own', itsOwn, 'µs');
     const found = await withEtcdClient(member, (client) => client.count(KEYS_PREFIX, true));
     if (found !== keys) throw new Error(`${found} of ${keys} keys are there`);
   },

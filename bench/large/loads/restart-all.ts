@@ -1,0 +1,28 @@
+/** Kills all members with -9 at once and starts them again, as after a loss of power: they start, read their logs, and elect. */
+import { endProcess } from '../../../test/processes/end-process.ts';
+import type { Load } from '../load.ts';
+import { cpuSecondsOf, secondsSince, waitFor, withEtcdClient } from '../members.ts';
+import { fillStore, KEYS_PREFIX, keyOf } from '../store/fill-store.ts';
+
+const VALUE_BYTES = 256;
+
+export const restartAll: Load = {
+  name: 'restart-all',
+  describe: (keys) => `all members with ${keys} keys are killed with -9 and start again`,
+  size: 10_000,
+  startsWith: 'nothing',
+  run: async (cluster, keys, report) => {
+    const { members } = cluster;
+    await fillStore(cluster, { keys, keyOf, valueBytes: () => VALUE_BYTES });
+    await Promise.all(members.map((member) => endProcess(member.process())));
+    const startedMs = performance.now();
+    for (const member of members) member.restart();
+    await waitFor(cluster, 'the first write', () =>
+      withEtcdClient(members[0]!, (client) => client.put('first', Buffer.from('v'))).catch(() => null),
+    );
+    report('time until the first write', secondsSince(startedMs), 's');
+    report('processor time of all members until then', cpuSecondsOf(members), 's');
+    const found = await withEtcdClient(members[0]!, (client) => client.count(KEYS_PREFIX));
+    if (found !== keys) throw new Error(`${found} of ${keys} keys are there`);
+  },
+};
