@@ -1,0 +1,22 @@
+/** Tests what a growth makes of a volume that an earlier RaftCluster of the same name has left. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { configurationOf, ledSlots, settledOf, slotOf, volumeOf } from '../status/testing/healthy.ts';
+import { viewOf } from './cluster-view.ts';
+import { decide } from './decide.ts';
+import type { Decision } from './types.ts';
+
+/** Three members are to become five. */
+function growthBeside(ordinal: number): Decision {
+  const volume = volumeOf(ordinal, { ownerUid: 'earlier-uid' });
+  const slots = [...ledSlots(), slotOf(ordinal, { pod: null, report: null, volume })];
+  const target = { replicas: 3, readReplicas: 0, generation: 1 };
+  return decide(viewOf(settledOf({ replicas: 5 }, { target }, { slots, configuration: configurationOf(3) })));
+}
+
+test('a volume that is in the way of a growth is named, and one beyond the new size is not waited for', () => {
+  const hindered = growthBeside(4);
+  assert.equal(hindered.act, null);
+  assert.match(hindered.plan?.reason ?? '', /waits until you delete the volume data-db-4, which an earlier/);
+  assert.equal(growthBeside(5).plan?.reason, 'Going from 3 to 5 voters');
+});
