@@ -27,7 +27,7 @@ export type MemberOptions = {
     readonly maxLogBytes: number;
     /** How many bytes of the log a cut leaves for slow followers. */
     readonly logTailBytes: number;
-    /** How long the log may become while a follower that gets a snapshot has yet to get what comes after it. */
+    /** How long the log may become for a follower that gets a snapshot, or would need one of a large store. */
     readonly maxAwaitedLogBytes: number;
     readonly maxEntriesBytesPerMessage: number;
     readonly maxInflightMessages: number;

@@ -154,6 +154,7 @@ function agreementParts(
       maxAwaitedLogBytes,
       isAwaited: (index): boolean => snapshots.isAwaited(index),
       appliedIndex: () => state.appliedIndex,
+      storeBytes: async () => (await folder.engine?.sizeBytes()) ?? 0,
       flush: () => state.flush(),
       cut: (base) => log.cut(base),
       fatal,

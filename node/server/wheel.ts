@@ -208,7 +208,7 @@ export class Wheel implements PartsEvents {
   }
 
   #keepHouse(nowMs: number): void {
-    const { state, writes, reads, calls, leadership, space, peers, leader } = this.parts;
+    const { state, writes, reads, calls, leadership, space, cutter, peers, leader } = this.parts;
     this.#lastHousekeepingMs = nowMs;
     // The mere passing of time makes a leader that is missing a lost one, which callers may wait for.
     if (!leader.isKnown) this.#events.changed();
@@ -218,6 +218,7 @@ export class Wheel implements PartsEvents {
     leadership.tick();
     if (space.isLow) this.#reportLowSpace();
     space.tick();
+    cutter.tick();
     peers.tick(nowMs);
     state.keepHouse(space.isLow);
   }

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { putOf } from './actors/writer.ts';
-import { scenario } from './scenario.ts';
+import { type Scenario, scenario } from './scenario.ts';
 
 const MAX_LOG_BYTES = 4_000;
 const VALUE_BYTES = 200;
@@ -11,24 +11,43 @@ test('one snapshot is enough, though more is written while it is installed than 
     const leader = scene.leader()!;
     const behind = scene.cluster.machines.find((machine) => machine !== leader)!;
     const firstIndex = (): number => leader.member!.replica!.raftStatus().firstIndex;
-    let puts = 0;
-    const write = async (bytes: number): Promise<void> => {
-      for (let written = 0; written < bytes; written += VALUE_BYTES) {
-        const put = putOf('key', String(puts++).padEnd(VALUE_BYTES, '.'), 0n);
-        assert.ok('answer' in (await scene.ask(leader, (member) => member.propose(put, { timeoutMs: 5_000 }))));
-      }
-    };
+    const write = writerOf(scene);
     behind.kill();
     await write(2 * MAX_LOG_BYTES);
     behind.start();
     await scene.until('the snapshot is being installed', () => behind.mirror.isInstalling);
     behind.disk.stall(1_000);
+    const before = firstIndex();
     await write(3 * MAX_LOG_BYTES);
     assert.ok(behind.mirror.isInstalling, 'the writes took longer than the snapshot');
     await scene.until('it has caught up', () => scene.isSettled());
     assert.equal(scene.cluster.world.counts.get('snapshot Installed'), 1);
 
-    const before = firstIndex();
-    await write(VALUE_BYTES);
     await scene.until('the cut that was put off', () => firstIndex() > before);
   }));
+
+test('a member of a large store that restarts while more is written than the log holds needs no snapshot', () =>
+  scenario({ founders: 3, machines: 3, maxLogBytes: MAX_LOG_BYTES }, async (scene) => {
+    const leader = scene.leader()!;
+    const away = scene.cluster.machines.find((machine) => machine !== leader)!;
+    const write = writerOf(scene);
+    await write(30 * MAX_LOG_BYTES);
+    await scene.until('all have the store', () => scene.isSettled());
+    away.kill();
+    await write(2 * MAX_LOG_BYTES);
+    away.start();
+    await scene.until('it has caught up', () => scene.isSettled());
+    assert.equal(scene.cluster.world.counts.get('snapshot Installed'), undefined);
+  }));
+
+/** Writes so many bytes through the leader. */
+function writerOf(scene: Scenario): (bytes: number) => Promise<void> {
+  const leader = scene.leader()!;
+  let puts = 0;
+  return async (bytes) => {
+    for (let written = 0; written < bytes; written += VALUE_BYTES) {
+      const put = putOf('key', String(puts++).padEnd(VALUE_BYTES, '.'), 0n);
+      assert.ok('answer' in (await scene.ask(leader, (member) => member.propose(put, { timeoutMs: 5_000 }))));
+    }
+  };
+}

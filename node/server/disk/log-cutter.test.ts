@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Entry, EntryKind, type RaftCore } from '../../raft/types.ts';
+import { type Entry, EntryKind, type PeerProgress, type RaftCore } from '../../raft/types.ts';
 import type { LogPosition } from '../../storage/types.ts';
 import { LogCutter } from './log-cutter.ts';
 
@@ -10,6 +10,7 @@ const DATA_BYTES = 872;
 /** A cutter of a log that is cut above 64,000 bytes and keeps 16,000, and where it was cut. */
 function cutterOf(restored = 0, applied = 0) {
   const at = { firstIndex: 1, applied, covered: Number.POSITIVE_INFINITY, awaitedFrom: Number.POSITIVE_INFINITY };
+  const leading = { storeBytes: 0, peers: [] as Pick<PeerProgress, 'id' | 'state' | 'match' | 'next'>[] };
   const cuts: LogPosition[] = [];
   const flushes: number[] = [];
   const entryAt = (index: number): Entry => ({
@@ -19,7 +20,7 @@ function cutterOf(restored = 0, applied = 0) {
     data: new Uint8Array(DATA_BYTES),
   });
   const raft = {
-    status: () => ({ firstIndex: at.firstIndex }),
+    status: () => ({ id: 1, firstIndex: at.firstIndex, peers: leading.peers }),
     entriesFrom: (index: number) => [entryAt(index)],
     compact: (index: number) => {
       at.firstIndex = index + 1;
@@ -33,6 +34,7 @@ function cutterOf(restored = 0, applied = 0) {
       maxAwaitedLogBytes: 200_000,
       isAwaited: (index) => index >= at.awaitedFrom,
       appliedIndex: () => Math.min(at.applied, at.covered),
+      storeBytes: async () => leading.storeBytes,
       flush: async () => void flushes.push(at.applied),
       cut: async (base) => void cuts.push(base),
       fatal: (error) => assert.fail(String(error)),
@@ -46,7 +48,11 @@ function cutterOf(restored = 0, applied = 0) {
       await new Promise(setImmediate);
     }
   };
-  return { at, cuts, flushes, apply };
+  const tick = async (): Promise<void> => {
+    cutter.tick();
+    await new Promise(setImmediate);
+  };
+  return { at, leading, cuts, flushes, apply, tick };
 }
 
 test('a log that is too long is cut down to its tail, again and again', async () => {
@@ -71,6 +77,19 @@ test('a cut waits until a follower has what it would take away', async () => {
   assert.deepEqual(cuts, [{ index: 85, term: 3 }]);
 });
 
+test('a cut that was put off is made though no entry comes any more, and once', async () => {
+  const { at, cuts, flushes, apply, tick } = cutterOf();
+  at.awaitedFrom = 30;
+  await apply(100);
+  await tick();
+  assert.deepEqual(flushes, []);
+  at.awaitedFrom = Number.POSITIVE_INFINITY;
+  await tick();
+  await tick();
+  assert.deepEqual(flushes, [100]);
+  assert.deepEqual(cuts, [{ index: 84, term: 3 }]);
+});
+
 test('it waits for no follower once the log has all the memory that it may have', async () => {
   const { at, cuts, apply } = cutterOf();
   at.awaitedFrom = 30;
@@ -78,6 +97,44 @@ test('it waits for no follower once the log has all the memory that it may have'
   assert.deepEqual(cuts, []);
   await apply(1);
   assert.deepEqual(cuts, [{ index: 185, term: 3 }]);
+});
+
+test('the log of a large store is kept for a follower that is away, until that lacks a quarter of the store', async () => {
+  const { leading, cuts, flushes, apply } = cutterOf();
+  leading.storeBytes = 400_000;
+  leading.peers = [{ id: 2, state: 'Replicate', match: 30, next: 50 }];
+  await apply(130);
+  assert.deepEqual(cuts, []);
+  assert.equal(flushes.length, 1);
+  await apply(1);
+  assert.deepEqual(cuts, [{ index: 115, term: 3 }]);
+  await apply(49);
+  assert.equal(cuts.length, 2, 'it is not kept for one that needs a snapshot anyway');
+});
+
+test('nor is it kept beyond the memory that it may have, however large the store', async () => {
+  const { leading, cuts, apply } = cutterOf();
+  leading.storeBytes = 1e12;
+  leading.peers = [{ id: 2, state: 'Probe', match: 0, next: 31 }];
+  await apply(230);
+  assert.deepEqual(cuts, []);
+  await apply(1);
+  assert.deepEqual(cuts, [{ index: 215, term: 3 }]);
+});
+
+test('a follower that always lags loses no entry, though another one is given up, and the log is cut no more often', async () => {
+  const { at, leading, cuts, apply } = cutterOf();
+  leading.storeBytes = 1e12;
+  for (let entries = 0; entries < 1000; entries++) {
+    const match = Math.max(0, at.applied - 40);
+    leading.peers = [
+      { id: 2, state: 'Replicate', match, next: at.applied + 1 },
+      { id: 3, state: 'Probe', match: 5, next: 6 },
+    ];
+    await apply(1);
+    assert.ok(at.firstIndex <= match + 1);
+  }
+  assert.ok(cuts.length > 10 && cuts.length <= 1000 / 48, `${cuts.length} cuts`);
 });
 
 test('it is not cut above what a flush covers', async () => {

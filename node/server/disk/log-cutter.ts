@@ -1,7 +1,9 @@
 /**
  * Keeps the log short: when it holds more than its limit, the applied state is flushed and what the flush covers is cut,
- * but for a tail that lets slow followers catch up without a snapshot. For a follower that gets a snapshot the log grows further:
- * a large store takes minutes to arrive, and without what was written meanwhile the follower would need one snapshot after the other.
+ * but for a tail that lets slow followers catch up without a snapshot.
+ *
+ * A large store takes minutes to arrive, so there the log grows further. It does for a follower that gets a snapshot, which would
+ * otherwise need one after the other. And it does for one that restarts or stalls, which would be sent gigabytes for some seconds of writes.
  */
 import type { Entry, RaftCore } from '../../raft/types.ts';
 import type { LogPosition } from '../../storage/types.ts';
@@ -14,6 +16,7 @@ export type LogCutterDependencies = {
   /** Whether a follower that is sent a snapshot, or has just got one, has yet to get entries through this index. */
   readonly isAwaited: (index: number) => boolean;
   readonly appliedIndex: () => number;
+  readonly storeBytes: () => Promise<number>;
   /** Resolves when everything applied before the call is durable. */
   readonly flush: () => Promise<void>;
   /** Cuts the log at the position; the cut is durable when this resolves. */
@@ -23,8 +26,10 @@ export type LogCutterDependencies = {
 
 /** What an entry costs beside its data, on disk and in memory: a log of many small entries must be cut too. */
 const ENTRY_OVERHEAD_BYTES = 128;
-/** At how many places, evenly far from each other, the longest log may be cut. */
+/** At how many places, evenly far from each other, a log of the usual limit may be cut. */
 const PLACES = 64;
+/** A follower that lacks more than this share of the store is better served by a snapshot: the log lies in memory. */
+const MOST_LACKED_SHARE = 1 / 4;
 
 /** A place where the log may be cut: after `index`, through which `bytes` were applied. */
 type Place = { readonly index: number; readonly bytes: number };
@@ -35,6 +40,8 @@ export class LogCutter {
   #appliedBytes = 0;
   #cutBytes = 0;
   #places: readonly Place[] = [];
+  /** The size of the store when a cut was last about to leave a follower behind. */
+  #storeBytes = 0;
   #isCutting = false;
 
   /** @param restored the entries that the log held at start */
@@ -47,13 +54,12 @@ export class LogCutter {
   /** Notes entries that were applied, the last one's index and the size of their data, and cuts a log that is too long. */
   noteApplied(lastIndex: number, entries: number, dataBytes: number): void {
     this.#count(lastIndex, entries, dataBytes);
-    if (this.#appliedBytes - this.#cutBytes <= this.#with.maxLogBytes || this.#isCutting) return;
-    // A flush is dear, and after an entry larger than the limit there may be nothing to cut for a long time.
-    if (this.#placeThrough(lastIndex) === undefined) return;
-    this.#isCutting = true;
-    this.#cut().then(() => {
-      this.#isCutting = false;
-    }, this.#with.fatal);
+    this.#cutIfTooLong(lastIndex);
+  }
+
+  /** Makes up for a cut that was put off. The next entry would do that too, but in a cluster at rest none comes. */
+  tick(): void {
+    this.#cutIfTooLong(this.#with.appliedIndex());
   }
 
   #count(lastIndex: number, entries: number, dataBytes: number): void {
@@ -63,11 +69,22 @@ export class LogCutter {
     this.#places = [...this.#places, { index: lastIndex, bytes: this.#appliedBytes }];
   }
 
+  #cutIfTooLong(lastIndex: number): void {
+    if (this.#appliedBytes - this.#cutBytes <= this.#with.maxLogBytes || this.#isCutting) return;
+    // A flush is dear, and after an entry larger than the limit there may be nothing to cut for a long time.
+    if (this.#placeThrough(lastIndex) === undefined) return;
+    this.#isCutting = true;
+    this.#cut().then(() => {
+      this.#isCutting = false;
+    }, this.#with.fatal);
+  }
+
   async #cut(): Promise<void> {
-    const { raft, appliedIndex, flush, cut } = this.#with;
+    const { raft, appliedIndex, storeBytes, flush, cut } = this.#with;
     // The index is read before the flush, which may not cover what is applied while it runs.
     const coveredIndex = appliedIndex();
     await flush();
+    if (this.#bytesOfLaggards().length > 0) this.#storeBytes = await storeBytes();
     // A snapshot may have taken the place of the log's beginning.
     this.#forgetThrough(raft.status().firstIndex - 1);
     const place = this.#placeThrough(coveredIndex);
@@ -78,14 +95,33 @@ export class LogCutter {
     this.#forgetThrough(index);
   }
 
-  /** The last place up to `lastIndex` where a cut leaves the wanted tail; none while the log may wait for a follower. */
+  /**
+   * The last place up to `lastIndex` where a cut leaves the wanted tail; none while the log may wait for a follower. Limit and tail
+   * count from the slowest follower that the log is kept for, so that one which always lags costs no more flushes than others.
+   */
   #placeThrough(lastIndex: number): Place | undefined {
-    const { logTailBytes, maxAwaitedLogBytes, isAwaited } = this.#with;
-    const place = this.#places.findLast(
-      ({ index, bytes }) => index <= lastIndex && this.#appliedBytes - bytes >= logTailBytes,
-    );
+    const { maxLogBytes, logTailBytes, maxAwaitedLogBytes, isAwaited } = this.#with;
+    const mostLackedBytes = Math.min(maxAwaitedLogBytes, MOST_LACKED_SHARE * this.#storeBytes);
+    const keptFor = this.#bytesOfLaggards().filter((bytes) => this.#appliedBytes - bytes <= mostLackedBytes);
+    const endBytes = Math.min(this.#appliedBytes, ...keptFor);
+    if (endBytes - this.#cutBytes <= maxLogBytes) return undefined;
+    const place = this.#places.findLast(({ index, bytes }) => index <= lastIndex && endBytes - bytes >= logTailBytes);
     const mayWait = this.#appliedBytes - this.#cutBytes <= maxAwaitedLogBytes;
     return place !== undefined && mayWait && isAwaited(place.index) ? undefined : place;
+  }
+
+  /** How far each follower has come that the log can still serve, and the tail could not. */
+  #bytesOfLaggards(): number[] {
+    const { id, firstIndex, peers } = this.#with.raft.status();
+    return (
+      peers
+        .filter((peer) => peer.id !== id)
+        // A new leader knows no match of a member that has not answered yet, as its predecessor that restarts.
+        .map(({ state, match, next }) => (state === 'Probe' ? next - 1 : match))
+        .filter((index) => index >= firstIndex - 1)
+        .map((index) => this.#places.findLast((place) => place.index <= index)?.bytes ?? this.#cutBytes)
+        .filter((bytes) => this.#appliedBytes - bytes > this.#with.logTailBytes)
+    );
   }
 
   #forgetThrough(index: number): void {
