@@ -8,7 +8,11 @@ import { test } from 'node:test';
 type Outcome = { readonly status: number | null; readonly lines: readonly string[]; readonly last: string };
 
 /** The output of `npm test -- node` in a tree that holds these test files. */
-function runTestsOf(files: Record<string, string>, env: Record<string, string> = {}): Outcome {
+function runTestsOf(
+  files: Record<string, string>,
+  env: Record<string, string> = {},
+  args: readonly string[] = ['node'],
+): Outcome {
   const folder = mkdtempSync(path.join(os.tmpdir(), 'quorate-tests-'));
   try {
     for (const [file, content] of Object.entries(files)) {
@@ -19,7 +23,7 @@ function runTestsOf(files: Record<string, string>, env: Record<string, string> =
     const { NODE_TEST_CONTEXT: _, CI: __, ...outer } = process.env;
     const { status, stdout, stderr } = spawnSync(
       process.execPath,
-      [path.join(import.meta.dirname, 'test.ts'), 'node'],
+      [path.join(import.meta.dirname, 'test.ts'), ...args],
       {
         cwd: folder,
         encoding: 'utf8',
@@ -103,6 +107,15 @@ test('under CI a skip fails the run, unless this platform cannot run it', () => 
   assert.equal(runTestsOf(skips, { CI: 'true' }).status, 1);
   const elsewhere = { 'node/a.test.ts': skips['node/a.test.ts'].replace('needs a browser', 'platform: needs Windows') };
   assert.equal(runTestsOf(elsewhere, { CI: 'true' }).status, 0);
+});
+
+test('--no-e2e leaves out the tests on Kubernetes, and nothing else', () => {
+  const files = {
+    'test/cli/a.test.ts': `test('one', () => {});`,
+    'test/e2e/b.test.ts': `test('two', () => {});`,
+    'test/e2e/drain.test.ts': `test('three', () => {});`,
+  };
+  assert.equal(runTestsOf(files, {}, ['test', '--no-e2e']).last, '1 passed, 0 failed, 0 skipped');
 });
 
 test('a run that finds no test fails', () => {

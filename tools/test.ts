@@ -1,6 +1,7 @@
 /**
  * `npm test`: the static checks, then every `*.test.ts`, then one line that sums up.
  * `npm test -- node/raft cli/main.test.ts`: only the tests below these paths, without the checks.
+ * `npm test -- --no-e2e`: all but `test/e2e`, which another machine can run meanwhile.
  * `npm test -- --quick`: the checks, the tests beside the code, and some seeds of the simulation.
  */
 import { compileCacheFolder } from '../cli/compile-cache.ts';
@@ -10,7 +11,8 @@ import { describeTime, runTests, type Totals, withSetup } from './run-tests.ts';
 
 const asked = process.argv.slice(2);
 const isQuick = asked.includes('--quick');
-const paths = isQuick ? ROOMS_WITH_TESTS : asked;
+const named = asked.filter((arg) => arg !== '--no-e2e');
+const paths = isQuick ? ROOMS_WITH_TESTS : named;
 /** Installs the operator before the first of the tests on a cluster, and takes it away after the last. */
 const OPERATOR = 'test/e2e/operator.ts';
 /** How many files are named at the end with their times. */
@@ -22,10 +24,12 @@ process.env['NODE_COMPILE_CACHE'] ??= compileCacheFolder;
 // Copies of the tree, which some tests make, find what was compiled by its path from the cache's folder.
 process.env['NODE_COMPILE_CACHE_PORTABLE'] ??= '1';
 
-const first = isQuick ? [...checks, shortSimulation] : asked.length === 0 ? checks : [];
+const first = isQuick ? [...checks, shortSimulation] : named.length === 0 ? checks : [];
 if (!(await runChecks(first))) process.exit(1);
 
-const { local, endToEnd, endToEndAlone } = findTests(paths);
+const found = findTests(paths);
+const { local } = found;
+const { endToEnd, endToEndAlone } = asked.includes('--no-e2e') ? { endToEnd: [], endToEndAlone: [] } : found;
 if (local.length + endToEnd.length + endToEndAlone.length === 0) {
   console.error(`no test found${paths.length > 0 ? ` below ${paths.join(', ')}` : ''}`);
   process.exit(1);
