@@ -14,7 +14,7 @@ export const memberNodeFlags: readonly string[] = [
 export const memberEnvironment: Readonly<Record<string, string>> = {
   MALLOC_ARENA_MAX: '2',
   // Unless these two are set, glibc raises both to the largest piece that was freed once: a segment of the log, which
-  // it then never gives back. The largest values stay below them: otherwise each copy of one would get new pages from the kernel.
+  // it then never gives back. The largest values of the default limit stay below them: otherwise each copy of one would get new pages from the kernel.
   MALLOC_MMAP_THRESHOLD_: String(2 * 2 ** 20),
   MALLOC_TRIM_THRESHOLD_: String(16 * 2 ** 20),
   // The cache serves from the first file on: the code that strips types takes 15 MiB, and is not loaded for cached

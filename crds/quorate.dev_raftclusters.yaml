@@ -313,7 +313,7 @@ spec:
                       type: string
                       pattern: ^[0-9]+(\.[0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$
                     maxLogSize:
-                      description: The log is cut when it holds more than this. It is in memory, too.
+                      description: The log is cut when it holds more than this. It is in memory, too. A leader keeps more for a member that lags or is away.
                       default: 16Mi
                       maxLength: 20
                       x-kubernetes-validations:

@@ -290,7 +290,7 @@ export const membersDashboard: Dashboard = {
         graph(
           'Log',
           'bytes',
-          'What is kept of it; it is cut at the limit of the settings.',
+          'What is kept of it; it is cut at the limit of the settings. A leader keeps more for a member that lags or is away.',
           query(MEMBER, series('quorate_log_size_bytes')),
         ),
         graph(

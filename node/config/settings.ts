@@ -180,7 +180,7 @@ const shape = {
 
   maxLogBytes: always(sizeBytes('1MiB', '64GiB'), 'Disk', 'max-log-size', '16MiB', {
     placeholder: 'SIZE',
-    help: 'The log is cut when it holds more than this.',
+    help: 'The log is cut when it holds more than this. A leader keeps more for a member that lags or is away.',
   }),
   logTailBytes: always(sizeBytes('0', '64GiB'), 'Disk', 'log-tail-size', '4MiB', {
     placeholder: 'SIZE',

@@ -155,6 +155,7 @@ function agreementParts(
       isAwaited: (index): boolean => snapshots.isAwaited(index),
       appliedIndex: () => state.appliedIndex,
       storeBytes: async () => (await folder.engine?.sizeBytes()) ?? 0,
+      isSpaceLow: () => space.isLow,
       flush: () => state.flush(),
       cut: (base) => log.cut(base),
       fatal,

@@ -97,7 +97,9 @@ const config = z
       .describe('Largest value or transaction.'),
     maxLogSize: quantityBetween('config.maxLogSize', '1Mi', '64Gi')
       .default('16Mi')
-      .describe('The log is cut when it holds more than this. It is in memory, too.'),
+      .describe(
+        'The log is cut when it holds more than this. It is in memory, too. A leader keeps more for a member that lags or is away.',
+      ),
     minFreeSpace: quantityBetween('config.minFreeSpace', '0', '512Gi')
       .optional()
       .describe(

@@ -11,7 +11,8 @@ export type Encoding = 'identity' | 'gzip';
 
 const HEAD_BYTES = 5;
 const COMPRESSED = 1;
-const BELIEVED_FACTOR = 8;
+/** The room for a message is at most so many times what has arrived of it: five bytes of a head must not take megabytes of the budget. */
+const MAX_GROWTH_FACTOR = 8;
 const EMPTY = Buffer.alloc(0);
 
 /** The message in a chunk that is exactly one message, as most are; null when it takes a `MessageReader` to tell. */
@@ -50,7 +51,7 @@ export class MessageReader {
     }
     const left = this.#end - this.#start;
     const hasRoom = this.#isOwn && this.#end + chunk.length <= this.#bytes.length;
-    if (!hasRoom) this.#moveTo(Math.max(left + chunk.length, this.#roomAfter(left)));
+    if (!hasRoom) this.#moveTo(Math.max(left + chunk.length, this.#roomFor(left)));
     this.#end += chunk.copy(this.#bytes, this.#end);
   }
 
@@ -96,13 +97,10 @@ export class MessageReader {
     this.#change(0);
   }
 
-  /**
-   * How much room to make when so many bytes fill it. What a head announces is believed only once an eighth of it is here: five
-   * bytes must not take megabytes of the budget.
-   */
-  #roomAfter(bytes: number): number {
+  /** The room for a message of which so many bytes are here: all that it announces as soon as that is allowed, so that it is copied less. */
+  #roomFor(bytes: number): number {
     const announced = bytes < HEAD_BYTES ? 0 : HEAD_BYTES + this.#bytes.readUInt32BE(this.#start + 1);
-    return announced > bytes && announced <= BELIEVED_FACTOR * bytes ? announced : 2 * bytes;
+    return announced > bytes && announced <= MAX_GROWTH_FACTOR * bytes ? announced : 2 * bytes;
   }
 
   #moveTo(bytes: number): void {

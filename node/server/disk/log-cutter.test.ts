@@ -10,7 +10,11 @@ const DATA_BYTES = 872;
 /** A cutter of a log that is cut above 64,000 bytes and keeps 16,000, and where it was cut. */
 function cutterOf(restored = 0, applied = 0) {
   const at = { firstIndex: 1, applied, covered: Number.POSITIVE_INFINITY, awaitedFrom: Number.POSITIVE_INFINITY };
-  const leading = { storeBytes: 0, peers: [] as Pick<PeerProgress, 'id' | 'state' | 'match' | 'next'>[] };
+  const leading = {
+    storeBytes: 0,
+    isSpaceLow: false,
+    peers: [] as Pick<PeerProgress, 'id' | 'state' | 'match' | 'next'>[],
+  };
   const cuts: LogPosition[] = [];
   const flushes: number[] = [];
   const entryAt = (index: number): Entry => ({
@@ -35,6 +39,7 @@ function cutterOf(restored = 0, applied = 0) {
       isAwaited: (index) => index >= at.awaitedFrom,
       appliedIndex: () => Math.min(at.applied, at.covered),
       storeBytes: async () => leading.storeBytes,
+      isSpaceLow: () => leading.isSpaceLow,
       flush: async () => void flushes.push(at.applied),
       cut: async (base) => void cuts.push(base),
       fatal: (error) => assert.fail(String(error)),
@@ -104,15 +109,28 @@ test('the log of a large store is kept for a follower that is away, until that l
   leading.storeBytes = 400_000;
   leading.peers = [{ id: 2, state: 'Replicate', match: 30, next: 50 }];
   await apply(130);
-  assert.deepEqual(cuts, []);
-  assert.equal(flushes.length, 1);
+  assert.deepEqual(flushes, []);
   await apply(1);
   assert.deepEqual(cuts, [{ index: 115, term: 3 }]);
   await apply(49);
   assert.equal(cuts.length, 2, 'it is not kept for one that needs a snapshot anyway');
 });
 
-test('nor is it kept beyond the memory that it may have, however large the store', async () => {
+test('it is given up when the disk is low or the store has shrunk, though no entry comes any more', async () => {
+  for (const change of [{ isSpaceLow: true }, { storeBytes: 100_000 }]) {
+    const { leading, cuts, apply, tick } = cutterOf();
+    leading.storeBytes = 400_000;
+    leading.peers = [{ id: 2, state: 'Replicate', match: 30, next: 50 }];
+    await apply(100);
+    await tick();
+    assert.deepEqual(cuts, []);
+    Object.assign(leading, change);
+    await tick();
+    assert.deepEqual(cuts, [{ index: 84, term: 3 }]);
+  }
+});
+
+test('it is not kept beyond the memory that it may have, however large the store', async () => {
   const { leading, cuts, apply } = cutterOf();
   leading.storeBytes = 1e12;
   leading.peers = [{ id: 2, state: 'Probe', match: 0, next: 31 }];

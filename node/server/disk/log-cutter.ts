@@ -17,6 +17,7 @@ export type LogCutterDependencies = {
   readonly isAwaited: (index: number) => boolean;
   readonly appliedIndex: () => number;
   readonly storeBytes: () => Promise<number>;
+  readonly isSpaceLow: () => boolean;
   /** Resolves when everything applied before the call is durable. */
   readonly flush: () => Promise<void>;
   /** Cuts the log at the position; the cut is durable when this resolves. */
@@ -40,7 +41,7 @@ export class LogCutter {
   #appliedBytes = 0;
   #cutBytes = 0;
   #places: readonly Place[] = [];
-  /** The size of the store when a cut was last about to leave a follower behind. */
+  /** The size of the store when it was last asked for, which it is while a follower lags. */
   #storeBytes = 0;
   #isCutting = false;
 
@@ -54,12 +55,12 @@ export class LogCutter {
   /** Notes entries that were applied, the last one's index and the size of their data, and cuts a log that is too long. */
   noteApplied(lastIndex: number, entries: number, dataBytes: number): void {
     this.#count(lastIndex, entries, dataBytes);
-    this.#cutIfTooLong(lastIndex);
+    if (this.#isCutDue && this.#placeThrough(lastIndex) !== undefined) this.#beginCut();
   }
 
   /** Makes up for a cut that was put off. The next entry would do that too, but in a cluster at rest none comes. */
   tick(): void {
-    this.#cutIfTooLong(this.#with.appliedIndex());
+    if (this.#isCutDue) this.#beginCut();
   }
 
   #count(lastIndex: number, entries: number, dataBytes: number): void {
@@ -69,10 +70,11 @@ export class LogCutter {
     this.#places = [...this.#places, { index: lastIndex, bytes: this.#appliedBytes }];
   }
 
-  #cutIfTooLong(lastIndex: number): void {
-    if (this.#appliedBytes - this.#cutBytes <= this.#with.maxLogBytes || this.#isCutting) return;
-    // A flush is dear, and after an entry larger than the limit there may be nothing to cut for a long time.
-    if (this.#placeThrough(lastIndex) === undefined) return;
+  get #isCutDue(): boolean {
+    return this.#appliedBytes - this.#cutBytes > this.#with.maxLogBytes && !this.#isCutting;
+  }
+
+  #beginCut(): void {
     this.#isCutting = true;
     this.#cut().then(() => {
       this.#isCutting = false;
@@ -81,10 +83,12 @@ export class LogCutter {
 
   async #cut(): Promise<void> {
     const { raft, appliedIndex, storeBytes, flush, cut } = this.#with;
+    if (this.#positionsOfLaggards().length > 0) this.#storeBytes = await storeBytes();
     // The index is read before the flush, which may not cover what is applied while it runs.
     const coveredIndex = appliedIndex();
+    // A flush is dear, and after an entry larger than the limit there may be nothing to cut for a long time.
+    if (this.#placeThrough(coveredIndex) === undefined) return;
     await flush();
-    if (this.#bytesOfLaggards().length > 0) this.#storeBytes = await storeBytes();
     // A snapshot may have taken the place of the log's beginning.
     this.#forgetThrough(raft.status().firstIndex - 1);
     const place = this.#placeThrough(coveredIndex);
@@ -100,9 +104,10 @@ export class LogCutter {
    * count from the slowest follower that the log is kept for, so that one which always lags costs no more flushes than others.
    */
   #placeThrough(lastIndex: number): Place | undefined {
-    const { maxLogBytes, logTailBytes, maxAwaitedLogBytes, isAwaited } = this.#with;
-    const mostLackedBytes = Math.min(maxAwaitedLogBytes, MOST_LACKED_SHARE * this.#storeBytes);
-    const keptFor = this.#bytesOfLaggards().filter((bytes) => this.#appliedBytes - bytes <= mostLackedBytes);
+    const { maxLogBytes, logTailBytes, maxAwaitedLogBytes, isAwaited, isSpaceLow } = this.#with;
+    // A low disk refuses writes, so no follower would ever come to lack enough to be given up.
+    const mostLackedBytes = isSpaceLow() ? 0 : Math.min(maxAwaitedLogBytes, MOST_LACKED_SHARE * this.#storeBytes);
+    const keptFor = this.#positionsOfLaggards().filter((bytes) => this.#appliedBytes - bytes <= mostLackedBytes);
     const endBytes = Math.min(this.#appliedBytes, ...keptFor);
     if (endBytes - this.#cutBytes <= maxLogBytes) return undefined;
     const place = this.#places.findLast(({ index, bytes }) => index <= lastIndex && endBytes - bytes >= logTailBytes);
@@ -110,13 +115,14 @@ export class LogCutter {
     return place !== undefined && mayWait && isAwaited(place.index) ? undefined : place;
   }
 
-  /** How far each follower has come that the log can still serve, and the tail could not. */
-  #bytesOfLaggards(): number[] {
+  /** How far each follower has come, in bytes, that the log can still serve and the tail could not. */
+  #positionsOfLaggards(): number[] {
     const { id, firstIndex, peers } = this.#with.raft.status();
     return (
       peers
         .filter((peer) => peer.id !== id)
-        // A new leader knows no match of a member that has not answered yet, as its predecessor that restarts.
+        // A new leader knows no match of a member that has not answered yet, such as the old leader while it restarts. So
+        // it also keeps its log, once, for a member that has long been dead.
         .map(({ state, match, next }) => (state === 'Probe' ? next - 1 : match))
         .filter((index) => index >= firstIndex - 1)
         .map((index) => this.#places.findLast((place) => place.index <= index)?.bytes ?? this.#cutBytes)
