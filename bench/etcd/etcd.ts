@@ -12,7 +12,7 @@ export const etcd: System = {
 const program: Program = {
   launch: (place, founders, { tls }) => {
     const scheme = schemeOf(tls);
-    const peerUrl = ({ peer }: Place): string => `${scheme}://${peer}`;
+    const peerUrl = ({ advertisedPeer }: Place): string => `${scheme}://${advertisedPeer}`;
     const isFounder = founders.includes(place);
     const all = isFounder ? founders : [...founders, place];
     const args = [
@@ -20,7 +20,7 @@ const program: Program = {
       `--data-dir=${place.folder}`,
       `--listen-client-urls=${scheme}://${place.client}`,
       `--advertise-client-urls=${scheme}://${place.client}`,
-      `--listen-peer-urls=${peerUrl(place)}`,
+      `--listen-peer-urls=${scheme}://${place.peer}`,
       `--initial-advertise-peer-urls=${peerUrl(place)}`,
       `--initial-cluster=${all.map((each) => `${each.name}=${peerUrl(each)}`).join(',')}`,
       `--initial-cluster-state=${isFounder ? 'new' : 'existing'}`,
@@ -35,11 +35,11 @@ const program: Program = {
     }
     return spawn('etcd', args, { stdio: 'ignore' });
   },
-  announce: async (cluster, { peer }, { tls }) => {
+  announce: async (cluster, { advertisedPeer }, { tls }) => {
     // etcd refuses it while one of its members has been connected for less than five seconds.
     await until('etcd to take one more member', async () =>
       withClient(await leaderOf(cluster), (client) =>
-        client.cluster.memberAdd({ peerURLs: [`${schemeOf(tls)}://${peer}`] }),
+        client.cluster.memberAdd({ peerURLs: [`${schemeOf(tls)}://${advertisedPeer}`] }),
       ).catch(() => null),
     );
   },

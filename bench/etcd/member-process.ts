@@ -28,6 +28,8 @@ export type RunningCluster = {
 export type StartOptions = {
   /** The most that the heap of each member may grow to, where the system has such a limit; absent: its default. */
   readonly heapMiB?: number;
+  /** The time that a message takes from one member to another and back; absent: they are as near as loopback. */
+  readonly roundTripMs?: number;
   /** The certificate that all members show to clients and to each other, and its authority; absent: no TLS. */
   readonly tls?: { readonly certPath: string; readonly keyPath: string; readonly caPath: string };
 };

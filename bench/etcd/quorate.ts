@@ -20,6 +20,7 @@ const program: Program = {
       `--data-dir=${place.folder}`,
       `--listen-client=${place.client}`,
       `--listen-peer=${place.peer}`,
+      `--advertise-peer=${place.advertisedPeer}`,
       founders.includes(place)
         ? `--initial-cluster=${founders.map((each) => `${each.name}=${urlOf(each)}`).join(',')}`
         : `--join=${founders.map(urlOf).join(',')}`,

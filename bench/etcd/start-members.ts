@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../test/free-ports.ts';
 import { endProcess } from '../../test/processes/end-process.ts';
+import { type DelayLine, openDelayLine } from './delay-line.ts';
 import { leaderOf, type MemberProcess, type RunningCluster, type StartOptions } from './member-process.ts';
 
 const SIZE = 3;
@@ -15,6 +16,8 @@ export type Place = {
   readonly folder: string;
   readonly client: string;
   readonly peer: string;
+  /** Where the other members reach it. */
+  readonly advertisedPeer: string;
 };
 
 export type Program = {
@@ -29,8 +32,17 @@ export type Program = {
 
 export async function startMembers(program: Program, options: StartOptions): Promise<RunningCluster> {
   const folder = await mkdtemp(join(tmpdir(), 'members-'));
+  const lines: DelayLine[] = [];
+  const freePlace = async (n: number): Promise<Place> => {
+    const port = await freePorts(3);
+    const { roundTripMs } = options;
+    if (roundTripMs !== undefined) lines.push(await openDelayLine(port + 2, port + 1, roundTripMs / 2));
+    const name = `m${n + 1}`;
+    const [client, peer, line] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`, `127.0.0.1:${port + 2}`];
+    return { name, folder: join(folder, name), client, peer, advertisedPeer: roundTripMs === undefined ? peer : line };
+  };
   const founders: Place[] = [];
-  for (let n = 0; n < SIZE; n++) founders.push(await freePlace(folder, n));
+  for (let n = 0; n < SIZE; n++) founders.push(await freePlace(n));
   const start = (place: Place): MemberProcess => {
     let process = program.launch(place, founders, options);
     return {
@@ -46,13 +58,14 @@ export async function startMembers(program: Program, options: StartOptions): Pro
   const cluster: RunningCluster = {
     members,
     add: async () => {
-      const place = await freePlace(folder, members.length);
+      const place = await freePlace(members.length);
       await program.announce(cluster, place, options);
       members.push(start(place));
       return members.at(-1)!;
     },
     stop: async () => {
       await Promise.all(members.map((member) => endProcess(member.process())));
+      for (const line of lines) line.close();
       await rm(folder, { recursive: true, force: true });
     },
   };
@@ -63,10 +76,4 @@ export async function startMembers(program: Program, options: StartOptions): Pro
     throw error;
   }
   return cluster;
-}
-
-async function freePlace(folder: string, n: number): Promise<Place> {
-  const port = await freePorts(2);
-  const name = `m${n + 1}`;
-  return { name, folder: join(folder, name), client: `127.0.0.1:${port}`, peer: `127.0.0.1:${port + 1}` };
 }

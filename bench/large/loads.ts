@@ -3,6 +3,7 @@ import type { Load } from './load.ts';
 import { compaction } from './loads/compaction.ts';
 import { connections } from './loads/connections.ts';
 import { deletePrefix, deletePrefixInSmallContainer } from './loads/delete-prefix.ts';
+import { farMembers } from './loads/far-members.ts';
 import { fill } from './loads/fill.ts';
 import { firstReads } from './loads/first-reads.ts';
 import { join } from './loads/join.ts';
@@ -31,6 +32,7 @@ export const largeLoads: readonly Load[] = [
   largeValues,
   listedPrefixes,
   restartAll,
+  farMembers,
   watches,
   connections,
   limits,

@@ -27,6 +27,7 @@ const sizes: Readonly<Record<string, number>> = {
   'large-values': 4,
   'listed-prefixes': 5,
   'restart-all': 100,
+  'far-members': 200,
   watches: 2000,
   connections: 100,
   limits: 1,

@@ -1,5 +1,6 @@
 /** Deletes many small keys with one request, as `etcdctl del --prefix` does, while others write and read. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { WatchStream } from '../../client/watch-stream.ts';
 import { leaderOf, type StartOptions } from '../../etcd/member-process.ts';
 import type { Load } from '../load.ts';
 import { peakMiBDuring, secondsSince, waitFor, withClients } from '../members.ts';
@@ -26,6 +27,12 @@ function loadOf(name: string, setting: string, members: StartOptions): Load {
       await fillStore(cluster, { keys, keyOf, valueBytes: () => VALUE_BYTES });
       const leader = await leaderOf(cluster);
       await withClients([leader, ...cluster.members], async ([client, ...all]) => {
+        const watch = { isCreated: false, isTold: false };
+        new WatchStream(client!, ({ created, events }) => {
+          watch.isCreated ||= created;
+          watch.isTold ||= events.length > 0;
+        }).watch(1, { key: Buffer.from(keyOf(keys - 1)) });
+        await waitFor(cluster, 'a watch of the last key', async () => watch.isCreated || null);
         const startedMs = performance.now();
         const deleteAll = async (): Promise<void> => {
           // The request may time out, and is carried out all the same: all keys go together, so one tells of all.
@@ -36,9 +43,12 @@ function loadOf(name: string, setting: string, members: StartOptions): Load {
             await sleep(ASK_AGAIN_MS);
             return null;
           });
+          report('time until they are gone', secondsSince(startedMs), 's');
+          // A member may answer first and make the events afterwards: others must be served then, too.
+          await waitFor(cluster, 'the event of the last key', async () => watch.isTold || null);
+          report('time until a watch of the last key is told', secondsSince(startedMs), 's');
         };
         const peakMiB = await peakMiBDuring(cluster.members, () => besideOthers(leader, report, deleteAll));
-        report('time until they are gone', secondsSince(startedMs), 's');
         report('most resident memory meanwhile', peakMiB, 'MiB');
         const left = await Promise.all(all.map((each) => each.count(KEYS_PREFIX)));
         if (left.some((count) => count > 0)) throw new Error(`the members still have ${left.join(', ')} keys`);
