@@ -84,10 +84,10 @@ export class LogCutter {
   async #cut(): Promise<void> {
     const { raft, appliedIndex, storeBytes, flush, cut } = this.#with;
     if (this.#positionsOfLaggards().length > 0) this.#storeBytes = await storeBytes();
+    // A flush is dear, and after an entry larger than the limit there may be nothing to cut for a long time.
+    if (this.#placeThrough(appliedIndex()) === undefined) return;
     // The index is read before the flush, which may not cover what is applied while it runs.
     const coveredIndex = appliedIndex();
-    // A flush is dear, and after an entry larger than the limit there may be nothing to cut for a long time.
-    if (this.#placeThrough(coveredIndex) === undefined) return;
     await flush();
     // A snapshot may have taken the place of the log's beginning.
     this.#forgetThrough(raft.status().firstIndex - 1);
