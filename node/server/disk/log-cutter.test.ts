@@ -104,6 +104,15 @@ test('it waits for no follower once the log has all the memory that it may have'
   assert.deepEqual(cuts, [{ index: 185, term: 3 }]);
 });
 
+test('it waits for no snapshot when the disk is low', async () => {
+  const { at, leading, cuts, apply, tick } = cutterOf();
+  at.awaitedFrom = 30;
+  await apply(100);
+  leading.isSpaceLow = true;
+  await tick();
+  assert.deepEqual(cuts, [{ index: 84, term: 3 }]);
+});
+
 test('the log of a large store is kept for a follower that is away, until that lacks a quarter of the store', async () => {
   const { leading, cuts, flushes, apply } = cutterOf();
   leading.storeBytes = 400_000;

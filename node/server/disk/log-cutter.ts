@@ -105,13 +105,14 @@ export class LogCutter {
    */
   #placeThrough(lastIndex: number): Place | undefined {
     const { maxLogBytes, logTailBytes, maxAwaitedLogBytes, isAwaited, isSpaceLow } = this.#with;
-    // A low disk refuses writes, so no follower would ever come to lack enough to be given up.
-    const mostLackedBytes = isSpaceLow() ? 0 : Math.min(maxAwaitedLogBytes, MOST_LACKED_SHARE * this.#storeBytes);
+    // A low disk refuses writes, so the log would never grow enough for a follower to be given up.
+    const mostKeptBytes = isSpaceLow() ? 0 : maxAwaitedLogBytes;
+    const mostLackedBytes = Math.min(mostKeptBytes, MOST_LACKED_SHARE * this.#storeBytes);
     const keptFor = this.#positionsOfLaggards().filter((bytes) => this.#appliedBytes - bytes <= mostLackedBytes);
     const endBytes = Math.min(this.#appliedBytes, ...keptFor);
     if (endBytes - this.#cutBytes <= maxLogBytes) return undefined;
     const place = this.#places.findLast(({ index, bytes }) => index <= lastIndex && endBytes - bytes >= logTailBytes);
-    const mayWait = this.#appliedBytes - this.#cutBytes <= maxAwaitedLogBytes;
+    const mayWait = this.#appliedBytes - this.#cutBytes <= mostKeptBytes;
     return place !== undefined && mayWait && isAwaited(place.index) ? undefined : place;
   }
 
