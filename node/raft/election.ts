@@ -112,14 +112,14 @@ function mayVoteFor(core: Core, request: VoteRequest): boolean {
 }
 
 /**
- * Whether this pre-candidate gives up in favour of the one that asks. When a leader's connections break, all its
- * followers ask at nearly the same time. Two that get each other's pre-votes would both become candidates, split the
+ * Whether this pre-candidate gives up in favour of the one that asks. When a leader's connections break, or all members
+ * start, they ask at nearly the same time. Two that get each other's pre-votes would both become candidates, split the
  * votes and wait an election timeout: so one of them steps back. It does not after a timeout: a candidate whose answers
  * never arrive could then hold the other back for ever.
  */
 function yieldsTo(core: Core, request: VoteRequest): boolean {
   const { state, log } = core;
-  if (state.role !== 'PreCandidate' || state.reason !== 'LeaderLost') return false;
+  if (state.role !== 'PreCandidate' || (state.reason !== 'LeaderLost' && state.reason !== 'Start')) return false;
   const isAhead = request.lastTerm > log.lastTerm || request.lastIndex > log.lastIndex;
   return isAhead || request.from < core.id;
 }

@@ -329,6 +329,14 @@ test('followers that lose their leader in the same moment do not split the votes
   );
 });
 
+test('members that start in the same moment do not split the votes', () => {
+  const cluster = new Cluster(THREE);
+  cluster.crash(1);
+  for (const id of [2, 3]) cluster.member(id).raft.campaign('Start');
+  cluster.settle();
+  assert.equal(cluster.leader()?.id, 2);
+});
+
 test('of two that lose their leader in the same moment the one with the longer log is elected', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);

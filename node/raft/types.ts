@@ -177,7 +177,7 @@ export type Output = {
 
 export type Role = 'Follower' | 'PreCandidate' | 'Candidate' | 'Leader';
 
-export type ElectionReason = 'Timeout' | 'LeaderLost' | 'Transfer' | 'Single';
+export type ElectionReason = 'Timeout' | 'LeaderLost' | 'Start' | 'Transfer' | 'Single';
 
 export type RaftEvent =
   | { readonly kind: 'RoleChanged'; readonly role: Role; readonly term: number; readonly leader: MemberId }

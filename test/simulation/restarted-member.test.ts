@@ -45,6 +45,32 @@ test('a member that comes back alone shows what it has, once it is certain that 
     assert.ok(world.nowMs - askedMs < 4 * ELECTION_TIMEOUT_MS, `${world.nowMs - askedMs} ms`);
   }));
 
+for (const count of [2, 3]) {
+  test(`${count} of 3 members that come back at once have a leader before an election timeout has passed`, () =>
+    scenario(SIZE, async (scene) => {
+      const { machines, world } = scene.cluster;
+      await write(scene, 5);
+      for (const machine of machines) machine.kill();
+      const startedMs = world.nowMs;
+      for (const machine of machines.slice(0, count)) machine.start();
+      await scene.until('a leader', () => scene.leader() !== null);
+      assert.ok(world.nowMs - startedMs < ELECTION_TIMEOUT_MS, `${world.nowMs - startedMs} ms`);
+    }));
+}
+
+test('a follower that comes back to its leader asks nobody for votes', () =>
+  scenario(SIZE, async (scene) => {
+    const { machines, world } = scene.cluster;
+    const before = world.counts.get('ElectionStarted');
+    assert.ok(before !== undefined);
+    const restarted = machines.find((machine) => machine !== scene.leader())!;
+    restarted.kill();
+    restarted.start();
+    await scene.sleep(3 * ELECTION_TIMEOUT_MS);
+    assert.ok(scene.isSettled());
+    assert.equal(world.counts.get('ElectionStarted'), before);
+  }));
+
 test('all members that come back at once find each other, and then show all that was committed', () =>
   scenario(SIZE, async (scene) => {
     const committed = await write(scene, 50);

@@ -34,14 +34,15 @@ export type ConnectionsDependencies = {
 };
 
 /**
- * When their leader's connection breaks, followers ask for votes at random moments within this time, so that they
- * seldom collide.
+ * Members that miss a leader at the same moment ask for votes at random moments within this time, so that they seldom
+ * collide.
  */
-const LEADER_LOST_SPREAD_MS = 50;
+const CAMPAIGN_SPREAD_MS = 50;
 
 export class Connections {
   readonly #with: ConnectionsDependencies;
   readonly #refusals: RefusalLog;
+  #termAtStart = 0;
   #isClosed = false;
 
   constructor(dependencies: ConnectionsDependencies) {
@@ -54,7 +55,8 @@ export class Connections {
    * @param membership the newest that this member knows
    */
   async open(membership: Membership | null): Promise<void> {
-    const { clusterId, self, incarnation, network, options, events } = this.#with;
+    const { clusterId, self, incarnation, network, raft, options, events } = this.#with;
+    this.#termAtStart = raft.term;
     const hello = {
       clusterId,
       memberId: self,
@@ -101,10 +103,14 @@ export class Connections {
   }
 
   #connected(peer: MemberId): void {
-    this.#with.observer.log('info', 'peer_connected', { peer });
-    this.#with.events.connected(peer);
-    this.#with.raft.reportReachable(peer);
-    this.#with.schedule();
+    const { raft, options, events, observer, schedule } = this.#with;
+    observer.log('info', 'peer_connected', { peer });
+    events.connected(peer);
+    raft.reportReachable(peer);
+    // A leader greets a member as soon as it is connected. Where none does, all members have started anew, and the
+    // election timeout would be waited for in vain.
+    if (raft.leader === NO_MEMBER) this.#campaignSoon('Start', this.#termAtStart, options.timing.heartbeatIntervalMs);
+    schedule();
   }
 
   #disconnected(from: MemberId, isDeliberate: boolean): void {
@@ -120,13 +126,17 @@ export class Connections {
   }
 
   #leaderLost(leader: MemberId): void {
-    const { raft, clock, random, schedule } = this.#with;
+    const { raft } = this.#with;
     raft.forgetLeader(leader);
-    const { term } = raft;
-    clock.after(random() * LEADER_LOST_SPREAD_MS, () => {
+    this.#campaignSoon('LeaderLost', raft.term, 0);
+  }
+
+  #campaignSoon(reason: 'Start' | 'LeaderLost', term: number, delayMs: number): void {
+    const { raft, clock, random, schedule } = this.#with;
+    clock.after(delayMs + random() * CAMPAIGN_SPREAD_MS, () => {
       // A later term means that another member campaigned and got votes: campaigning now could depose the new leader.
       if (this.#isClosed || raft.leader !== NO_MEMBER || raft.term !== term) return;
-      raft.campaign('LeaderLost');
+      raft.campaign(reason);
       schedule();
     });
   }
