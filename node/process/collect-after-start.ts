@@ -8,12 +8,23 @@ import { exposeCollector } from './collector.ts';
 
 /** How long to wait until everything that runs only once is over. */
 const DELAY_MS = 500;
+/** A process whose event loop works for more than this share of the time does not rest. */
+const MOST_UTILIZATION_AT_REST = 0.25;
+/** A member that has not come to rest by then has a load, under which V8 collects by itself. */
+const MOST_LOOKS = 10;
 
-/** Collects garbage each time that the member begins to serve. */
+/** Collects garbage each time that the member begins to serve, unless clients would wait for that. */
 export function collectAfterStart(member: Pick<Member, 'onEvent'>, isServing: boolean): void {
-  const collect = (): void => void setTimeout(() => exposeCollector()(), DELAY_MS).unref();
-  if (isServing) collect();
+  if (isServing) collectAtRest(MOST_LOOKS);
   member.onEvent((event) => {
-    if (event.kind === 'StateChanged' && event.state === 'Member') collect();
+    if (event.kind === 'StateChanged' && event.state === 'Member') collectAtRest(MOST_LOOKS);
   });
+}
+
+function collectAtRest(looks: number): void {
+  const before = performance.eventLoopUtilization();
+  setTimeout(() => {
+    if (performance.eventLoopUtilization(before).utilization <= MOST_UTILIZATION_AT_REST) exposeCollector()();
+    else if (looks > 1) collectAtRest(looks - 1);
+  }, DELAY_MS).unref();
 }
