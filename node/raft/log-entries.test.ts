@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { exposeCollector } from '../process/collector.ts';
 import { LogEntries } from './log-entries.ts';
 import { type Entry, EntryKind } from './types.ts';
 
@@ -77,3 +78,35 @@ test('entries of many terms take no more memory than they weigh', () => {
   assert.ok(bytes <= 1 << 20, `${bytes} bytes`);
   for (const index of [1, 2, 2048, 2049, terms]) assert.equal(held.termAt(index), index);
 });
+
+const KIB = 1024;
+const wasteful: Readonly<Record<string, (index: number) => Uint8Array>> = {
+  'entries of which a block holds one': (index) => Buffer.alloc(33 * KIB, index),
+  'small entries between large ones': (index) => Buffer.alloc(index % 2 === 0 ? 65 * KIB : 10, index),
+  'large entries in larger buffers': (index) => Buffer.alloc(500 * KIB, index).subarray(0, 100 * KIB),
+};
+
+for (const [what, dataOf] of Object.entries(wasteful)) {
+  test(`${what} take little more memory than their data`, async () => {
+    const before = await bufferBytes();
+    const held = new LogEntries(0);
+    let dataBytes = 0;
+    for (const index of range(1, 100)) {
+      held.push(entryOf(index, { data: dataOf(index) }));
+      dataBytes += held.at(index)!.data.length;
+      held.pack(index);
+    }
+    const bytes = (await bufferBytes()) - before;
+    assert.ok(bytes > dataBytes / 2 && bytes < 1.2 * dataBytes, `${bytes} bytes for ${dataBytes}`);
+    for (const index of range(1, 100)) assert.equal(Buffer.compare(held.at(index)!.data, dataOf(index)), 0);
+  });
+}
+
+async function bufferBytes(): Promise<number> {
+  // Buffers are freed once their finalizers have run, in a later turn.
+  for (let n = 0; n < 3; n += 1) {
+    exposeCollector()();
+    await new Promise(setImmediate);
+  }
+  return process.memoryUsage().arrayBuffers;
+}

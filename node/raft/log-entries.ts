@@ -92,7 +92,9 @@ export class LogEntries {
   }
 
   #pack(entry: Entry): void {
-    if (this.#packed.at(-1)?.add(entry)) return;
+    const last = this.#packed.at(-1);
+    if (last?.add(entry)) return;
+    last?.trim();
     const isLarge = entry.data.length > BLOCK_BYTES;
     const block = isLarge ? new Block(ownMemoryOf(entry.data)) : (this.#free.pop() ?? new Block());
     block.begin(entry);
@@ -118,10 +120,12 @@ const BLOCK_BYTES = 64 * 1024;
 const ENTRIES_PER_BLOCK = BLOCK_BYTES / ENTRY_OVERHEAD_BYTES;
 /** 16 MiB, as much as a log is long before it is cut. */
 const MAX_FREE_BLOCKS = 256;
+/** The log is limited by the weight of its entries, so no memory is kept of which they use less than this share. */
+const LEAST_USED_SHARE = 7 / 8;
 
-/** Large data as it is, or a copy where it would keep much other memory from being freed. */
+/** Large data as it is, or a copy where it would keep other memory from being freed. The `slice` of a Buffer is no copy. */
 function ownMemoryOf(data: Uint8Array): Uint8Array {
-  return 2 * data.length > data.buffer.byteLength ? data : data.slice();
+  return data.length >= LEAST_USED_SHARE * data.buffer.byteLength ? data : new Uint8Array(data);
 }
 
 /** The data of entries, one after the other. */
@@ -130,16 +134,17 @@ class Block {
   /** Where entries of another term begin: nearly always all are of one. */
   #terms: { readonly from: number; readonly term: number }[] = [];
   #count = 0;
-  readonly #data: Uint8Array;
+  #data: Uint8Array;
   /** Whether the memory is that of one large entry, and not used again after it. */
   readonly #isOfOne: boolean;
-  readonly #ends = new Uint32Array(ENTRIES_PER_BLOCK);
+  #ends: Uint32Array;
   readonly #kinds: EntryKind[] = [];
 
   /** @param large the data of the one large entry that the block will hold */
   constructor(large: Uint8Array | null = null) {
     this.#data = large ?? new Uint8Array(BLOCK_BYTES);
     this.#isOfOne = large !== null;
+    this.#ends = new Uint32Array(this.#isOfOne ? 1 : ENTRIES_PER_BLOCK);
   }
 
   get capacityBytes(): number {
@@ -162,13 +167,21 @@ class Block {
   add({ term, index, kind, data }: Entry): boolean {
     const start = this.#startOf(this.#count);
     const end = start + data.length;
-    if (this.#count === ENTRIES_PER_BLOCK || end > this.#data.length) return false;
+    if (this.#count === this.#ends.length || end > this.#data.length) return false;
     if (this.#terms.at(-1)?.term !== term) this.#terms.push({ from: index, term });
     if (!this.#isOfOne) this.#data.set(data, start);
     this.#ends[this.#count] = end;
     this.#kinds[this.#count] = kind;
     this.#count += 1;
     return true;
+  }
+
+  /** Gives up the room that is left because the next entry was too large for it. */
+  trim(): void {
+    const usedBytes = this.#startOf(this.#count);
+    if (usedBytes + this.#count * ENTRY_OVERHEAD_BYTES >= LEAST_USED_SHARE * this.#data.length) return;
+    this.#data = this.#data.slice(0, usedBytes);
+    this.#ends = this.#ends.slice(0, this.#count);
   }
 
   /** The data are a copy where the block's memory is used again. */
