@@ -10,6 +10,7 @@ import { fill } from './fill.ts';
 import type { Load } from './large/load.ts';
 import { largeLoads } from './large/loads.ts';
 import { measureLarge, parseLoads } from './large/measure.ts';
+import { titleOf } from './large/run.ts';
 import { leaveNothingBehind } from './leave-nothing.ts';
 import { measureLoads } from './loads.ts';
 import { measureOperator } from './operator/measure.ts';
@@ -71,6 +72,7 @@ program
   .option('--only <names>', 'loads by name, separated by commas (all)', parseLoads)
   .option('--scale <share>', 'share of the full size, at which there are ten million keys', parseShare, 1)
   .option('--etcd', 'the same with etcd, which must be on PATH', false)
+  .addHelpText('after', `\nLoads:\n${largeLoads.map((load) => `  ${titleOf(load, 1)}`).join('\n')}`)
   .action(({ only = largeLoads, scale, etcd }: { only?: readonly Load[]; scale: number; etcd: boolean }) =>
     measureLarge(only, scale, etcd),
   );

@@ -25,6 +25,7 @@ export class ReturningWatches {
   readonly #watches: readonly Watch[];
   readonly #members: readonly MemberProcess[];
   readonly #clients = new Set<EtcdClient>();
+  #longestDelayMs = 0;
   #fault: Error | null = null;
   #isClosed = false;
 
@@ -44,8 +45,14 @@ export class ReturningWatches {
     return this.#watches.filter(({ isLive }) => isLive).length;
   }
 
-  /** From here on only those count as live that get a new event. */
+  /** The longest time from the sending of a put until its watch had the event. */
+  get longestDelayMs(): number {
+    return this.#longestDelayMs;
+  }
+
+  /** From here on only those count as live that get a new event, and only new events count for the delay. */
   forgetLive(): void {
+    this.#longestDelayMs = 0;
     for (const watch of this.#watches) watch.isLive = false;
   }
 
@@ -89,7 +96,9 @@ export class ReturningWatches {
       }
       watch.version = Number(kv.version);
       watch.nextRevision = kv.mod_revision + 1n;
-      watch.isLive = performance.now() - kv.value.readDoubleLE() < LIVE_MS;
+      const delayMs = performance.now() - kv.value.readDoubleLE();
+      watch.isLive = delayMs < LIVE_MS;
+      this.#longestDelayMs = Math.max(this.#longestDelayMs, delayMs);
     }
   }
 }

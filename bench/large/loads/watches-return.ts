@@ -40,6 +40,8 @@ export const watchesReturn: Load = {
           await waitFor({ members: survivors }, 'the watches', allLive, PATIENCE_SECONDS * 1000).catch(() => null);
           const seconds = secondsSince(killedMs);
           report('time until all watches are live again', seconds, 's');
+          // That time is a round of writes at the least, however soon the watches are back.
+          report('longest delay of an event', watches.longestDelayMs / 1000, 's');
           report(`watches that are not within ${PATIENCE_SECONDS} s`, size - watches.live, '');
           report('puts of others meanwhile', (others.acknowledged - putsBefore) / seconds, '/s');
         } finally {
