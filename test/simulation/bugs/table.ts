@@ -34,7 +34,7 @@ export const bugs: readonly Bug[] = [
     find: 'return isFree && core.log.isUpToDate(request.lastIndex, request.lastTerm);',
     replace: 'return isFree;',
     seeds: 100,
-    lastFoundBy: 4,
+    lastFoundBy: 5,
   },
   {
     name: 'forgets its vote in a restart',
@@ -43,7 +43,7 @@ export const bugs: readonly Bug[] = [
     find: 'vote: hardState.term >= base.term ? hardState.vote : NO_MEMBER,',
     replace: 'vote: NO_MEMBER,',
     seeds: 400,
-    lastFoundBy: 7,
+    lastFoundBy: 18,
   },
   {
     name: "commits an old term's entry directly",
@@ -62,7 +62,7 @@ export const bugs: readonly Bug[] = [
     replace:
       'const { log } = core;\n  const configuration = { ...core.configuration, voters: [...core.configuration.voters, ...core.configuration.learners] };\n  const acknowledged',
     seeds: 200,
-    lastFoundBy: 17,
+    lastFoundBy: 13,
   },
   {
     name: 'forgets the old half of a joint configuration',
@@ -135,7 +135,7 @@ export const bugs: readonly Bug[] = [
     find: '      await engine.flush();\n',
     replace: '',
     seeds: 400,
-    lastFoundBy: 109,
+    lastFoundBy: 35,
   },
   {
     name: 'tells its incarnation before it is durable',
@@ -162,7 +162,7 @@ export const bugs: readonly Bug[] = [
     find: '    this.#waiting.push(read);',
     replace: '    (this.#round === null ? this.#waiting : (this.#round.reads as Read[])).push(read);',
     seeds: 400,
-    lastFoundBy: 3,
+    lastFoundBy: 138,
   },
   {
     name: 'serves linearizable reads before it has committed in its term',
@@ -189,7 +189,7 @@ export const bugs: readonly Bug[] = [
     find: '  if (known !== null) return known;\n',
     replace: '',
     seeds: 50,
-    lastFoundBy: 7,
+    lastFoundBy: 2,
   },
   {
     name: 'tries a write again whose outcome is unknown',
@@ -198,7 +198,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (pending.isIdempotent) again.push(pending);',
     replace: 'if (pending.sequence > 0) again.push(pending);',
     seeds: 1000,
-    lastFoundBy: 7,
+    lastFoundBy: 2,
   },
   {
     name: 'keeps a lease alive without asking whether it still leads',
@@ -207,7 +207,7 @@ export const bugs: readonly Bug[] = [
     find: '    await replica.reads.barrier({ timeoutMs: electionTimeoutMs, mayForward: false });\n',
     replace: '',
     seeds: 400,
-    lastFoundBy: 145,
+    lastFoundBy: 161,
   },
   {
     name: 'tells followers to commit what they may not have',
@@ -225,7 +225,7 @@ export const bugs: readonly Bug[] = [
     find: '      await this.#with.recordConfiguration({ membership, commit: index });\n',
     replace: '',
     seeds: 400,
-    lastFoundBy: 4,
+    lastFoundBy: 1,
   },
   {
     name: 'recovers a lost quorum under the id of the old cluster',
@@ -234,7 +234,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (clusterIdOf(grant) === record.clusterId) {',
     replace: "if (record.clusterId === '') {",
     seeds: 250,
-    lastFoundBy: 13,
+    lastFoundBy: 41,
   },
   {
     name: "gives up the tail of the survivor's log",
@@ -243,7 +243,7 @@ export const bugs: readonly Bug[] = [
     find: 'const tail = replica.unappliedEntries();',
     replace: 'const tail = replica.unappliedEntries().slice(0, 0);',
     seeds: 250,
-    lastFoundBy: 13,
+    lastFoundBy: 28,
   },
   {
     name: 'says that it has recovered before that is durable',
@@ -262,7 +262,7 @@ export const bugs: readonly Bug[] = [
     replace:
       '      await this.replica?.halt();\n      const replica = assertMayRecover(this.replica, folder.identity, record);\n      try {\n',
     seeds: 250,
-    lastFoundBy: 13,
+    lastFoundBy: 56,
   },
   {
     name: 'gives revisions of a lost quorum once more',
@@ -316,7 +316,7 @@ export const bugs: readonly Bug[] = [
     find: 'return !hasQuorum(next, (voter) => !knowers.has(voter));',
     replace: 'return next !== null;',
     seeds: 400,
-    lastFoundBy: 53,
+    lastFoundBy: 43,
   },
   {
     name: 'lets a watch that comes back miss the revision after the last one it was told',
@@ -343,7 +343,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (lease === undefined || lease.isExpiring) return false;',
     replace: 'if (lease === undefined) return false;',
     seeds: 200,
-    lastFoundBy: 17,
+    lastFoundBy: 113,
   },
   {
     name: 'leads without counting the leases that were granted before',
@@ -379,7 +379,7 @@ export const bugs: readonly Bug[] = [
     find: "(kind === 'Put' ? [key] : [])",
     replace: "(kind === 'Put' ? [] : [])",
     seeds: 50,
-    lastFoundBy: 32,
+    lastFoundBy: 7,
   },
   {
     name: 'numbers the events of a large delete in the order in which they are made',
@@ -388,6 +388,6 @@ export const bugs: readonly Bug[] = [
     find: 'const sub = nextSub + keysBefore;',
     replace: 'const sub = nextSub;',
     seeds: 200,
-    lastFoundBy: 95,
+    lastFoundBy: 49,
   },
 ];
