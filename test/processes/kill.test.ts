@@ -23,6 +23,7 @@ test('the leader dies again and again: nothing acknowledged is lost, reads never
       await cluster.kill(leader);
       await progress(load);
       cluster.restart(leader);
+      await load.lightUntil(cluster.answerOf(leader));
       await cluster.settled();
     }
     await load.verify();
@@ -40,6 +41,7 @@ test('each member dies in turn, the leader among them', async () => {
       await cluster.kill(member);
       await progress(load);
       cluster.restart(member);
+      await load.lightUntil(cluster.answerOf(member));
       await cluster.settled();
     }
     await load.verify();

@@ -3,9 +3,12 @@
  * linearizable read goes back.
  */
 import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, QuorateError } from '../../client/index.ts';
 
 const WRITERS = 6;
+/** How long each writer and reader rests between two requests while the load is light. */
+const REST_MS = 250;
 
 export class Load {
   readonly #client: Client;
@@ -14,6 +17,8 @@ export class Load {
   readonly #running: Promise<void>[] = [];
   #isRunning = true;
   #reads = 0;
+  /** Resolves when the load is to be full again; null while it is. */
+  #lightUntil: Promise<unknown> | null = null;
 
   /** @param client of all members; its writes carry idempotency keys and are retried on the next member */
   constructor(client: Client) {
@@ -24,6 +29,19 @@ export class Load {
   /** How many writes of all writers together were acknowledged. */
   get acknowledged(): number {
     return this.#acknowledged.reduce((sum, count) => sum + count, 0);
+  }
+
+  /**
+   * Keeps the load light until a process that was just started answers. A member that still loads its code notices no
+   * load, and a full one would take the processors from it for several times as long.
+   */
+  async lightUntil(answer: Promise<unknown>): Promise<void> {
+    this.#lightUntil = answer.catch(() => null);
+    try {
+      await answer;
+    } finally {
+      this.#lightUntil = null;
+    }
   }
 
   /** Ends the load without a check: after a failed test it would go on for as long as the process does. */
@@ -58,6 +76,7 @@ export class Load {
       } catch (error) {
         if (!(error instanceof QuorateError)) throw error;
       }
+      await this.#rest();
     }
   }
 
@@ -74,7 +93,12 @@ export class Load {
       } catch (error) {
         if (!(error instanceof QuorateError)) throw error;
       }
+      await this.#rest();
     }
+  }
+
+  async #rest(): Promise<void> {
+    if (this.#lightUntil !== null) await Promise.race([this.#lightUntil, sleep(REST_MS)]);
   }
 }
 

@@ -20,6 +20,7 @@ test('a member that lost its data does not act under its old id, and takes its p
     await cluster.kill(victim);
     await rm(victim.folder, { recursive: true });
     cluster.restart(victim);
+    await load.lightUntil(cluster.answerOf(victim));
     const wiped = await until('the wiped member', () => cluster.statusOf(victim));
     assert.equal(wiped.state, 'Parked');
     assert.equal(wiped.reason, 'NoData');

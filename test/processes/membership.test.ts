@@ -9,6 +9,8 @@ test('1 → 3 → 5 → 3 → 1 members under load: nothing acknowledged is lost
   const cluster = await LocalCluster.form(1);
   try {
     for (let i = 0; i < 4; i++) await cluster.add();
+    // The load would take the processors from members that still load their code, and show nothing meanwhile.
+    for (const member of cluster.members) await cluster.answerOf(member);
     const client = cluster.client();
     const load = new Load(client);
     const [first, second, third, fourth, fifth] = cluster.members;

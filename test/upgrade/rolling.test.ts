@@ -22,7 +22,7 @@ for (const release of releases) {
     t.after(() => load.stop());
 
     const [first, second, third] = cluster.members as [Member, Member, Member];
-    await upgrade(cluster, first);
+    await upgrade(cluster, load, first);
     // Members of either version lead in turn, and take in a member of the other.
     for (const [leader, newcomerRuns] of [
       [first, released],
@@ -35,11 +35,11 @@ for (const release of releases) {
       await assert.rejects(follow, /bring all members to this version first/);
       const limit = client.at(first.url).setLimit('a/', { keys: 1 });
       await assert.rejects(limit, /bring all members to this version first/);
-      await growAndShrink(client, cluster, newcomerRuns);
+      await growAndShrink(client, cluster, load, newcomerRuns);
     }
     await assertSameKeys(client, cluster, [first, second, third]);
-    await upgrade(cluster, second);
-    await upgrade(cluster, third);
+    await upgrade(cluster, load, second);
+    await upgrade(cluster, load, third);
     await until('the format that a cluster with users has', async () => {
       const formats = await Promise.all([first, second, third].map((member) => cluster.statusOf(member)));
       return formats.every((status) => status?.cluster_format === AUTHORS_FORMAT) ? true : null;
@@ -57,9 +57,10 @@ for (const release of releases) {
  * Upgrades a member as a supervisor does: it is told to stop, then started from the new version with the same flags and
  * data.
  */
-async function upgrade(cluster: LocalCluster, member: Member): Promise<void> {
+async function upgrade(cluster: LocalCluster, load: Load, member: Member): Promise<void> {
   await cluster.stop(member);
   cluster.restart(member);
+  await load.lightUntil(cluster.answerOf(member));
   await cluster.settled([member]);
 }
 
@@ -80,8 +81,9 @@ async function assertSameKeys(client: Client, cluster: LocalCluster, members: re
   assert.equal(new Set(await Promise.all(hashes)).size, 1);
 }
 
-async function growAndShrink(client: Client, cluster: LocalCluster, program?: string): Promise<void> {
+async function growAndShrink(client: Client, cluster: LocalCluster, load: Load, program?: string): Promise<void> {
   const newcomer = await cluster.add([], undefined, program);
+  await load.lightUntil(cluster.answerOf(newcomer));
   const id = await joinCluster(client, client.at(newcomer.url));
   assert.equal((await client.cluster()).members.find((member) => member.id === id)?.role, 'Voter');
   await client.removeMember(id);
