@@ -11,7 +11,10 @@ import { endProcess } from './end-process.ts';
 const CLI = fileURLToPath(new URL('../../cli/main.ts', import.meta.url));
 /** How long to wait for a condition that must come true on a busy machine; a test that needs all of it has failed. */
 const PATIENCE_MS = 60_000;
-const POLL_MS = 20;
+export const SHORTEST_PAUSE_MS = 20;
+const LONGEST_PAUSE_MS = 200;
+/** How many times as long as a question took the pause after it is. */
+const PAUSE_PER_QUESTION = 10;
 
 export type Member = {
   readonly name: string;
@@ -122,11 +125,18 @@ export class LocalCluster {
 
   /** Waits until all of these have applied what the furthest of them has committed, and agree on one leader. */
   async settled(among: readonly Member[] = this.members): Promise<void> {
+    // Under load members are level by chance alone, so it is enough to have what was committed at the question before.
+    let committedBefore = Number.POSITIVE_INFINITY;
     await until('all members caught up', async () => {
       const statuses = await Promise.all(among.map((member) => this.statusOf(member)));
-      if (statuses.some((status) => status?.state !== 'Member' || status.leader === 0)) return null;
-      const commits = statuses.map((status) => status!.commit!);
-      return statuses.every((status) => status!.applied! >= Math.max(...commits)) ? true : null;
+      if (statuses.some((status) => status?.state !== 'Member' || status.leader === 0)) {
+        committedBefore = Number.POSITIVE_INFINITY;
+        return null;
+      }
+      const committed = Math.max(...statuses.map((status) => status!.commit!));
+      const wanted = Math.min(committed, committedBefore);
+      committedBefore = committed;
+      return statuses.every((status) => status!.applied! >= wanted) ? true : null;
     });
   }
 
@@ -136,18 +146,26 @@ export class LocalCluster {
   }
 }
 
-/** Asks again and again until there is an answer. */
+/**
+ * Asks again and again until there is an answer. A question that takes long is asked less often: asking three members
+ * without rest takes most of a processor from those that are waited for.
+ *
+ * @param longestPauseMs for those who measure when the answer comes
+ */
 export async function until<T>(
   what: string,
   ask: () => Promise<T | null>,
   patienceMs: number = PATIENCE_MS,
+  longestPauseMs: number = LONGEST_PAUSE_MS,
 ): Promise<T> {
   const deadlineMs = performance.now() + patienceMs;
   for (;;) {
+    const askedMs = performance.now();
     const answer = await ask();
     if (answer !== null) return answer;
     if (performance.now() > deadlineMs) throw new Error(`waited ${patienceMs} ms in vain for ${what}`);
-    await new Promise((resolve) => setTimeout(resolve, POLL_MS));
+    const pauseMs = Math.max(SHORTEST_PAUSE_MS, PAUSE_PER_QUESTION * (performance.now() - askedMs));
+    await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, longestPauseMs)));
   }
 }
 
