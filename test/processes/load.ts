@@ -12,6 +12,7 @@ const REST_MS = 250;
 
 export class Load {
   readonly #client: Client;
+  readonly #prefix: string;
   readonly #acknowledged: number[] = Array.from({ length: WRITERS }, () => 0);
   readonly #attempted: number[] = Array.from({ length: WRITERS }, () => 0);
   readonly #running: Promise<void>[] = [];
@@ -20,9 +21,13 @@ export class Load {
   /** Resolves when the load is to be full again; null while it is. */
   #lightUntil: Promise<unknown> | null = null;
 
-  /** @param client of all members; its writes carry idempotency keys and are retried on the next member */
-  constructor(client: Client) {
+  /**
+   * @param client of all members; its writes carry idempotency keys and are retried on the next member
+   * @param prefix of its keys, which no other load may have written
+   */
+  constructor(client: Client, prefix = 'load/') {
     this.#client = client;
+    this.#prefix = prefix;
     for (let writer = 0; writer < WRITERS; writer++) this.#running.push(this.#write(writer), this.#read(writer));
   }
 
@@ -57,7 +62,7 @@ export class Load {
     assert.ok(this.#reads > 0, 'no read was answered');
     for (let writer = 0; writer < WRITERS; writer++) {
       const acknowledged = this.#acknowledged[writer]!;
-      const item = await this.#client.get(keyOf(writer));
+      const item = await this.#client.get(this.#keyOf(writer));
       const found = Number(item?.value ?? 0);
       assert.ok(found >= acknowledged, `writer ${writer}: ${acknowledged} was acknowledged, ${found} is there`);
       assert.ok(found <= this.#attempted[writer]!, `writer ${writer}: ${found} is there and was never written`);
@@ -71,7 +76,7 @@ export class Load {
     while (this.#isRunning) {
       const next = ++this.#attempted[writer]!;
       try {
-        await this.#client.put(keyOf(writer), String(next));
+        await this.#client.put(this.#keyOf(writer), String(next));
         this.#acknowledged[writer] = next;
       } catch (error) {
         if (!(error instanceof QuorateError)) throw error;
@@ -85,7 +90,7 @@ export class Load {
     while (this.#isRunning) {
       const acknowledgedBefore = this.#acknowledged[writer]!;
       try {
-        const found = Number((await this.#client.get(keyOf(writer)))?.value ?? 0);
+        const found = Number((await this.#client.get(this.#keyOf(writer)))?.value ?? 0);
         this.#reads++;
         assert.ok(found >= acknowledgedBefore, `read ${found} after ${acknowledgedBefore} had been acknowledged`);
         assert.ok(found >= last, `read ${found} after ${last} had been read`);
@@ -100,8 +105,8 @@ export class Load {
   async #rest(): Promise<void> {
     if (this.#lightUntil !== null) await Promise.race([this.#lightUntil, sleep(REST_MS)]);
   }
-}
 
-function keyOf(writer: number): string {
-  return `load/${writer}`;
+  #keyOf(writer: number): string {
+    return `${this.#prefix}${writer}`;
+  }
 }
