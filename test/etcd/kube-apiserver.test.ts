@@ -16,6 +16,8 @@ import { isOnPath } from './on-path.ts';
 const missing = ['kube-apiserver', 'kubectl'].filter((program) => !isOnPath(program));
 const skip = missing.length > 0 && `platform: ${missing.join(' and ')} not on PATH`;
 const OBJECTS = 1000;
+/** The objects are written by a client for each part: members take writes that come together in one step, for less work. */
+const PARTS = Array.from({ length: 8 }, (_, part) => part);
 const TOKEN = 'administrator';
 
 let folder: string;
@@ -76,32 +78,42 @@ async function kubectl(...args: string[]): Promise<string> {
 }
 
 /**
- * Kills the leader when this many lines have been printed, and starts it again at the end; true when the command
- * succeeded.
+ * Runs kubectl once for each list of arguments, all at the same time. Kills the leader when they have printed this many
+ * lines, and starts it again at the end.
+ *
+ * @returns the arguments of those that failed
  */
-async function strikeAfter(child: ChildProcess, count: number): Promise<boolean> {
-  const closed = new Promise<number | null>((resolve) => child.once('close', resolve));
+async function strikeAfter(commands: readonly string[][], count: number): Promise<string[][]> {
   const leader = await cluster.leader();
   let lines = 0;
-  for await (const _line of createInterface({ input: child.stdout! })) {
-    lines += 1;
-    if (lines === count) await cluster.kill(leader);
-  }
-  const code = await closed;
+  const succeeds = async (args: readonly string[]): Promise<boolean> => {
+    const child = spawn('kubectl', [...connection, ...args], { stdio: ['ignore', 'pipe', 'ignore'] });
+    const closed = new Promise<number | null>((resolve) => child.once('close', resolve));
+    for await (const _line of createInterface({ input: child.stdout })) {
+      lines += 1;
+      if (lines === count) await cluster.kill(leader);
+    }
+    return (await closed) === 0;
+  };
+  const successes = await Promise.all(commands.map(succeeds));
   assert.ok(lines >= count, 'the leader was killed on the way');
   cluster.restart(leader);
   await cluster.settled();
-  return code === 0;
+  return commands.filter((_, at) => !successes[at]);
 }
 
-function manifest(): string {
-  const items = Array.from({ length: OBJECTS }, (_, n) => ({
+/** Writes the objects of one part to a file, and returns its path. */
+async function writeManifest(part: number): Promise<string> {
+  const numbers = Array.from({ length: OBJECTS }, (_, n) => n).filter((n) => n % PARTS.length === part);
+  const items = numbers.map((n) => ({
     apiVersion: 'v1',
     kind: 'ConfigMap',
-    metadata: { name: `thing-${n}`, labels: { set: 'thousand' } },
+    metadata: { name: `thing-${n}`, labels: { set: 'thousand', part: String(part) } },
     data: { n: String(n) },
   }));
-  return JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+  const file = join(folder, `things-${part}.json`);
+  await writeFile(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
+  return file;
 }
 
 const CONFIG_MAPS = '/api/v1/namespaces/default/configmaps';
@@ -193,20 +205,19 @@ test('a thousand objects are created, watched and deleted while the leader is ki
     return seen.size === OBJECTS ? true : null;
   };
   try {
-    const file = join(folder, 'things.json');
-    await writeFile(file, manifest());
-    const creating = spawn('kubectl', [...connection, 'apply', '-f', file], { stdio: ['ignore', 'pipe', 'ignore'] });
+    const files = await Promise.all(PARTS.map(writeManifest));
+    // kubectl would fetch the description of all kinds, and read it anew for each object that is there already. That
+    // takes a tenth of a second each time, and asks nothing of the store.
+    const creations = files.map((file) => ['apply', '--validate=false', '--openapi-patch=false', '-f', file]);
     // A request whose answer was lost with the leader is an error here; a user would ask again.
-    if (!(await strikeAfter(creating, OBJECTS / 4))) await kubectl('apply', '-f', file);
+    for (const failed of await strikeAfter(creations, OBJECTS / 4)) await kubectl(...failed);
     await until('all creations in the watch', () => isToldOf(created));
 
     const listed = (await kubectl('get', 'configmaps', '-l', 'set=thousand', '-o', 'name', '--chunk-size=100')).trim();
     assert.equal(new Set(listed.split('\n')).size, OBJECTS);
 
-    const deleting = spawn('kubectl', [...connection, 'delete', 'configmaps', '-l', 'set=thousand', '--wait=false'], {
-      stdio: ['ignore', 'pipe', 'ignore'],
-    });
-    await strikeAfter(deleting, OBJECTS / 4);
+    const deletions = PARTS.map((part) => ['delete', 'configmaps', '-l', `part=${part}`, '--wait=false']);
+    await strikeAfter(deletions, OBJECTS / 4);
     await kubectl('delete', 'configmaps', '-l', 'set=thousand', '--ignore-not-found');
     assert.equal(await kubectl('get', 'configmaps', '-l', 'set=thousand', '-o', 'name'), '');
     await until('all deletions in the watch', () => isToldOf(deleted));
