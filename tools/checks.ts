@@ -6,6 +6,9 @@ export type Check = { readonly name: string; readonly args: readonly string[]; r
 
 const bin = (file: string): string => path.join('node_modules', file);
 
+/** Where the compiler keeps what it found last time, so that a check after a small change takes a fifth of the time. */
+export const TYPES_CACHE: string = bin('.cache/quorate/types.tsbuildinfo');
+
 export const checks: readonly Check[] = [
   {
     name: 'format and lint',
@@ -15,15 +18,7 @@ export const checks: readonly Check[] = [
   { name: 'lint with types', args: [bin('oxlint/bin/oxlint'), '--deny-warnings'] },
   {
     name: 'types',
-    // The compiler keeps what it found last time, so that a check after a small change takes a fifth of the time.
-    args: [
-      bin('typescript/bin/tsc'),
-      '-p',
-      '.',
-      '--incremental',
-      '--tsBuildInfoFile',
-      bin('.cache/quorate/types.tsbuildinfo'),
-    ],
+    args: [bin('typescript/bin/tsc'), '-p', '.', '--incremental', '--tsBuildInfoFile', TYPES_CACHE],
   },
   { name: 'dead code', args: [bin('knip/bin/knip.js'), '--no-progress', '--no-config-hints'] },
   { name: 'one-way imports', args: ['tools/check-imports.ts'] },

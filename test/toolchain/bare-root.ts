@@ -61,6 +61,14 @@ export class BareRoot {
     );
   }
 
+  /** Copies one file to a path below the user's home, in folders that belong to the user. */
+  copyFile(file: string, name: string): void {
+    this.#asRoot(
+      `chroot --userspec=newcomer:newcomer "$1" bash -c 'mkdir -p "$(dirname "$0")" && cat > "$0"' "${HOME}/$3" < "$2"`,
+      [this.#folder, file, name],
+    );
+  }
+
   /** Copies the host's way to the package registry: npm's configuration, names, certificates. */
   copyRegistryAccess(): void {
     const configs = ['globalconfig', 'userconfig'].map((key) => npmConfig(key)).filter((file) => existsSync(file));
@@ -136,15 +144,16 @@ function mapUsers(): string[] {
 }
 
 function environment(): string[] {
-  const proxies = Object.entries(process.env).filter(([name]) =>
-    /^(?:https?_proxy|no_proxy|npm_config_registry)$/i.test(name),
+  // GOGC says only how often the compiler and the linter, which are written in Go, collect their garbage.
+  const passedOn = Object.entries(process.env).filter(([name]) =>
+    /^(?:https?_proxy|no_proxy|npm_config_registry|GOGC)$/i.test(name),
   );
   return [
     `HOME=${HOME}`,
     'PATH=/usr/bin:/bin',
     'LANG=C.UTF-8',
     'NODE_EXTRA_CA_CERTS=/etc/ssl/certs/ca-certificates.crt',
-    ...proxies.map(([name, value]) => `${name}=${value}`),
+    ...passedOn.map(([name, value]) => `${name}=${value}`),
   ];
 }
 
