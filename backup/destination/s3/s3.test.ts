@@ -1,15 +1,21 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { skipMoto, startMoto } from '../testing/moto.ts';
-import { testPromises } from '../testing/promises.ts';
+import { pieces, testPromises } from '../testing/promises.ts';
 import { S3Destination } from './s3.ts';
 
 const patience = { patienceMs: 0, onRetry: () => {} };
+const names = Array.from({ length: 1001 }, (_, at) => `${at}`.padStart(4, '0'));
+/** How many of these the test makes itself, all at the same time. The others are there before. */
+const MADE = 40;
 
 describe('S3', { skip: skipMoto, timeout: 300_000 }, () => {
   let end: () => Promise<void>;
   before(async () => {
-    end = await startMoto('backups');
+    end = await startMoto(
+      'backups',
+      names.slice(MADE).map((name) => `many/${name}`),
+    );
   });
   after(() => end?.());
 
@@ -20,11 +26,7 @@ describe('S3', { skip: skipMoto, timeout: 300_000 }, () => {
 
   test('a folder of more objects than one answer has is listed whole', async () => {
     const destination = new S3Destination({ bucket: 'backups', prefix: '', endpoint: null, patience });
-    const names = Array.from({ length: 1001 }, (_, at) => `${at}`.padStart(4, '0'));
-    for (let from = 0; from < names.length; from += 40) {
-      const some = names.slice(from, from + 40);
-      await Promise.all(some.map((name) => destination.create(`many/${name}`, (async function* () {})())));
-    }
+    await Promise.all(names.slice(0, MADE).map((name) => destination.create(`many/${name}`, pieces())));
     assert.deepEqual(await destination.list('many'), names);
   });
 

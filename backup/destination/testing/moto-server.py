@@ -1,9 +1,20 @@
-"""A store that speaks S3's protocol, on a free port of this machine. It ends with its standard input."""
+"""A store that speaks S3's protocol, on a free port of this machine. It ends with its standard input.
+
+Its arguments are a bucket, which it makes, and the names of empty objects that are in there from the start.
+"""
 
 import logging
 import sys
 
+from moto.core import DEFAULT_ACCOUNT_ID
 from moto.moto_server.threaded_moto_server import ThreadedMotoServer
+from moto.s3.models import s3_backends
+
+bucket, *names = sys.argv[1:]
+store = s3_backends[DEFAULT_ACCOUNT_ID]["aws"]
+store.create_bucket(bucket, "us-east-1")
+for name in names:
+    store.put_object(bucket, name, b"")
 
 logging.getLogger("werkzeug").setLevel(logging.ERROR)
 server = ThreadedMotoServer(ip_address="127.0.0.1", port=0, verbose=False)

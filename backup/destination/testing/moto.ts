@@ -6,7 +6,6 @@ import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { CreateBucketCommand, S3Client } from '@aws-sdk/client-s3';
 import { cacheFolder } from '../../../test/cache-folder.ts';
 import { useS3Store } from './credentials.ts';
 
@@ -17,15 +16,18 @@ const hasPython = spawnSync('python3', ['-c', 'import venv, ensurepip']).status 
 /** Why tests with it cannot run on this machine; false where they can. */
 export const skipMoto: string | false = !hasPython && 'platform: there is no python3 with venv and pip';
 
-/** Starts it with this bucket, and has this process and those that it starts speak to it. What it returns ends it. */
-export async function startMoto(bucket: string): Promise<() => Promise<void>> {
-  const child = spawn(await installedPython(), [join(import.meta.dirname, 'moto-server.py')], {
+/**
+ * Starts it with this bucket, and has this process and those that it starts speak to it. What it returns ends it.
+ *
+ * @param objects names of empty ones that are there from the start, since moto takes long for each request
+ */
+export async function startMoto(bucket: string, objects: readonly string[] = []): Promise<() => Promise<void>> {
+  const child = spawn(await installedPython(), [join(import.meta.dirname, 'moto-server.py'), bucket, ...objects], {
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   const closed = once(child, 'close');
   const [url] = await once(child.stdout.setEncoding('utf8'), 'data');
   useS3Store(String(url).trim());
-  await new S3Client({ forcePathStyle: true }).send(new CreateBucketCommand({ Bucket: bucket }));
   return async () => {
     child.stdin.end();
     await closed;
