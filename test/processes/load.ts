@@ -37,13 +37,13 @@ export class Load {
   }
 
   /**
-   * Keeps the load light until a process that was just started answers. A member that still loads its code notices no
-   * load, and a full one would take the processors from it for several times as long.
+   * Keeps the load light during a wait that no load changes, such as that for a member which still loads its code. A
+   * full one would take all processors for as long, and make the wait longer.
    */
-  async lightUntil(answer: Promise<unknown>): Promise<void> {
-    this.#lightUntil = answer.catch(() => null);
+  async lightUntil(end: Promise<unknown>): Promise<void> {
+    this.#lightUntil = end.catch(() => null);
     try {
-      await answer;
+      await end;
     } finally {
       this.#lightUntil = null;
     }

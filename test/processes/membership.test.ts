@@ -59,7 +59,8 @@ test('1 → 3 → 5 → 3 → 1 members under load: nothing acknowledged is lost
         return status?.state === 'Parked' && status.reason === 'Removed' ? 'it parks' : null;
       });
       assert.equal(await Promise.race([refused, parked]), 'it refuses clients');
-      await parked;
+      // It parks some seconds later, and meanwhile nothing happens to the others.
+      await load.lightUntil(parked);
     }
     await load.verify();
     assert.ok(first);
