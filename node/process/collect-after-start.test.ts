@@ -9,3 +9,14 @@ test('what a start has left is freed once the member serves', { timeout: 60_000 
   while (left.deref() !== undefined) await sleep(10);
   assert.equal('gc' in globalThis, false);
 });
+
+test('a member that has work is not held up: it collects once it rests', { timeout: 60_000 }, async () => {
+  let collections = 0;
+  collectAfterStart({ onEvent: () => () => undefined }, true, () => {
+    collections += 1;
+  });
+  const untilMs = performance.now() + 1200;
+  while (performance.now() < untilMs) await new Promise(setImmediate);
+  assert.equal(collections, 0);
+  while (collections === 0) await sleep(10);
+});

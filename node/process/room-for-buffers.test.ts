@@ -15,10 +15,7 @@ function subject(containerBytes: number, usedBytes: number) {
     setGrowthPercent: (percent: number) => {
       heap.percent = percent;
     },
-    collections: 0,
-    collectYoung: () => {
-      heap.collections += 1;
-    },
+    collectYoung: () => {},
   };
   return { clock, heap, room: new RoomForBuffers(clock, containerBytes, heap) };
 }
@@ -66,14 +63,6 @@ test('what is young is collected every few megabytes of chunks, in a small conta
   for (let chunks = 0; chunks < 80; chunks++) room.chunkPassed(MIB);
   const young = profiler.stop().statistics.filter(({ gcType }) => gcType === 'Scavenge').length;
   assert.ok(young >= 20 && young < 40, `${young} collections`);
-});
-
-test('the copies of the largest values are collected young, and transactions of small ones are left to V8', () => {
-  const { heap, room } = subject(1024 * MIB, 32 * MIB);
-  for (let n = 0; n < 10; n++) room.appended(20, 2 * MIB);
-  assert.equal(heap.collections, 0);
-  for (let n = 0; n < 10; n++) room.appended(1, 1.5 * MIB);
-  assert.equal(heap.collections, 10);
 });
 
 test('this V8 knows the flag: it would only complain of one that it does not', () => {

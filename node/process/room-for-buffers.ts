@@ -20,10 +20,6 @@ const PERIOD_MS = 5000;
 const OWN_GROWTH_PERCENT = 60;
 /** More than is on its way at once, so that no chunk lives through two collections and becomes old. */
 const BYTES_PER_COLLECTION = 4 << 20;
-/** Smaller entries are as a rule transactions of many keys, whose objects fill the young generation soon enough. */
-const HUGE_ENTRY_BYTES = 256 << 10;
-/** Beside the entry that the log keeps, a value passes as the socket's chunks, as a message, and as the store's row. */
-const COPIES_OF_AN_ENTRY = 3;
 
 /** V8, as far as it is needed here. */
 export type Heap = {
@@ -50,16 +46,11 @@ export class RoomForBuffers {
   /** Notes one write of the log. */
   appended(entries: number, bytes: number): void {
     if (bytes > entries * LARGE_ENTRY_BYTES) this.#makeRoom(bytes);
-    if (bytes > entries * HUGE_ENTRY_BYTES) this.#noteGarbage(COPIES_OF_AN_ENTRY * bytes);
   }
 
   /** Notes a chunk of a snapshot, sent or received. Unlike an entry, which the log keeps, it is soon of no more use. */
   chunkPassed(bytes: number): void {
     this.#makeRoom(bytes);
-    this.#noteGarbage(bytes);
-  }
-
-  #noteGarbage(bytes: number): void {
     this.#uncollectedBytes += bytes;
     if (this.#uncollectedBytes < BYTES_PER_COLLECTION) return;
     this.#uncollectedBytes = 0;
