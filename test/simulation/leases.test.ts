@@ -28,6 +28,28 @@ test('a lease outlives planned changes of the leader with the time it had left',
     assert.ok(livedMs >= 6_000 && livedMs < 9_100, `it lived ${livedMs} ms`);
   }));
 
+test('leases that are over together end as fast as their entries are applied', () =>
+  scenario({ founders: 1, machines: 1 }, async (scene) => {
+    const count = 1000;
+    const leader = scene.leader()!;
+    for (let first = 1; first <= count; first += 50) {
+      const ids = Array.from({ length: 50 }, (_, n) => BigInt(first + n));
+      await scene.ask(leader, (member) =>
+        Promise.all(
+          ids.map((id) => member.propose({ kind: 'LeaseGrant', id, ttlSeconds: 3 }, { timeoutMs: TIMEOUT_MS })),
+        ),
+      );
+    }
+    const left = (): number => [...leader.member!.replica!.state.store!.leases()].length;
+    assert.equal(left(), count);
+    await scene.sleep(2_500);
+    await scene.until('the first end', () => left() < count);
+    const beganMs = scene.cluster.world.nowMs;
+    await scene.until('all end', () => left() === 0);
+    const tookMs = scene.cluster.world.nowMs - beganMs;
+    assert.ok(tookMs < 200, `${tookMs} ms`);
+  }));
+
 test('a lease begins anew after each leader that lost its quorum, and ends under one that stays', () =>
   scenario({ founders: 2, machines: 2 }, async (scene) => {
     const { world, machines } = scene.cluster;

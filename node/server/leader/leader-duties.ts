@@ -66,9 +66,7 @@ export class LeaderDuties {
   tick(): void {
     const { store, clock } = this.#with;
     const nowMs = clock.nowMs();
-    // No lease expires while a member is marked as corrupt, because keys then stay as they are: those that are due
-    // expire when the mark is lifted. Those of a store that is followed end there.
-    if (store.corrupt.length === 0 && store.followed === null) this.#leases.tick();
+    this.#endLeasesDue();
     this.#corruption.tick();
     if (this.#isProposing) return;
     const compactAt = this.#history.tick(nowMs, store.revision, store.compactedRevision);
@@ -79,6 +77,13 @@ export class LeaderDuties {
     const wanted = store.auth.users.length > 0 ? Math.max(FORMAT, AUTHORS_FORMAT) : FORMAT;
     const format = Math.min(this.#with.commonFormat() ?? 0, wanted);
     if (format > store.format) this.#proposeOne({ kind: 'RaiseFormat', format });
+  }
+
+  #endLeasesDue(): void {
+    const { store } = this.#with;
+    // No lease expires while a member is marked as corrupt, because keys then stay as they are: those that are due
+    // expire when the mark is lifted. Those of a store that is followed end there.
+    if (store.corrupt.length === 0 && store.followed === null) this.#leases.tick();
   }
 
   /** Keeps up with what a command has changed, whoever proposed it. */
@@ -92,7 +97,10 @@ export class LeaderDuties {
       case 'LeaseRevoke':
       case 'LeaseExpire':
         if (result.kind === 'Leases') for (const id of result.affected) this.#leases.gone(id);
-        if (command.kind === 'LeaseExpire') this.#leases.expirySettled();
+        if (command.kind !== 'LeaseExpire') return;
+        this.#leases.expirySettled();
+        // One entry a tick would limit how many leases can end in a second. One that ended none is not hurried after.
+        if (result.kind === 'Leases' && result.affected.length > 0) this.#endLeasesDue();
         return;
       case 'NoteTime':
         if (result.kind === 'Time') this.#time.noted(this.#with.clock.nowMs(), result.revision);

@@ -73,7 +73,7 @@ test('leases are expired again when the entry was not taken, and when it changed
   await new Promise(setImmediate);
   keeper.tick();
   keeper.expirySettled();
-  for (let ticks = 0; ticks < 10; ticks += 1) {
+  for (let ticks = 0; ticks < 25; ticks += 1) {
     keeper.tick();
     for (const id of entries.at(-1)!.ids) keeper.gone(id);
     keeper.expirySettled();

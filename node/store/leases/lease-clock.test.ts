@@ -52,24 +52,24 @@ test('a lease granted anew under an old id does not inherit its alarms', () => {
 });
 
 test('many leases come in portions, neighbours together, and can be renewed before their turn', () => {
-  const ids = Array.from({ length: 600 }, (_, n) => BigInt(((n * 7) % 600) + 1));
+  const ids = Array.from({ length: 240 }, (_, n) => BigInt(((n * 7) % 240) + 1));
   const clock = started(ids.map((id) => lease(id, 1)));
   const first = clock.due(1000);
   assert.deepEqual(
     first.map(({ id }) => id),
-    Array.from({ length: 250 }, (_, n) => BigInt(n + 1)),
+    Array.from({ length: 100 }, (_, n) => BigInt(n + 1)),
   );
-  assert.equal(clock.renew(300n, 1000), true);
+  assert.equal(clock.renew(120n, 1000), true);
   assert.deepEqual(
     [clock.due(1000), clock.due(1000), clock.due(1000), clock.due(2000)].map((due) => due.length),
-    [250, 99, 0, 1],
+    [100, 39, 0, 1],
   );
 });
 
 test('a lease that is over and waits for its turn does not begin anew under the next leader', () => {
-  const clock = started(Array.from({ length: 251 }, (_, n) => lease(BigInt(n + 1), 60)));
+  const clock = started(Array.from({ length: 101 }, (_, n) => lease(BigInt(n + 1), 60)));
   clock.due(70_000);
-  assert.deepEqual([...clock.lastCheckpoints(70_000)], [[{ id: 251n, remainingSeconds: 1 }]]);
+  assert.deepEqual([...clock.lastCheckpoints(70_000)], [[{ id: 101n, remainingSeconds: 1 }]]);
 });
 
 test('long leases are checkpointed at intervals, short ones and those just renewed never', () => {

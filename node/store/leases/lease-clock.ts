@@ -15,7 +15,7 @@ export const CHECKPOINT_INTERVAL_MS: number = 5 * 60 * 1000;
 /** The most leases that one entry tells the time of. */
 export const MAX_CHECKPOINTS_PER_ENTRY = 1000;
 /** The most leases that one entry ends, with all their keys: whoever reads or writes waits for the whole of it. */
-const MAX_EXPIRIES_PER_ENTRY = 250;
+const MAX_EXPIRIES_PER_ENTRY = 100;
 /** How many leases that are over are put in order at a time. */
 const MAX_ORDERED_EXPIRIES = 1 << 14;
 
