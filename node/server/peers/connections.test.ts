@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Membership } from '../../store/types.ts';
-import type { Network } from '../../transport/types.ts';
+import type { Network, NetworkEvents } from '../../transport/types.ts';
+import { ManualClock } from '../testing/manual-clock.ts';
 import { Connections, type ConnectionsDependencies } from './connections.ts';
 
 async function warningsOf(listed: string): Promise<unknown[]> {
   const logged: unknown[] = [];
   const connections = new Connections({
     self: 2,
-    raft: { term: 1 },
     network: { start: async () => {} } as unknown as Network,
     observer: { log: (_level: string, event: string, fields: object) => void logged.push({ event, ...fields }) },
     options: { peerAddress: '10.0.0.3:2380' },
@@ -23,4 +23,51 @@ test('a member that starts under another address than its cluster lists says so:
   const [{ event, listed, advertised, remedy }] = (await warningsOf('10.0.0.2:2380')) as [Record<string, string>];
   assert.deepEqual([event, listed, advertised], ['own_address_differs', '10.0.0.2:2380', '10.0.0.3:2380']);
   assert.match(remedy!, /member update 2 --peer-urls=http:\/\/10\.0\.0\.3:2380/);
+});
+
+/** A member that has started, with the campaigns that it begins. None of them is won. */
+async function started() {
+  const clock = new ManualClock();
+  const campaigns: string[] = [];
+  const raft = { term: 4, leader: 0, campaign: (reason: string) => campaigns.push(reason), reportReachable: () => {} };
+  const told = Promise.withResolvers<NetworkEvents>();
+  await new Connections({
+    network: { start: async (_hello: unknown, events: NetworkEvents) => told.resolve(events) },
+    raft,
+    clock,
+    random: () => 0,
+    observer: { log: () => {} },
+    options: { timing: { heartbeatIntervalMs: 100, electionTimeoutMs: 1000 } },
+    events: { connected: () => {} },
+    schedule: () => {},
+  } as unknown as ConnectionsDependencies).open(null);
+  const connect = (await told.promise).connected as (peer: number) => void;
+  return { clock, raft, campaigns, connect };
+}
+
+test('a member that has started asks for votes again and again, until its election timeout takes over for good', async () => {
+  const { clock, campaigns, connect } = await started();
+  clock.advance(5000);
+  connect(1);
+  clock.advance(99);
+  assert.deepEqual(campaigns, []);
+  clock.advance(5000);
+  assert.deepEqual(
+    campaigns,
+    Array.from({ length: 10 }, () => 'Start'),
+  );
+  connect(1);
+  clock.advance(5000);
+  assert.equal(campaigns.length, 10);
+});
+
+test('it asks no more once it has a leader, or somebody has begun a term', async () => {
+  for (const change of [{ leader: 1 }, { term: 5 }]) {
+    const { clock, raft, campaigns, connect } = await started();
+    connect(1);
+    clock.advance(100);
+    Object.assign(raft, change);
+    clock.advance(5000);
+    assert.deepEqual(campaigns, ['Start']);
+  }
 });

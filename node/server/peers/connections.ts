@@ -42,7 +42,7 @@ const CAMPAIGN_SPREAD_MS = 50;
 export class Connections {
   readonly #with: ConnectionsDependencies;
   readonly #refusals: RefusalLog;
-  #termAtStart = 0;
+  #hasConnected = false;
   #isClosed = false;
 
   constructor(dependencies: ConnectionsDependencies) {
@@ -55,8 +55,7 @@ export class Connections {
    * @param membership the newest that this member knows
    */
   async open(membership: Membership | null): Promise<void> {
-    const { clusterId, self, incarnation, network, raft, options, events } = this.#with;
-    this.#termAtStart = raft.term;
+    const { clusterId, self, incarnation, network, options, events } = this.#with;
     const hello = {
       clusterId,
       memberId: self,
@@ -107,9 +106,8 @@ export class Connections {
     observer.log('info', 'peer_connected', { peer });
     events.connected(peer);
     raft.reportReachable(peer);
-    // A leader greets a member as soon as it is connected. Where none does, all members have started anew, and the
-    // election timeout would be waited for in vain.
-    if (raft.leader === NO_MEMBER) this.#campaignSoon('Start', this.#termAtStart, options.timing.heartbeatIntervalMs);
+    if (!this.#hasConnected) this.#campaignAfterStart(raft.term, options.timing.electionTimeoutMs);
+    this.#hasConnected = true;
     schedule();
   }
 
@@ -126,18 +124,37 @@ export class Connections {
   }
 
   #leaderLost(leader: MemberId): void {
-    const { raft } = this.#with;
+    const { raft, clock, random } = this.#with;
     raft.forgetLeader(leader);
-    this.#campaignSoon('LeaderLost', raft.term, 0);
+    const { term } = raft;
+    clock.after(random() * CAMPAIGN_SPREAD_MS, () => {
+      if (this.#lacksLeader(term)) this.#campaign('LeaderLost');
+    });
   }
 
-  #campaignSoon(reason: 'Start' | 'LeaderLost', term: number, delayMs: number): void {
-    const { raft, clock, random, schedule } = this.#with;
-    clock.after(delayMs + random() * CAMPAIGN_SPREAD_MS, () => {
-      // A later term means that another member campaigned and got votes: campaigning now could depose the new leader.
-      if (this.#isClosed || raft.leader !== NO_MEMBER || raft.term !== term) return;
-      raft.campaign(reason);
-      schedule();
+  /**
+   * A leader greets a member as soon as the two are connected. Where none does, all may have started anew, and would
+   * wait for the election timeout in vain. A member asks more than once, since it or its peers may still replay their logs.
+   */
+  #campaignAfterStart(term: number, leftMs: number): void {
+    const { clock, random, options } = this.#with;
+    const delayMs = options.timing.heartbeatIntervalMs + random() * CAMPAIGN_SPREAD_MS;
+    if (delayMs > leftMs) return;
+    clock.after(delayMs, () => {
+      if (!this.#lacksLeader(term)) return;
+      this.#campaign('Start');
+      this.#campaignAfterStart(term, leftMs - delayMs);
     });
+  }
+
+  /** A later term means that another member campaigned and got votes: campaigning now could depose the new leader. */
+  #lacksLeader(term: number): boolean {
+    const { raft } = this.#with;
+    return !this.#isClosed && raft.leader === NO_MEMBER && raft.term === term;
+  }
+
+  #campaign(reason: 'LeaderLost' | 'Start'): void {
+    this.#with.raft.campaign(reason);
+    this.#with.schedule();
   }
 }
