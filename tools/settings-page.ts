@@ -37,7 +37,7 @@ little of it: [performance.md](performance.md) says how much.
 
 | what | limit |
 |---|---|
-| entries of the log | \`--max-log-size\`, and as much again that is kept for the next ones |
+| entries of the log | \`--max-log-size\`, and as much again that is kept for the next ones. Entries of some sizes take up to two thirds more than they count |
 | more of them on a leader, for a member that gets a snapshot, is away or lags | an eighth of the container's memory, 256 MiB at the most; without a snapshot, no more than a quarter of the store |
 | writes that wait | \`--max-writes-in-flight-size\` for clients of this member, and twice \`--max-uncommitted-size\` |
 | answers that clients have not taken | an eighth of the container's memory, 256 MiB at the most |

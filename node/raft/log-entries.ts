@@ -120,8 +120,11 @@ const BLOCK_BYTES = 64 * 1024;
 const ENTRIES_PER_BLOCK = BLOCK_BYTES / ENTRY_OVERHEAD_BYTES;
 /** 16 MiB, as much as a log is long before it is cut. */
 const MAX_FREE_BLOCKS = 256;
-/** The log is limited by the weight of its entries, so no memory is kept of which they use less than this share. */
-const LEAST_USED_SHARE = 7 / 8;
+/**
+ * The log is limited by the weight of its entries, so no memory is kept of which they use less than this share. With a
+ * larger one, blocks of entries as usual as 13 KiB would be trimmed, and a trimmed block is not used again.
+ */
+const LEAST_USED_SHARE = 2 / 3;
 
 /** Large data as it is, or a copy where it would keep other memory from being freed. The `slice` of a Buffer is no copy. */
 function ownMemoryOf(data: Uint8Array): Uint8Array {
