@@ -1,4 +1,5 @@
 /** `quorate node` */
+import { flushCompileCache } from 'node:module';
 import type { Command } from 'commander';
 import { addSettings, settingsGiven } from '../../node/config/command.ts';
 import { endWhileLoading } from '../end-while-loading.ts';
@@ -21,6 +22,8 @@ async function run(_: unknown, command: Command): Promise<void> {
   stopWithParent();
   process.exitCode = await endWhileLoading(async () => {
     const { runMember } = await import('../../node/main.ts');
+    // Node writes its cache when a process ends by itself. After a kill, the next start would compile everything again.
+    flushCompileCache();
     return () => runMember(settingsGiven(command), process.env);
   });
 }

@@ -123,7 +123,7 @@ export class LocalCluster {
     });
   }
 
-  /** Waits until all of these have applied what the furthest of them has committed, and agree on one leader. */
+  /** Waits until all of these have applied what the furthest of them had committed a moment ago, and agree on one leader. */
   async settled(among: readonly Member[] = this.members): Promise<void> {
     // Under load members are level by chance alone, so it is enough to have what was committed at the question before.
     let committedBefore = Number.POSITIVE_INFINITY;

@@ -1,0 +1,31 @@
+/** Tests that a start after a crash is as quick as any other. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { mkdtemp, readdir, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { test } from 'node:test';
+import { memberNodeFlags } from '../../cli/small-memory.ts';
+import { freePorts } from '../free-ports.ts';
+import { endProcess } from './end-process.ts';
+
+const CLI = join(import.meta.dirname, '../../cli/main.ts');
+
+test('a member that is killed has left what it compiled for its next start', async (t) => {
+  const folder = await mkdtemp(join(tmpdir(), 'quorate-'));
+  t.after(() => rm(folder, { recursive: true }));
+  const cache = join(folder, 'cache');
+  const port = await freePorts(2);
+  const settings = [`--listen-client=127.0.0.1:${port}`, `--listen-peer=127.0.0.1:${port + 1}`];
+  // With the flags of a member the process does not begin anew, which would give it the cache of the tree.
+  const member = spawn(process.execPath, [...memberNodeFlags, CLI, 'node', `--data-dir=${folder}/data`, ...settings], {
+    env: { ...process.env, NODE_COMPILE_CACHE: cache },
+    stdio: ['ignore', 'ignore', 'pipe'],
+  });
+  for await (const line of createInterface({ input: member.stderr })) if (line.includes('"event":"serving"')) break;
+  assert.equal(member.exitCode, null);
+  await endProcess(member);
+  const files = await readdir(cache, { recursive: true });
+  assert.ok(files.length > 500, `${files.length} files`);
+});
