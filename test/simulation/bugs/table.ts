@@ -34,7 +34,7 @@ export const bugs: readonly Bug[] = [
     find: 'return isFree && core.log.isUpToDate(request.lastIndex, request.lastTerm);',
     replace: 'return isFree;',
     seeds: 100,
-    lastFoundBy: 5,
+    lastFoundBy: 7,
   },
   {
     name: 'forgets its vote in a restart',
@@ -52,7 +52,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (index <= log.committed || log.termAt(index) !== core.term) return;',
     replace: 'if (index <= log.committed) return;',
     seeds: 200,
-    lastFoundBy: 4,
+    lastFoundBy: 3,
   },
   {
     name: 'counts a learner',
@@ -62,7 +62,7 @@ export const bugs: readonly Bug[] = [
     replace:
       'const { log } = core;\n  const configuration = { ...core.configuration, voters: [...core.configuration.voters, ...core.configuration.learners] };\n  const acknowledged',
     seeds: 200,
-    lastFoundBy: 13,
+    lastFoundBy: 5,
   },
   {
     name: 'forgets the old half of a joint configuration',
@@ -135,7 +135,7 @@ export const bugs: readonly Bug[] = [
     find: '      await engine.flush();\n',
     replace: '',
     seeds: 400,
-    lastFoundBy: 35,
+    lastFoundBy: 269,
   },
   {
     name: 'tells its incarnation before it is durable',
@@ -162,7 +162,7 @@ export const bugs: readonly Bug[] = [
     find: '    this.#waiting.push(read);',
     replace: '    (this.#round === null ? this.#waiting : (this.#round.reads as Read[])).push(read);',
     seeds: 400,
-    lastFoundBy: 138,
+    lastFoundBy: 3,
   },
   {
     name: 'serves linearizable reads before it has committed in its term',
@@ -198,7 +198,7 @@ export const bugs: readonly Bug[] = [
     find: 'if (pending.isIdempotent) again.push(pending);',
     replace: 'if (pending.sequence > 0) again.push(pending);',
     seeds: 1000,
-    lastFoundBy: 2,
+    lastFoundBy: 9,
   },
   {
     name: 'keeps a lease alive without asking whether it still leads',
@@ -207,7 +207,7 @@ export const bugs: readonly Bug[] = [
     find: '    await replica.reads.barrier({ timeoutMs: electionTimeoutMs, mayForward: false });\n',
     replace: '',
     seeds: 400,
-    lastFoundBy: 161,
+    lastFoundBy: 157,
   },
   {
     name: 'tells followers to commit what they may not have',
@@ -316,7 +316,7 @@ export const bugs: readonly Bug[] = [
     find: 'return !hasQuorum(next, (voter) => !knowers.has(voter));',
     replace: 'return next !== null;',
     seeds: 400,
-    lastFoundBy: 43,
+    lastFoundBy: 38,
   },
   {
     name: 'lets a watch that comes back miss the revision after the last one it was told',
@@ -388,6 +388,6 @@ export const bugs: readonly Bug[] = [
     find: 'const sub = nextSub + keysBefore;',
     replace: 'const sub = nextSub;',
     seeds: 200,
-    lastFoundBy: 49,
+    lastFoundBy: 112,
   },
 ];
