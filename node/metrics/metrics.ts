@@ -58,10 +58,22 @@ function declareMetrics(registry: Registry) {
     appliedIndex: gauge('applied_index', 'Highest log index that is applied to the store of this member.'),
     members: gauge('cluster_members', 'Members of the cluster in the applied configuration.', ['role']),
     leaderChanges: counter('leader_changes_total', 'How often this member saw another leader than before.'),
-    electionsStarted: counter('elections_started_total', 'Elections that this member stood for.', ['reason']),
+    electionsStarted: counter(
+      'elections_started_total',
+      'Elections that this member stood for, also where it only asked for pre-votes. The reason is Timeout, LeaderLost (its connection to the leader broke), Start (it found no leader after it had started), Transfer, or Single (it is the only voter).',
+      ['reason'],
+    ),
     electionsWon: counter('elections_won_total', 'Elections that this member won.'),
-    electionsLost: counter('elections_lost_total', 'Elections that this member stood for and did not win.', ['reason']),
-    stepDowns: counter('step_downs_total', 'How often this member stopped being leader.', ['reason']),
+    electionsLost: counter(
+      'elections_lost_total',
+      'Elections that this member stood for and did not win. The reason is Rejected, OtherLeader, HigherTerm, TimedOut, or Yielded (to one that asked at the same moment).',
+      ['reason'],
+    ),
+    stepDowns: counter(
+      'step_downs_total',
+      'How often this member stopped being leader. The reason is HigherTerm, NoQuorum, DiskStalled, StateStalled, Removed or Transferred.',
+      ['reason'],
+    ),
 
     proposalsPending: gauge('proposals_pending', 'Writes on this member that wait for a quorum or to be applied.'),
     proposalsCommitted: counter('proposals_committed_total', 'Writes taken by this member that were committed.'),
