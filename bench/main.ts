@@ -69,8 +69,12 @@ program
 program
   .command('large')
   .description('what many keys, watches, leases and clients do to a cluster: hours, and 60 GB of disk')
-  .option('--only <names>', 'loads by name, separated by commas (all)', parseLoads)
-  .option('--scale <share>', 'share of the full size, at which there are ten million keys', parseShare, 1)
+  .option(
+    '--only <names>',
+    'loads by name, separated by commas; each writes the keys that it needs (default: all)',
+    parseLoads,
+  )
+  .option('--scale <share>', 'share of the full size: of the keys, watches, leases or clients below', parseShare, 1)
   .option('--etcd', 'the same with etcd, which must be on PATH', false)
   .addHelpText('after', `\nLoads:\n${largeLoads.map((load) => `  ${titleOf(load, 1)}`).join('\n')}`)
   .action(({ only = largeLoads, scale, etcd }: { only?: readonly Load[]; scale: number; etcd: boolean }) =>
