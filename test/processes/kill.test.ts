@@ -1,7 +1,7 @@
 /** Tests members that die at once (kill -9), or stand still, under load. */
 import { after, afterEach, before, beforeEach, test } from 'node:test';
 import { Load } from './load.ts';
-import { LocalCluster, until } from './local-cluster.ts';
+import { LocalCluster, type Member, until } from './local-cluster.ts';
 
 const ROUNDS = 5;
 const ACKNOWLEDGED_BETWEEN = 100;
@@ -32,15 +32,19 @@ async function progress(): Promise<void> {
   );
 }
 
+/** Kills a member, sees that writes go on without it, and waits until it is back. */
+async function loseAndRegain(member: Member): Promise<void> {
+  await cluster.kill(member);
+  await progress();
+  cluster.restart(member);
+  await load.lightUntil(cluster.answerOf(member));
+  await cluster.settled();
+}
+
 test('the leader dies again and again: nothing acknowledged is lost, reads never go back', async () => {
   for (let round = 0; round < ROUNDS; round++) {
     await progress();
-    const leader = await cluster.leader();
-    await cluster.kill(leader);
-    await progress();
-    cluster.restart(leader);
-    await load.lightUntil(cluster.answerOf(leader));
-    await cluster.settled();
+    await loseAndRegain(await cluster.leader());
   }
   await load.verify();
 });
@@ -48,11 +52,7 @@ test('the leader dies again and again: nothing acknowledged is lost, reads never
 test('each member dies in turn, the leader among them', async () => {
   for (const member of cluster.members) {
     await progress();
-    await cluster.kill(member);
-    await progress();
-    cluster.restart(member);
-    await load.lightUntil(cluster.answerOf(member));
-    await cluster.settled();
+    await loseAndRegain(member);
   }
   await load.verify();
 });
