@@ -15,7 +15,7 @@ import { pages } from './loads/pages.ts';
 import { restart } from './loads/restart.ts';
 import { restartAll } from './loads/restart-all.ts';
 import { watches } from './loads/watches.ts';
-import { watchesReturn } from './loads/watches-return.ts';
+import { manyWatchesReturn, watchesReturn } from './loads/watches-return.ts';
 
 export const largeLoads: readonly Load[] = [
   fill,
@@ -28,6 +28,7 @@ export const largeLoads: readonly Load[] = [
   deletePrefixInSmallContainer,
   deletePrefix,
   watchesReturn,
+  manyWatchesReturn,
   leases,
   largeValues,
   listedPrefixes,

@@ -29,7 +29,10 @@ export class ReturningWatches {
   #fault: Error | null = null;
   #isClosed = false;
 
-  /** @param members the first is the one that all watches begin at */
+  /**
+   * @param keys the key of each watch
+   * @param members the first is the one that all watches begin at
+   */
   constructor(keys: readonly string[], members: readonly MemberProcess[]) {
     this.#members = members;
     this.#watches = keys.map((key, n) => ({ id: n + 1, key, nextRevision: 0n, version: 0, isLive: false }));
@@ -37,6 +40,11 @@ export class ReturningWatches {
       const group = this.#watches.filter(({ id }) => id % STREAMS === stream);
       void this.#serve(group, 0);
     }
+  }
+
+  /** Whether a member has taken each watch. One that begins later than a put would miss it. */
+  get areCreated(): boolean {
+    return this.#watches.every(({ nextRevision }) => nextRevision > 0n);
   }
 
   /** How many watches get events as they happen. @throws Error when one has missed an event, or got one twice */
@@ -56,10 +64,16 @@ export class ReturningWatches {
     for (const watch of this.#watches) watch.isLive = false;
   }
 
-  /** @param versions how often each key was written */
-  haveSeen(versions: ReadonlyMap<string, number>): boolean {
+  /**
+   * Tells of a watch that has not seen the last put of its key; null when all have.
+   * @param versions how often each key was written
+   */
+  behind(versions: ReadonlyMap<string, number>): string | null {
     if (this.#fault !== null) throw this.#fault;
-    return this.#watches.every(({ key, version }) => version === (versions.get(key) ?? 0));
+    const late = this.#watches.find(({ key, version }) => version !== (versions.get(key) ?? 0));
+    return late === undefined
+      ? null
+      : `a watch of ${late.key} has version ${late.version} of ${versions.get(late.key)}`;
   }
 
   close(): void {

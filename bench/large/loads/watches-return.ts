@@ -10,25 +10,30 @@ const PREFIX = 'watched/';
 /** Each watched key is written once in this time; others are written ten times as often. */
 const ROUND_SECONDS = 5;
 const OTHER_PUTS = 10;
+/** More watches than this share their keys, so that the puts do not become more with them. */
+const MOST_WATCHED_KEYS = 500;
 const OTHER_KEYS = 10_000;
 /** Watches that are late for so long do not catch up before the writes end. */
 const PATIENCE_SECONDS = 120;
+/** Once the writes have ended, an event that does not come in this time never will. */
+const LAST_EVENTS_SECONDS = 30;
 
 export const watchesReturn: Load = {
   name: 'watches-return',
   describe: (count) =>
-    `a member with ${count} watches is killed under ${(count / ROUND_SECONDS) * OTHER_PUTS} puts a second`,
+    `a member with ${count} watches is killed under ${(keysFor(count) / ROUND_SECONDS) * OTHER_PUTS} puts a second`,
   size: 500,
   startsWith: 'nothing',
   run: async (cluster, size, report) => {
     const victim = await followerOf(cluster);
     const survivors = cluster.members.filter((member) => member !== victim);
-    const keys = Array.from({ length: size }, (_, n) => `${PREFIX}${String(n).padStart(6, '0')}`);
+    const keys = Array.from({ length: size }, (_, n) => `${PREFIX}${String(n % keysFor(size)).padStart(6, '0')}`);
     const watches = new ReturningWatches(keys, [victim, ...survivors]);
     const allLive = async (): Promise<true | null> => (watches.live === size ? true : null);
     try {
+      await waitFor(cluster, 'the watches to begin', async () => (watches.areCreated ? true : null));
       await withClients(survivors, async (clients) => {
-        const rate = size / ROUND_SECONDS;
+        const rate = keysFor(size) / ROUND_SECONDS;
         const watched = new PacedPuts(clients, rate, (n) => keys[n % size]!);
         const others = new PacedPuts(clients, rate * OTHER_PUTS, (n) => `others/${n % OTHER_KEYS}`);
         try {
@@ -49,7 +54,10 @@ export const watchesReturn: Load = {
         }
         const { kvs } = await clients[0]!.range(PREFIX, { range_end: endOf(PREFIX) });
         const versions = new Map(kvs.map(({ key, version }) => [key.toString(), Number(version)]));
-        await waitFor({ members: survivors }, 'all events', async () => (watches.haveSeen(versions) ? true : null));
+        const allSeen = async (): Promise<true | null> => (watches.behind(versions) === null ? true : null);
+        await waitFor({ members: survivors }, 'all events', allSeen, LAST_EVENTS_SECONDS * 1000).catch((error) => {
+          throw new Error(watches.behind(versions) ?? error.message);
+        });
       });
     } finally {
       watches.close();
@@ -57,3 +65,9 @@ export const watchesReturn: Load = {
     }
   },
 };
+
+export const manyWatchesReturn: Load = { ...watchesReturn, name: 'many-watches-return', size: 10_000 };
+
+function keysFor(watches: number): number {
+  return Math.min(watches, MOST_WATCHED_KEYS);
+}

@@ -1,4 +1,8 @@
 /** The messages of one caller, in order, for a handler that pulls them. The stream is held back while too many wait. */
+import { setImmediate } from 'node:timers/promises';
+
+/** A client that comes back asks for thousands of watches at once. Writes and heartbeats have their turn after so many. */
+const MESSAGES_PER_TURN = 32;
 
 /** Messages are taken by one handler at a time, which may stop at any time. */
 export class Inbox implements AsyncIterable<Buffer> {
@@ -48,11 +52,13 @@ export class Inbox implements AsyncIterable<Buffer> {
   }
 
   async *[Symbol.asyncIterator](): AsyncGenerator<Buffer, void, undefined> {
-    for (;;) {
+    for (let taken = 0; ; ) {
       const message = this.#waiting.shift();
       if (message !== undefined) {
         this.#bytes -= message.length;
         yield message;
+        taken += 1;
+        if (taken % MESSAGES_PER_TURN === 0 && this.#waiting.length > 0) await setImmediate();
       } else if (this.#isEnded) {
         if (this.#failure !== null) throw this.#failure;
         return;

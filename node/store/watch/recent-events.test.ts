@@ -51,3 +51,26 @@ test('a batch that is too large leaves nothing behind', () => {
   assert.equal(recent.firstRevision, 3);
   assert.deepEqual(recent.since({ revision: 3, sub: 0 }), []);
 });
+
+test('thousands of watches that come back do not each look at all events', () => {
+  const recent = new RecentEvents(1);
+  const count = 6000;
+  for (let n = 0; n < count; n += 1) {
+    recent.add([{ ...eventsAt(n + 2, [small])[0]!, keyText: `k/${n}/x` }], n + 2);
+  }
+  let looks = 0;
+  for (const event of recent.since({ revision: 2, sub: 0 })) {
+    const { keyText } = event;
+    Object.defineProperty(event, 'keyText', {
+      get: () => {
+        looks += 1;
+        return keyText;
+      },
+    });
+  }
+  for (let n = 0; n < count; n += 1) {
+    const prefix = { from: `k/${n}/`, to: `k/${n}0` };
+    assert.deepEqual(positions(recent.since({ revision: 2, sub: 0 }, prefix)), [`${n + 2}.0`]);
+  }
+  assert.ok(looks < 100 * count, `${looks} looks`);
+});

@@ -4,7 +4,8 @@
  */
 import type { DraftEvent } from '../execute/draft.ts';
 import type { Position } from '../rows/row-values.ts';
-import { type Bounds, isWithin } from './watch-index.ts';
+import { EventsByKey } from './events-by-key.ts';
+import type { Bounds } from './watch-index.ts';
 
 /** Events are forgotten by generations: there are at most a full one and one that fills. */
 const EVENTS_PER_GENERATION = 4096;
@@ -15,6 +16,7 @@ const OVERHEAD_BYTES = 400;
 type Generation = {
   readonly firstRevision: number;
   readonly events: DraftEvent[];
+  readonly byKey: EventsByKey;
   /** What the keys and values are views of. It stays in memory as a whole, so it is counted as a whole, and once. */
   readonly buffers: Set<ArrayBufferLike>;
   bytes: number;
@@ -54,19 +56,17 @@ export class RecentEvents {
 
   /** The events from a position on, whose revision is not before `firstRevision`; with `bounds` only those of these keys. */
   since(position: Position, bounds: Bounds | null = null): readonly DraftEvent[] {
-    const found: DraftEvent[] = [];
-    for (const { events } of [this.#old, this.#young]) {
-      for (let n = placeOf(position, events); n < events.length; n += 1) {
-        const event = events[n]!;
-        if (bounds === null || isWithin(bounds, event.keyText)) found.push(event);
-      }
-    }
-    return found;
+    const of = ({ events, byKey }: Generation): DraftEvent[] => {
+      const first = placeOf(position, events);
+      return bounds === null ? events.slice(first) : byKey.within(bounds, first);
+    };
+    return of(this.#old).concat(of(this.#young));
   }
 }
 
 function generationFrom(firstRevision: number): Generation {
-  return { firstRevision, events: [], buffers: new Set(), bytes: 0 };
+  const events: DraftEvent[] = [];
+  return { firstRevision, events, byKey: new EventsByKey(events), buffers: new Set(), bytes: 0 };
 }
 
 function hold(generation: Generation, buffer: ArrayBufferLike): void {

@@ -118,16 +118,14 @@ export class WatchHub implements WatchedStore, ReadStore {
 
   bringOn(watcher: Watcher): void {
     const { position } = watcher;
-    const alone = new WatchGroup(position);
-    alone.add(watcher);
-    this.endCompacted(alone);
-    if (alone.size === 0) return;
-    if (position.revision >= this.#recent.firstRevision) {
-      // To look up the watches of each event is quick for many of them, but not for one.
-      this.#finish(alone, this.#recent.since(position, boundsOf(watcher.keys)));
+    if (position.revision < this.compactedRevision) {
+      watcher.fail(compacted(position.revision, this.compactedRevision));
       return;
     }
-    alone.remove(watcher);
+    if (position.revision >= this.#recent.firstRevision) {
+      this.#finishAlone(watcher);
+      return;
+    }
     const { completeness } = this.history;
     if (completeness.lacks(watcher.keys, position.revision)) {
       this.#waiting.add(watcher);
@@ -171,9 +169,25 @@ export class WatchHub implements WatchedStore, ReadStore {
     group.give(events, true);
     for (const watcher of group.watchers) {
       group.remove(watcher);
-      this.synced.add(watcher);
-      watcher.caughtUp();
+      this.#keepUp(watcher);
     }
+  }
+
+  /** Gives one watch the last events of its keys. Most watches that come back have missed none, and need no group. */
+  #finishAlone(watcher: Watcher): void {
+    const events = this.#recent.since(watcher.position, boundsOf(watcher.keys));
+    if (events.length === 0) {
+      this.#keepUp(watcher);
+      return;
+    }
+    const alone = new WatchGroup(watcher.position);
+    alone.add(watcher);
+    this.#finish(alone, events);
+  }
+
+  #keepUp(watcher: Watcher): void {
+    this.synced.add(watcher);
+    watcher.caughtUp();
   }
 
   forget(watcher: Watcher): void {

@@ -1,0 +1,25 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import fc from 'fast-check';
+import type { DraftEvent } from '../execute/draft.ts';
+import { EventsByKey } from './events-by-key.ts';
+import { isWithin } from './watch-index.ts';
+
+/** Nothing but the key is looked at. The number tells events of one key apart. */
+const eventOf = (keyText: string, n: number): DraftEvent => ({ keyText, n }) as unknown as DraftEvent;
+
+test('the events of a range are those that a scan finds, in its order, however often the list was sorted', () => {
+  const key = fc.string({ unit: fc.constantFrom('\0', 'a', 'b', '\xff'), maxLength: 3 });
+  const step = fc.record({ added: fc.array(key), from: key, to: fc.option(key), first: fc.nat(), times: fc.nat(40) });
+  const property = fc.property(fc.array(step), (steps) => {
+    const events: DraftEvent[] = [];
+    const byKey = new EventsByKey(events);
+    for (const { added, first, times, ...bounds } of steps) {
+      for (const keyText of added) events.push(eventOf(keyText, events.length));
+      const place = first % (events.length + 1);
+      const expected = events.slice(place).filter(({ keyText }) => isWithin(bounds, keyText));
+      for (let n = 0; n <= times; n += 1) assert.deepEqual(byKey.within(bounds, place), expected);
+    }
+  });
+  fc.assert(property, { seed: 1, numRuns: 300 });
+});
