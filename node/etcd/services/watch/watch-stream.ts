@@ -52,6 +52,8 @@ export class WatchStream {
   #nextId = 0;
   #progressTimer: NodeJS.Timeout | null = null;
   readonly #failed = Promise.withResolvers<never>();
+  /** Whether the call has ended. A watch may have failed it while further requests waited. */
+  #isOver = false;
 
   /** @param member the member with the rights of the caller */
   constructor(etcd: EtcdContext, member: Member, send: Send<WatchResponse>) {
@@ -72,6 +74,7 @@ export class WatchStream {
         this.#failed.promise,
       ]);
     } finally {
+      this.#isOver = true;
       if (this.#progressTimer !== null) clearInterval(this.#progressTimer);
       for (const { watch } of this.#watching.values()) watch.close();
       this.#watching.clear();
@@ -80,6 +83,7 @@ export class WatchStream {
 
   async #take(requests: AsyncIterable<WatchRequest>, call: Call): Promise<void> {
     for await (const request of requests) {
+      if (this.#isOver) return;
       if (request?.kind === 'Create') await this.#create(request, call);
       else if (request?.kind === 'Cancel') await this.#cancel(request.watchId);
       else if (request?.kind === 'Progress') this.#askProgress();
@@ -97,6 +101,7 @@ export class WatchStream {
     const id = request.watchId === 0 ? this.#freeId() : request.watchId;
     const watch = await this.#watch(options, call);
     if (typeof watch === 'string') return this.#refuse(watch);
+    if (this.#isOver) return watch.close();
     const watching: Watching = {
       id,
       watch,
