@@ -4,11 +4,12 @@
  * exceeded by what other members have on their way, and by what a member lets through that has just started and does not know yet
  * what there is.
  */
+import { namesKeys } from '../../store/commands.ts';
 import type { CountedPrefix, Usage } from '../../store/limits/counted-prefix.ts';
 import { textOfPrefix } from '../../store/limits/prefix-limits.ts';
 import type { PrefixUsage } from '../../store/limits/prefix-usage.ts';
 import type { Version } from '../../store/rows/row-values.ts';
-import type { Command, PrefixLimit, Put, Result, TxnOperation } from '../../store/types.ts';
+import type { Command, PrefixLimit, Put, Result } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
 
 export type GuardedStore = {
@@ -134,9 +135,20 @@ function sharesOf(command: Command, usage: PrefixUsage): Share[] {
   return [...shares].map(([prefix, puts]) => ({ prefix, puts }));
 }
 
-function putsOf(command: Command | TxnOperation): readonly Put[] {
-  if (command.kind === 'Put') return [command];
-  return command.kind === 'Txn' ? [...command.success, ...command.failure].flatMap(putsOf) : [];
+/** A command whose puts are missing here passes all limits. So each kind that names keys has to be here. */
+function putsOf(command: Command): readonly Put[] {
+  if (!namesKeys(command)) return [];
+  switch (command.kind) {
+    case 'Put':
+      return [command];
+    case 'Txn':
+      return [...command.success, ...command.failure].flatMap(putsOf);
+    // What the followed cluster has taken must not be refused.
+    case 'Replay':
+    case 'DeleteRange':
+    case 'Range':
+      return [];
+  }
 }
 
 /** @param replaced the versions that there are of these keys; null where that is not known: as if there were none */
