@@ -3,16 +3,17 @@
  * nobody thought of, an annotation or a variable of a container, betrays nothing. Pure.
  */
 import { annotations, labels } from '../../operator/api/names.ts';
+import type { RaftClusterSpec } from '../../operator/api/types.ts';
 import type { Scrub } from './scrub.ts';
 
 /**
- * Which parts of a value to keep. `true` keeps all of it, with its texts scrubbed. An object keeps the fields that it
+ * Which parts of a value to keep. `true` keeps all of it, with its texts scrubbed, and `false` nothing. An object keeps the fields that it
  * names; in a list it does so for each entry.
  */
-type Kept = true | { readonly [field: string]: Kept };
+type Kept = boolean | { readonly [field: string]: Kept };
 
-const fieldsOf = (...names: readonly string[]): Record<string, Kept> =>
-  Object.fromEntries(names.map((name) => [name, true]));
+const fieldsOf = <Name extends string>(...names: readonly Name[]): Record<Name, true> =>
+  Object.fromEntries(names.map((name) => [name, true])) as Record<Name, true>;
 
 const metadata: Kept = {
   ...fieldsOf('name', 'namespace', 'uid', 'resourceVersion', 'generation', 'creationTimestamp'),
@@ -28,14 +29,18 @@ const podSpec: Kept = {
   initContainers: container,
 };
 
-/**
- * The fields of a RaftCluster's spec, but for those that hold the user's own texts: `podTemplate`, scheduling,
- * annotations of Services and security contexts.
- */
-const clusterSpec: Kept = {
+/** Each field of a RaftCluster's spec, so that a new one is not left out unseen. What is left out holds the user's own texts. */
+const clusterSpec: { readonly [Field in keyof RaftClusterSpec]-?: boolean } = {
   ...fieldsOf('replicas', 'readReplicas', 'image', 'imagePullPolicy', 'version', 'progressDeadlineSeconds', 'storage'),
   ...fieldsOf('config', 'resources', 'disruption', 'healing', 'updateStrategy', 'monitoring', 'tls', 'quorumRecovery'),
-  ...fieldsOf('paused', 'deletionProtection', 'restartedAt', 'bootstrap'),
+  ...fieldsOf('paused', 'deletionProtection', 'restartedAt', 'bootstrap', 'maintenance', 'authentication', 'backup'),
+  imagePullSecrets: false,
+  scheduling: false,
+  podTemplate: false,
+  podSecurityContext: false,
+  securityContext: false,
+  services: false,
+  networkPolicy: false,
 };
 
 const byKind: Readonly<Record<string, Kept>> = {
@@ -78,13 +83,13 @@ export function keptFields(kind: string, object: object, scrub: Scrub): object {
 }
 
 function pick(value: unknown, kept: Kept, scrub: Scrub): unknown {
-  if (kept === true) return scrubbed(value, scrub);
+  if (typeof kept === 'boolean') return kept ? scrubbed(value, scrub) : undefined;
   if (Array.isArray(value)) return value.map((entry) => pick(entry, kept, scrub));
   if (typeof value !== 'object' || value === null) return undefined;
   const fields = Object.entries(kept).map(
     ([name, inner]) => [name, (value as Record<string, unknown>)[name], inner] as const,
   );
-  const present = fields.filter(([, content]) => content !== undefined);
+  const present = fields.filter(([, content, inner]) => content !== undefined && inner !== false);
   return Object.fromEntries(present.map(([name, content, inner]) => [name, pick(content, inner, scrub)]));
 }
 
