@@ -169,12 +169,14 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
 }
 
 async function status(file: string, options: { json?: true }): Promise<void> {
-  const { header, rowCount, sizeBytes, hash } = await withSnapshotFile(
-    file,
-    tmpdir(),
-    async (given) => (await summaryOfEtcd(given)) ?? verified(given),
-  );
-  const { clusterId, revision, index, term, format } = header;
+  const { header, rowCount, sizeBytes, hash, clusterId } = await withSnapshotFile(file, tmpdir(), async (given) => {
+    const ofEtcd = await summaryOfEtcd(given);
+    // A file in etcd's format does not say which cluster it is of.
+    if (ofEtcd !== null) return { ...ofEtcd, clusterId: null };
+    const own = await verified(given);
+    return { ...own, clusterId: own.header.clusterId };
+  });
+  const { revision, index, term, format } = header;
   if (options.json)
     return printJson({
       cluster_id: clusterId,
@@ -189,7 +191,7 @@ async function status(file: string, options: { json?: true }): Promise<void> {
   printLines(
     renderTable(
       ['CLUSTER ID', 'REVISION', 'ROWS', 'SIZE', 'HASH'],
-      [[clusterId, revision, rowCount, formatBytes(sizeBytes), hash.slice(0, 16)]],
+      [[clusterId ?? '-', revision, rowCount, formatBytes(sizeBytes), hash.slice(0, 16)]],
     ),
   );
 }

@@ -92,7 +92,9 @@ test('what snapshot save has fetched, quorate snapshot restores', { skip }, asyn
   const file = join(cluster.folder, 'backup.db');
   assert.match(await etcdctl(endpoint, 'snapshot', 'save', file), /Snapshot saved at/);
   const { stdout } = await promisify(execFile)(process.execPath, [CLI, 'snapshot', 'status', file, '--json']);
-  assert.ok((JSON.parse(stdout) as { revision: number }).revision > 1, stdout);
+  const { revision, cluster_id } = JSON.parse(stdout) as { revision: number; cluster_id: string | null };
+  assert.ok(revision > 1, stdout);
+  assert.equal(cluster_id, null);
   const folder = join(cluster.folder, 'restored');
   await promisify(execFile)(process.execPath, [CLI, 'snapshot', 'restore', file, '--data-dir', folder, '--members=1']);
 });
