@@ -64,6 +64,45 @@ test('a write whose answer was lost may be what reached the limit that refuses i
   await assert.rejects(client.put('a', '2'), isCode('limit_reached'));
 });
 
+test('only a refusal that comes after the look at its idempotency key settles a write whose answer was lost', async () => {
+  const codeAfterLoss = async (code: string): Promise<string> => {
+    const answers = ['timeout', code];
+    const fetch = async () => Response.json({ error: { code: answers.shift(), message: 'refused' } }, { status: 400 });
+    const put = createClient({ endpoints: ['http://a', 'http://b'], fetch }).put('a', '1');
+    return put.then(String, (error: QuorateError) => error.code);
+  };
+  for (const code of ['too_large', 'invalid_request', 'not_found', 'follower', 'corrupt', 'of_a_later_release'])
+    assert.equal(await codeAfterLoss(code), 'outcome_unknown', code);
+  for (const code of ['precondition_failed', 'lease_not_found']) assert.equal(await codeAfterLoss(code), code);
+});
+
+test('a member that hangs leaves one write in doubt, and the next is told what the others say', async () => {
+  const fetch: typeof globalThis.fetch = async (url) =>
+    new Request(url).url.startsWith('http://a')
+      ? Response.json({ error: { code: 'timeout', message: 'no answer' } }, { status: 504 })
+      : Response.json({ error: { code: 'no_space', message: 'full' } }, { status: 507 });
+  const client = createClient({ endpoints: ['http://a', 'http://b'], fetch });
+  await assert.rejects(client.put('a', '1'), isCode('outcome_unknown'));
+  await assert.rejects(client.put('a', '1'), isCode('no_space'));
+});
+
+test('a write without a key is sent again where a host could not be reached, but not where it was lost meanwhile', async () => {
+  const attemptsAfter = async (syscall: string): Promise<number> => {
+    let attempts = 0;
+    const fetch = async () => {
+      if (++attempts > 1) return Response.json({ revision: 2 });
+      throw new TypeError('fetch failed', { cause: Object.assign(new Error(), { code: 'EHOSTUNREACH', syscall }) });
+    };
+    const put = createClient({ endpoints: ['http://a', 'http://b'], fetch }).put('a', '1', { idempotencyKey: null });
+    await put.catch((error: unknown) => assert.ok(isCode('unreachable')(error)));
+    return attempts;
+  };
+  assert.deepEqual(
+    [await attemptsAfter('connect'), await attemptsAfter('read'), await attemptsAfter('write')],
+    [2, 1, 1],
+  );
+});
+
 test('two writes have two idempotency keys, and reads have none', async () => {
   await using member = await FakeMember.start(put);
   const client = createClient({ endpoints: [member.url] });

@@ -1,8 +1,15 @@
 /** Makes one call: chooses the endpoint, retries where that is safe, and keeps a deadline for it all. */
 import { abortSignal, checkOptions, duration, type Kinds } from './arguments.ts';
 import type { Credentials, Token } from './credentials.ts';
-import { errorFromAnswer, QuorateError } from './errors.ts';
-import { delayBeforeRetryMs, type Failure, failureOfAnswer, failureOfException, isRefusedUnseen } from './retry.ts';
+import { errorFromAnswer, type QuorateError } from './errors.ts';
+import {
+  delayBeforeRetryMs,
+  type Failure,
+  failureOfAnswer,
+  failureOfException,
+  isVerdict,
+  unknownAfter,
+} from './retry.ts';
 import { waitMs } from './wait.ts';
 
 export type CallOptions = {
@@ -26,10 +33,12 @@ export type Request = {
    * requests of `readRequest` at most, because watches, snapshots and the log would open their streams twice.
    */
   readonly isRepeatable: boolean;
+  /** Whether it changes nothing though its method is not GET, so that a lost answer leaves nothing in doubt. */
+  readonly isReadOnly?: boolean;
   /** Whether the member may wait for a leader and a quorum: it is then told for how long. */
   readonly mayWait?: boolean;
   /** How long one endpoint may take, where that is not what other requests are given. */
-  readonly attemptTimeoutMs?: number;
+  readonly attemptTimeoutMs?: number | undefined;
   /** The options that the call takes; without it, those that every call does. */
   readonly takes?: Kinds;
 };
@@ -50,12 +59,16 @@ export type CallerOptions = {
 /** Takes what is wanted from an answer. */
 type Read<T> = (response: Response, endpoint: string) => Promise<T>;
 type Limits = {
+  readonly startMs: number;
   readonly timeoutMs: number;
   readonly deadlineMs: number;
   /** The end of a call to which no member has answered anything. */
   readonly silenceDeadlineMs: number;
   readonly signal: AbortSignal | undefined;
 };
+
+/** What the attempts of a call have shown so far. It outlasts a change of the token, which begins the attempts anew. */
+type Findings = { hasAnswer: boolean; mayHaveHappened: boolean };
 
 /** `isLeaving`: the member that answered is about to stop. */
 type Attempt<T> = ({ readonly value: T } | Failure) & { readonly isLeaving: boolean };
@@ -76,6 +89,11 @@ export class Caller {
   constructor(options: CallerOptions) {
     this.endpoints = options.endpoints;
     this.#options = options;
+  }
+
+  /** The endpoints in the order in which a new call asks them. */
+  get endpointsInTurn(): readonly string[] {
+    return [...this.endpoints.slice(this.#preferred), ...this.endpoints.slice(0, this.#preferred)];
   }
 
   /** Makes later calls start at another endpoint than this one. */
@@ -110,26 +128,31 @@ export class Caller {
     const startMs = performance.now();
     const deadlineMs = startMs + timeoutMs;
     const silenceDeadlineMs = startMs + (options.timeoutMs ?? this.#options.silenceTimeoutMs);
-    const limits = { timeoutMs, deadlineMs, silenceDeadlineMs, signal: options.signal };
+    const limits = { startMs, timeoutMs, deadlineMs, silenceDeadlineMs, signal: options.signal };
     const { credentials } = this.#options;
-    if (credentials === null) return this.#askInTurn(request, limits, read);
+    const findings = { hasAnswer: false, mayHaveHappened: false };
     const callWith = (token: Token) => {
-      const headers = token === null ? {} : { authorization: `Bearer ${token}` };
-      return this.#askInTurn({ ...request, headers: { ...request.headers, ...headers } }, limits, read);
+      const shown =
+        token === null ? request : { ...request, headers: { ...request.headers, authorization: `Bearer ${token}` } };
+      return this.#askInTurn(shown, limits, findings, read);
     };
-    return credentials.showTo(callWith, deadlineMs, options.signal);
+    try {
+      return await (credentials === null ? callWith(null) : credentials.showTo(callWith, deadlineMs, options.signal));
+    } catch (error) {
+      throw findings.mayHaveHappened && options.signal?.aborted !== true ? unknownAfter(error) : error;
+    }
   }
 
   /** Asks one endpoint after the other until one answers, or time is up. */
-  async #askInTurn<T>(request: Request, limits: Limits, read: Read<T>): Promise<T> {
+  async #askInTurn<T>(request: Request, limits: Limits, findings: Findings, read: Read<T>): Promise<T> {
     const { timeoutMs, deadlineMs, silenceDeadlineMs, signal } = limits;
+    const beforeTokenMs = this.#options.credentials === null ? 0 : performance.now() - limits.startMs;
+    const isWrite = request.method !== 'GET' && request.isReadOnly !== true;
     // Where the request may be sent to another endpoint, each gets its share of a short call: one frozen member must
     // not use it up.
     const shareMs = request.isRepeatable ? timeoutMs / this.endpoints.length : timeoutMs;
     const longestMs = Math.min(request.attemptTimeoutMs ?? this.#options.attemptTimeoutMs, shareMs);
     const reasons = new Map<string, string>();
-    let hasAnswer = false;
-    let mayHaveHappened = false;
     for (let attempts = 1, at = this.#preferred; ; attempts++, at = (at + 1) % this.endpoints.length) {
       signal?.throwIfAborted();
       const endpoint = this.endpoints[at]!;
@@ -141,21 +164,18 @@ export class Caller {
       if ('value' in result) return result.value;
       // The error of an attempt that the deadline cut short says less than that of the one before, which is kept.
       if (budgetMs >= longestMs || !reasons.has(endpoint)) reasons.set(endpoint, result.error.message);
-      hasAnswer ||= result.error.code !== 'unreachable';
-      mayHaveHappened ||= result.certainty === 'Unknown' && request.method !== 'GET';
+      findings.hasAnswer ||= result.error.code !== 'unreachable';
+      if (isVerdict(result.error)) findings.mayHaveHappened = false;
+      else if (result.certainty === 'Unknown' && isWrite) findings.mayHaveHappened = true;
       const mayRetry = result.certainty === 'Refused' || (result.certainty === 'Unknown' && request.isRepeatable);
-      if (!mayRetry) {
-        // The next call must not end at a member that hangs, too.
-        if (result.certainty === 'Unknown') this.leave(endpoint);
-        throw mayHaveHappened && isRefusedUnseen(result.error) ? unknownAfter(result.error) : result.error;
-      }
+      // The next call must not begin at a member that hangs: it would end there, too, or be in doubt whatever the others say.
+      if (result.certainty === 'Unknown') this.leave(endpoint);
+      if (!mayRetry) throw result.error;
       const delayMs = delayBeforeRetryMs(result, attempts, this.endpoints.length, Math.random());
-      const isAnybodyThere = hasAnswer || attempts < this.endpoints.length;
+      const isAnybodyThere = findings.hasAnswer || attempts < this.endpoints.length;
       if (performance.now() + delayMs >= (isAnybodyThere ? deadlineMs : silenceDeadlineMs)) {
         if (result.error.code === 'unreachable')
-          result.error.message = `${hasAnswer ? '' : 'no member answered: '}${[...reasons.values()].join('; ')}`;
-        // The last attempt was refused, which says nothing of one before whose answer was lost.
-        else if (mayHaveHappened && result.certainty === 'Refused') throw unknownAfter(result.error);
+          result.error.message = whyUnreachable([...reasons.values()], findings, beforeTokenMs, timeoutMs);
         throw result.error;
       }
       this.#options.onRetry(result.error);
@@ -221,10 +241,16 @@ export class Caller {
   }
 }
 
-/** The error of a write that was refused when it was sent again, though an attempt before may have succeeded. */
-function unknownAfter(refusal: QuorateError): QuorateError {
-  const { message, status } = refusal;
-  return new QuorateError('outcome_unknown', `an answer was lost, and then: ${message}`, { status, cause: refusal });
+function whyUnreachable(
+  reasons: readonly string[],
+  findings: Findings,
+  beforeTokenMs: number,
+  timeoutMs: number,
+): string {
+  const why = `${findings.hasAnswer ? '' : 'no member answered: '}${reasons.join('; ')}`;
+  // Where most of the time had passed before there was a token, the members that were asked last are not to blame.
+  if (beforeTokenMs <= timeoutMs / 2) return why;
+  return `${why}; ${Math.round(beforeTokenMs)} of the call's ${timeoutMs} ms had passed when it had its token`;
 }
 
 function isRaw(body: NonNullable<Request['body']>): body is string | Uint8Array<ArrayBuffer> {

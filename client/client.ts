@@ -101,8 +101,8 @@ const LONGEST_WRITE_MS = 540_000;
  * quorum has it on disk, and happens once however often it is retried.
  *
  * Methods reject with a `QuorateError`, whose `code` says why, or with the reason of an aborted `signal`. After
- * `timeout`, `outcome_unknown`, `unreachable`, `invalid_answer` or an abort, a write may have happened or may still
- * happen; after any other code it has not.
+ * `timeout`, `outcome_unknown`, `unreachable`, `invalid_answer`, `internal` or an abort, a write may have happened
+ * or may still happen; after any other code it has not.
  */
 export class Client {
   /** The endpoints as given, without a slash at the end. */

@@ -12,10 +12,6 @@ const ATTEMPT_TIMEOUT_MS = 5_000;
 
 /** @throws {QuorateError} `invalid_request` for options that cannot work */
 export function createCaller(options: ClientOptions): Caller {
-  return new Caller(callerOptions(options));
-}
-
-function callerOptions(options: ClientOptions): CallerOptions {
   checkOptions(options, clientOptions);
   const { timeoutMs = LONGEST_TIMEOUT_MS, attemptTimeoutMs = ATTEMPT_TIMEOUT_MS, token, user, password } = options;
   const endpoints = (options.endpoints ?? []).map(checkedEndpoint);
@@ -35,9 +31,13 @@ function callerOptions(options: ClientOptions): CallerOptions {
   };
   if ((user === undefined) !== (password === undefined) || (user !== undefined && token !== undefined))
     throw new QuorateError('invalid_request', 'give user and password together, or a token in place of both');
-  if (user !== undefined) return { ...anonymous, credentials: logIn(new Caller(anonymous), user, password!) };
-  if (typeof token === 'function') return { ...anonymous, credentials: tokensFrom(token) };
-  return token === undefined ? anonymous : { ...anonymous, headers: { authorization: `Bearer ${token}` } };
+  if (typeof token === 'function') return new Caller({ ...anonymous, credentials: tokensFrom(token) });
+  if (token !== undefined) return new Caller({ ...anonymous, headers: { authorization: `Bearer ${token}` } });
+  if (user === undefined) return new Caller(anonymous);
+  // A log-in begins where calls do: members that hang must not use up the time of a call twice.
+  const credentials = logIn(anonymous, () => caller.endpointsInTurn, user, password!);
+  const caller: Caller = new Caller({ ...anonymous, credentials });
+  return caller;
 }
 
 function checkedEndpoint(endpoint: string): string {

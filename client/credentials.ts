@@ -13,10 +13,19 @@ export type Token = string | null;
 export class Credentials {
   readonly #fetch: () => Promise<Token>;
   readonly #first: Promise<Token> | null;
+  readonly #hindrance: () => QuorateError | null;
   #token: Promise<Token> | null;
 
-  /** @param first what to show until a member refuses it; null to fetch a token at once */
-  constructor(fetch: () => Promise<Token>, first: Promise<Token> | null = null) {
+  /**
+   * @param first what to show until a member refuses it; null to fetch a token at once
+   * @param hindrance what keeps the token that is being fetched from coming; null when nothing is known
+   */
+  constructor(
+    fetch: () => Promise<Token>,
+    first: Promise<Token> | null = null,
+    hindrance: () => QuorateError | null = () => null,
+  ) {
+    this.#hindrance = hindrance;
     this.#fetch = fetch;
     this.#first = first;
     this.#token = first;
@@ -26,8 +35,7 @@ export class Credentials {
   async showTo<T>(call: (token: Token) => Promise<T>, deadlineMs: number, signal: AbortSignal | undefined): Promise<T> {
     for (let isAgain = false; ; isAgain = true) {
       const token = this.#present();
-      const tooLate = new QuorateError('unreachable', 'the token for the call did not come in time');
-      const shown = await waitFor(token, deadlineMs - performance.now(), tooLate, signal);
+      const shown = await waitFor(token, deadlineMs - performance.now(), () => tooLate(this.#hindrance()), signal);
       try {
         return await call(shown);
       } catch (error) {
@@ -63,4 +71,11 @@ export function tokensFrom(give: () => string | Promise<string>): Credentials {
     checkArgument('the token that was given', token, text);
     return token;
   });
+}
+
+function tooLate(hindrance: QuorateError | null): QuorateError {
+  const message = 'the token for the call did not come in time';
+  if (hindrance === null) return new QuorateError('unreachable', message);
+  const { code, status } = hindrance;
+  return new QuorateError(code, `${message}: ${hindrance.message}`, { status, cause: hindrance });
 }

@@ -57,10 +57,7 @@ export class CompactedError extends QuorateError {
 
 /** Makes an error from an answer. `body` is what came as JSON, of whatever shape; null when it was none. */
 export function errorFromAnswer(status: number, body: unknown, url: string): QuorateError {
-  if (isGatewayError(body))
-    return new QuorateError(GATEWAY_CODES[status] ?? 'unauthenticated', body.message.replace(/^etcdserver: /, ''), {
-      status,
-    });
+  if (isGatewayError(body)) return errorOfLogIn(status, body.message.replace(/^etcdserver: /, ''), url);
   if (!isErrorBody(body)) {
     return new QuorateError(
       'invalid_answer',
@@ -91,6 +88,12 @@ const GATEWAY_CODES: Readonly<Record<number, QuorateErrorCode>> = {
   503: 'not_ready',
   504: 'timeout',
 };
+
+function errorOfLogIn(status: number, refusal: string, url: string): QuorateError {
+  if (refusal === 'no leader')
+    return new QuorateError('no_leader', `${url} knows no leader, and a log-in needs one`, { status });
+  return new QuorateError(GATEWAY_CODES[status] ?? 'unauthenticated', refusal, { status });
+}
 
 function isGatewayError(body: unknown): body is { message: string } {
   if (typeof body !== 'object' || body === null || !('message' in body && 'code' in body)) return false;

@@ -4,6 +4,8 @@ import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
 import { enableAuth } from '../node/etcd/testing/enable-auth.ts';
 import { createClient } from './client.ts';
+import type { QuorateError } from './errors.ts';
+import type { ClientOptions } from './options.ts';
 import { FakeMember, failure, json } from './testing/fake-member.ts';
 
 const user = 'app';
@@ -109,6 +111,135 @@ test('an abort ends the wait for a token, and other calls get it all the same', 
   await assert.rejects(late, { code: 'unreachable', message: /token .* in time/ });
   token.resolve(await etcd.tokenOf(user, password));
   assert.ok((await other).revision > 0);
+});
+
+/** Gives the answers in turn, and the last one from then on. They come at once, so that no deadline cuts one short. */
+function answering(calls: readonly Answer[], logIns: readonly Answer[]): typeof fetch {
+  const left = { calls: [...calls], logIns: [...logIns] };
+  return async (url) => {
+    const answers = new Request(url).url.endsWith('/authenticate') ? left.logIns : left.calls;
+    return (answers.length > 1 ? answers.shift() : answers[0])!();
+  };
+}
+
+type Answer = () => Response | Promise<Response>;
+
+const refusal = (status: number, code: string) => () => Response.json({ error: { code, message: code } }, { status });
+const lost = refusal(504, 'timeout');
+const tokenRefused = refusal(401, 'unauthenticated');
+const loggedIn = () => Response.json({ token: 'of-user' });
+const noLeader = () => Response.json({ code: 14, message: 'etcdserver: no leader' }, { status: 503 });
+const wrongPassword = () => Response.json({ code: 3, message: 'authentication failed' }, { status: 400 });
+
+test('a write whose answer was lost may have happened, whatever comes of logging in after that', async () => {
+  const put = (who: Omit<ClientOptions, 'endpoints'>, calls: readonly Answer[], logIn: Answer = loggedIn) => {
+    const fetch = answering([lost, tokenRefused, ...calls], [logIn]);
+    return createClient({ endpoints: ['http://a', 'http://b'], fetch, ...who }).put('a', '1');
+  };
+  const unknown = (then: string) => ({
+    code: 'outcome_unknown',
+    message: `the write may have happened: an answer was lost, and then: ${then}`,
+  });
+  await assert.rejects(put({ token: 'void' }, []), unknown('unauthenticated'));
+  await assert.rejects(put({ user, password }, [], wrongPassword), unknown('authentication failed'));
+  await assert.rejects(put({ user, password }, [refusal(403, 'permission_denied')]), unknown('permission_denied'));
+  const overloaded = () =>
+    Response.json(
+      { error: { code: 'overloaded', message: 'busy' } },
+      { status: 429, headers: { 'retry-after': '60' } },
+    );
+  await assert.rejects(put({ user, password }, [overloaded]), unknown('busy'));
+  const tokens = ['void'];
+  const token = () => tokens.shift() ?? Promise.reject(new Error('no file'));
+  await assert.rejects(put({ token }, []), unknown('no file'));
+  // A member that has looked at the write knows what became of it.
+  const failed = put({ user, password }, [refusal(412, 'precondition_failed')]);
+  await assert.rejects(failed, { code: 'precondition_failed' });
+});
+
+test('a log-in whose answer was lost has written nothing, and a wrong password is called so', async () => {
+  const fetch = answering([tokenRefused], [lost, wrongPassword]);
+  const client = createClient({ endpoints: ['http://a', 'http://b'], fetch, user, password });
+  await assert.rejects(client.put('a', '1'), { code: 'unauthenticated', message: 'authentication failed' });
+});
+
+test('where logging in has used up the time of a call, the error says so, and not that no member answered', async (t) => {
+  let nowMs = 0;
+  t.mock.method(performance, 'now', () => nowMs);
+  const fetch: typeof globalThis.fetch = async (url, init) => {
+    if (new Request(url).url.endsWith('/authenticate')) {
+      nowMs += 4_999;
+      return loggedIn();
+    }
+    if (nowMs === 0) return tokenRefused();
+    await once(init!.signal!, 'abort');
+    throw init!.signal!.reason;
+  };
+  const client = createClient({ endpoints: ['http://a'], fetch, user, password, timeoutMs: 5_000 });
+  await assert.rejects(client.put('a', '1'), {
+    code: 'unreachable',
+    message: "http://a: no answer within 1 ms; 4999 of the call's 5000 ms had passed when it had its token",
+  });
+});
+
+test('a log-in waits for a leader, and says that there is none where none comes', async (t) => {
+  const { etcd, endpoints } = await start(t);
+  etcd.member.isLeaderLost = true;
+  const refused = Promise.withResolvers<QuorateError>();
+  const client = createClient({ endpoints, user, password, onRetry: refused.resolve });
+  const patient = client.get('a');
+  const message = `${endpoints[0]} knows no leader, and a log-in needs one`;
+  assert.equal((await Promise.race([refused.promise, patient.then(() => null)]))?.message, message);
+  await assert.rejects(client.put('a', '1', { timeoutMs: 1 }), {
+    code: 'no_leader',
+    message: `the token for the call did not come in time: ${message}`,
+  });
+  etcd.member.isLeaderLost = false;
+  assert.equal(await patient, null);
+});
+
+test('a log-in that is late is explained by the member that has answered, not by one that is away', async () => {
+  const asked = Promise.withResolvers<void>();
+  const away = () => {
+    throw new Error('away');
+  };
+  const back = Promise.withResolvers<Response>();
+  const hangs = () => {
+    asked.resolve();
+    return back.promise;
+  };
+  const fetch = answering([tokenRefused], [noLeader, away, hangs]);
+  const client = createClient({ endpoints: ['http://a', 'http://b', 'http://c'], fetch, user, password });
+  const first = client.put('a', '1');
+  await asked.promise;
+  await assert.rejects(client.put('a', '1', { timeoutMs: 1 }), { code: 'no_leader', message: /http:\/\/a knows no/ });
+  back.resolve(wrongPassword());
+  await assert.rejects(first, { code: 'unauthenticated' });
+});
+
+test('a log-in that gives up tells of the missing leader, though the member that it asked last is away', async (t) => {
+  let nowMs = 0;
+  t.mock.method(performance, 'now', () => nowMs);
+  const awayUntilTheEnd = () => {
+    nowMs = 60_000;
+    throw new Error('away');
+  };
+  const fetch = answering([tokenRefused], [noLeader, awayUntilTheEnd]);
+  const client = createClient({ endpoints: ['http://a', 'http://b'], fetch, user, password });
+  await assert.rejects(client.put('a', '1'), { code: 'no_leader', message: /http:\/\/a knows no leader/ });
+});
+
+test('a log-in does not begin at members that have just left the call without an answer', async () => {
+  const asked: string[] = [];
+  const fetch: typeof globalThis.fetch = async (url) => {
+    const { host, pathname } = new URL(new Request(url).url);
+    asked.push(host);
+    if (host !== 'c') return lost();
+    return pathname.endsWith('/authenticate') ? wrongPassword() : tokenRefused();
+  };
+  const client = createClient({ endpoints: ['http://a', 'http://b', 'http://c'], fetch, user, password });
+  await assert.rejects(client.get('a'), { code: 'unauthenticated' });
+  assert.deepEqual(asked, ['a', 'b', 'c', 'c']);
 });
 
 test('a client has a token, or a user with a password', () => {

@@ -1,6 +1,6 @@
 /** Says why a member did not answer, in words that lead to the mistake where there is one. */
 
-/** Codes of a connection that was never made, so that nothing was sent. */
+/** Codes of a connection that cannot be made, so that nothing is sent. */
 const NOT_CONNECTED = new Map([
   ['ECONNREFUSED', 'connection refused'],
   ['ENOTFOUND', 'name not found'],
@@ -30,7 +30,11 @@ export function whyNoAnswer(exception: unknown, url: string): NoAnswer {
   const errors = errorsWithin(exception);
   const code = errors.findLast((error) => typeof error.code === 'string')?.code;
   const notConnected = NOT_CONNECTED.get(code ?? '');
-  if (notConnected !== undefined) return { wasConnected: false, why: notConnected };
+  if (notConnected !== undefined) {
+    // A connection that stood ends with the same codes when the way to the member is lost, after the request may have gone over it.
+    const wasConnected = errors.some(({ syscall }) => syscall === 'read' || syscall === 'write');
+    return { wasConnected, why: notConnected };
+  }
   const message = errors.findLast((error) => error.message !== '')?.message ?? String(exception);
   const why = mistakeBehind(errors, code, url) ?? (code === undefined ? message : `${message} (${code})`);
   return { wasConnected: true, why };
@@ -52,7 +56,11 @@ function mistakeBehind(errors: readonly SystemError[], code: string | undefined,
   return `it closed the connection without an answer; ${question}`;
 }
 
-type SystemError = Error & { readonly code?: string; readonly socket?: { readonly bytesRead?: number } };
+type SystemError = Error & {
+  readonly code?: string;
+  readonly syscall?: string;
+  readonly socket?: { readonly bytesRead?: number };
+};
 
 /** An error and those inside it. Node tries all addresses of a name and reports an AggregateError. */
 function errorsWithin(exception: unknown): SystemError[] {

@@ -62,14 +62,49 @@ export function isPassing(error: QuorateError): boolean {
   return error.code === 'unreachable' || failureOfAnswer(error, null).certainty !== 'Final';
 }
 
-const REFUSED_UNSEEN: ReadonlySet<QuorateErrorCode> = new Set(['no_space', 'limit_reached', 'permission_denied']);
-
 /**
- * Whether a member refuses with this before it looks whether the write was carried out already. So it says nothing of an earlier
- * attempt whose answer was lost, which may have been what filled the disk or reached the limit.
+ * A member gives these only after it has looked whether the write was carried out already, so they hold for an earlier attempt
+ * whose answer was lost. No other refusal does: that attempt may be what filled the disk, or have met a member with other settings.
  */
-export function isRefusedUnseen({ code }: QuorateError): boolean {
-  return REFUSED_UNSEEN.has(code);
+const VERDICTS: ReadonlySet<QuorateErrorCode> = new Set([
+  'precondition_failed',
+  'key_not_found',
+  'lease_not_found',
+  'lease_exists',
+  'compacted',
+  'future_revision',
+  'duplicate_key',
+  'idempotency_key_reused',
+  'revision_mismatch',
+  'grant_conflict',
+]);
+
+/** `internal` is among them because a fault may strike after the write, while its answer is made. */
+const IN_DOUBT: ReadonlySet<QuorateErrorCode> = new Set([
+  'timeout',
+  'outcome_unknown',
+  'unreachable',
+  'invalid_answer',
+  'internal',
+]);
+
+/** Whether the error holds for all attempts of the write, and not for the last one alone. */
+export function isVerdict({ code }: QuorateError): boolean {
+  return VERDICTS.has(code);
+}
+
+/** Whether a write that ended with this error may have happened. */
+export function isInDoubt({ code }: QuorateError): boolean {
+  return IN_DOUBT.has(code);
+}
+
+/** The error of a write that failed with `cause` after an attempt that may have succeeded. */
+export function unknownAfter(cause: unknown): QuorateError {
+  if (cause instanceof QuorateError && isInDoubt(cause)) return cause;
+  const status = cause instanceof QuorateError ? cause.status : 0;
+  const why = cause instanceof Error ? cause.message : String(cause);
+  const message = `the write may have happened: an answer was lost, and then: ${why}`;
+  return new QuorateError('outcome_unknown', message, { status, cause });
 }
 
 /** Whether the members may let the call in with another token. */

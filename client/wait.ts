@@ -19,11 +19,16 @@ export function waitMs(delayMs: number, signal?: AbortSignal): Promise<void> {
 /** A timer for longer, as for a call without an end, would be over at once. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
-/** Waits for what others wait for, too. Rejects when `signal` is aborted, and with `tooLate` after `limitMs`. */
-export function waitFor<T>(promise: Promise<T>, limitMs: number, tooLate: Error, signal?: AbortSignal): Promise<T> {
+/** Waits for what others wait for, too. Rejects when `signal` is aborted, and with what `tooLate` gives after `limitMs`. */
+export function waitFor<T>(
+  promise: Promise<T>,
+  limitMs: number,
+  tooLate: () => Error,
+  signal?: AbortSignal,
+): Promise<T> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) return reject(signal.reason);
-    const timer = setTimeout(() => reject(tooLate), Math.min(LONGEST_TIMER_MS, limitMs));
+    const timer = setTimeout(() => reject(tooLate()), Math.min(LONGEST_TIMER_MS, limitMs));
     const abort = () => reject(signal!.reason);
     signal?.addEventListener('abort', abort, { once: true });
     const stopWaiting = () => {

@@ -10,6 +10,7 @@ import { copy } from './copy.ts';
 import { FollowError } from './error.ts';
 import { Follower, type FollowingCluster } from './follower.ts';
 import { LeaseBook } from './lease-book.ts';
+import { isNotFollowing } from './refusal.ts';
 import { type Source, SourceCompacted } from './source.ts';
 import { type Freezer, type Switched, switchOver } from './switch-over.ts';
 
@@ -54,7 +55,7 @@ export async function follow(options: FollowOptions): Promise<Switched | null> {
         mustCopy = true;
         continue;
       }
-      if (error instanceof QuorateError && error.code === 'follower') {
+      if (isNotFollowing(error)) {
         throw new FollowError(
           'the cluster does not follow this source any more, as after a switch: end what starts this again',
         );

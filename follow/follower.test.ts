@@ -2,13 +2,20 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { QuorateError } from '../client/errors.ts';
+import { unknownAfter } from '../client/retry.ts';
 import { Follower, type FollowerOptions } from './follower.ts';
 
 test('who follows a source that was stopped hears that the cluster has taken over', { timeout: 10_000 }, async () => {
-  const follower = new Follower({
+  const refusal = new QuorateError('follower', 'this cluster follows no other');
+  for (const error of [refusal, unknownAfter(refusal)])
+    await assert.rejects(followerTold(error).keepUp(new AbortController().signal), error);
+});
+
+function followerTold(error: QuorateError): Follower {
+  return new Follower({
     cluster: {
       replay: async () => {
-        throw new QuorateError('follower', 'this cluster follows no other');
+        throw error;
       },
     },
     source: {
@@ -22,5 +29,4 @@ test('who follows a source that was stopped hears that the cluster has taken ove
     revision: 7,
     onRevision: () => undefined,
   } as unknown as FollowerOptions);
-  await assert.rejects(follower.keepUp(new AbortController().signal), { code: 'follower' });
-});
+}

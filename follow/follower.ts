@@ -1,12 +1,12 @@
 /** Keeps a cluster up with its source: each revision is replayed there under the same number. */
 import { setTimeout } from 'node:timers/promises';
 import type { Client } from '../client/client.ts';
-import { QuorateError } from '../client/errors.ts';
 import { encodeReplays } from '../node/store/codec/replays-codec.ts';
 import { payloadBytes } from '../node/store/commands.ts';
 import type { KeyEvent, Replay } from '../node/store/types.ts';
 import { ArrivedEvents } from './arrived-events.ts';
 import type { LeaseBook } from './lease-book.ts';
+import { isNotFollowing } from './refusal.ts';
 import type { Source } from './source.ts';
 import { bringUsers } from './users.ts';
 
@@ -143,7 +143,7 @@ export class Follower {
       } catch (error) {
         // A source that was stopped tells of nothing any more, so nobody else would hear that the cluster has taken over. What else is
         // wrong is said by whoever reads the source and sends what it does.
-        if (error instanceof QuorateError && error.code === 'follower') arrived.end(error);
+        if (isNotFollowing(error)) arrived.end(error);
       }
       await setTimeout(ROUND_MS, undefined, { signal, ref: false }).catch(() => undefined);
     }

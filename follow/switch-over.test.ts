@@ -72,7 +72,7 @@ test('whatever fails before the last step lets the source go on', async () => {
 });
 
 test('a source stays frozen while nobody knows whether the cluster has taken over', async () => {
-  for (const code of ['outcome_unknown', 'invalid_answer'] as const) {
+  for (const code of ['outcome_unknown', 'invalid_answer', 'internal'] as const) {
     const { done, take } = setUp({ cluster: { followCluster: failing(new QuorateError(code, 'no answer')) } });
     await assert.rejects(
       take(),

@@ -1,9 +1,9 @@
 /** `quorate auth` */
 import type { Command } from 'commander';
-import { connectToUsers } from '../auth-api.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { printOutcome } from '../output.ts';
 import { UserError } from '../user-error.ts';
+import { connectToUsers } from '../users.ts';
 
 export function define(command: Command): void {
   command.addHelpText(

@@ -1,10 +1,10 @@
 /** `quorate role` */
 import { Argument, type Command } from 'commander';
-import { connectToUsers, permissionsOf } from '../auth-api.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { describeKeys, grantedKeys, type KeysOptions } from '../granted-keys.ts';
 import { printJson, printLines, printOutcome } from '../output.ts';
 import { renderTable } from '../table.ts';
+import { connectToUsers, permissionsOf } from '../users.ts';
 
 const rights = ['read', 'write', 'readwrite'];
 

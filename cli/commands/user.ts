@@ -1,12 +1,12 @@
 /** `quorate user` */
 import type { Command } from 'commander';
-import { connectToUsers, permissionsOf } from '../auth-api.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { describeKeys } from '../granted-keys.ts';
 import { printJson, printLines, printOutcome } from '../output.ts';
 import { askPassword, readPassword } from '../password.ts';
 import { renderTable } from '../table.ts';
 import { UserError } from '../user-error.ts';
+import { connectToUsers, permissionsOf } from '../users.ts';
 import { parseUser, type User } from '../values.ts';
 
 type PasswordOptions = ConnectionOptions & { newPasswordFile?: string };
@@ -50,7 +50,7 @@ Examples:
   addConnectionOptions(
     command
       .command('passwd')
-      .description('Give a user another password, which voids all tokens of the old one.')
+      .description('Give a user another password, which voids all tokens of the old one. Open watches go on.')
       .argument('<NAME[:PASSWORD]>', '', parseUser)
       .option(...passwordFile)
       .action(changePassword),

@@ -100,7 +100,10 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
     status: 429,
     meaning: 'The prefix is written as often as [its limit](teams.md) allows. Nothing was done; try again.',
   },
-  internal: { status: 500, meaning: 'A fault in the member; its log has the details under the id in the message.' },
+  internal: {
+    status: 500,
+    meaning: 'A fault in the member; its log has the details under the id in the message. A write may have happened.',
+  },
   corrupt: {
     status: 500,
     meaning: 'Members hold different keys, so keys and leases are not changed until that is settled. Nothing was done.',

@@ -9,6 +9,8 @@ import type { IncomingHttpHeaders } from 'node:http';
 import { EtcdContext, type EtcdOptions } from './context.ts';
 import { errorOf, etcdError } from './errors.ts';
 import { Gateway } from './gateway/gateway.ts';
+import type { Call } from './grpc/call.ts';
+import type { Method } from './grpc/method.ts';
 import { GrpcServer } from './grpc/server.ts';
 import { type Code, codeName } from './grpc/status.ts';
 import { LeaderMonitor } from './leader-monitor.ts';
@@ -27,6 +29,11 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
   const log = (cause: unknown, path: string): void => options.log.error({ err: cause, path }, 'etcd_request_failed');
   const observe = (path: string, code: Code, seconds: number): void => told?.(path, codeName(code), seconds);
   const leader = new LeaderMonitor(member, limits.electionTimeoutMs);
+  const before = (call: Call, kind: Method['kind']): void => {
+    if (call.metadata('hasleader') !== 'true') return;
+    leader.assertLeader();
+    if (kind !== 'Unary') leader.watch(call);
+  };
   const grpc = new GrpcServer({
     methods,
     limits: {
@@ -35,16 +42,12 @@ export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: 
       maxBufferedBytes: limits.maxBufferedBytes,
       maxTimeoutMs: limits.requestTimeoutMs,
     },
-    before: (call, kind) => {
-      if (call.metadata('hasleader') !== 'true') return;
-      leader.assertLeader();
-      if (kind !== 'Unary') leader.watch(call);
-    },
+    before,
     errorOf: (error, call) => errorOf(error, call, log),
     observe,
     stopped: etcdError('stopped'),
     tooMany: etcdError('tooManyRequests'),
     overloaded: etcdError('overloaded'),
   });
-  return { grpc, gateway: new Gateway({ etcd, methods, assertSameOrigin, observe, log }) };
+  return { grpc, gateway: new Gateway({ etcd, methods, assertSameOrigin, before, observe, log }) };
 }

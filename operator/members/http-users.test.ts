@@ -62,3 +62,14 @@ test('a member of a version that knows no limits has none to tell, and its users
   const users = httpUsers({ endpoints: ['http://127.0.0.1:1'], fetch: older });
   assert.deepEqual(await users.read(''), { isAuthEnabled: false, users: new Map(), roles: new Map(), limits: null });
 });
+
+test('a change of users whose outcome is unknown is called so, and is not sent again', async () => {
+  let attempts = 0;
+  const timingOut: typeof fetch = async () =>
+    ++attempts === 1
+      ? Response.json({ code: 14, message: 'etcdserver: request timed out' }, { status: 503 })
+      : Response.json({ code: 9, message: 'etcdserver: role name already exists' }, { status: 400 });
+  const users = httpUsers({ endpoints: ['http://a', 'http://b'], fetch: timingOut });
+  await assert.rejects(users.change({ kind: 'AddRole', role: 'orders' }), { code: 'outcome_unknown' });
+  assert.equal(attempts, 1);
+});

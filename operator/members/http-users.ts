@@ -1,6 +1,6 @@
 /** Implements `Users` by the calls of etcd's API about them, as JSON: `/v3/auth/`. Limits, which etcd has not, are the client's. */
+import { AuthApi } from '../../client/auth-api.ts';
 import { Client } from '../../client/client.ts';
-import { createCaller } from '../../client/create-caller.ts';
 import { QuorateError } from '../../client/errors.ts';
 import type { ClientOptions } from '../../client/options.ts';
 import type { ApiPrefixLimits } from '../../client/types.ts';
@@ -16,22 +16,18 @@ const rights = { Read: 'READ', Write: 'WRITE', ReadWrite: 'READWRITE' } as const
 type PermissionMessage = { readonly permType?: string; readonly key: string; readonly range_end?: string };
 
 export function httpUsers(options: ClientOptions): Users {
-  const caller = createCaller(options);
+  const auth = new AuthApi(options);
   const client = new Client(options);
-  function post<Answer>(call: string, body: object, isRepeatable: boolean): Promise<Answer> {
-    return caller.json({ method: 'POST', path: `/v3/auth/${call}`, body, isRepeatable }, {});
-  }
-  const read = <Answer>(call: string, body: object): Promise<Answer> => post(call, body, true);
   const rolesOf = async (name: string): Promise<readonly string[]> =>
-    (await read<{ roles?: string[] }>('user/get', { name })).roles ?? [];
+    (await auth.read<{ roles?: string[] }>('user/get', { name })).roles ?? [];
   const permissionsOf = async (role: string): Promise<readonly Permission[]> =>
-    ((await read<{ perm?: PermissionMessage[] }>('role/get', { role })).perm ?? []).map(permissionOf);
+    ((await auth.read<{ perm?: PermissionMessage[] }>('role/get', { role })).perm ?? []).map(permissionOf);
 
   return {
     read: async (prefix): Promise<StoredUsers> => {
-      const { enabled = false } = await read<{ enabled?: boolean }>('status', {});
-      const { users = [] } = await read<{ users?: string[] }>('user/list', {});
-      const { roles = [] } = await read<{ roles?: string[] }>('role/list', {});
+      const { enabled = false } = await auth.read<{ enabled?: boolean }>('status', {});
+      const { users = [] } = await auth.read<{ users?: string[] }>('user/list', {});
+      const { roles = [] } = await auth.read<{ roles?: string[] }>('role/list', {});
       const isAsked = (name: string): boolean => name.startsWith(prefix);
       return {
         isAuthEnabled: enabled,
@@ -43,15 +39,15 @@ export function httpUsers(options: ClientOptions): Users {
     change: async (change) => {
       if (change.kind === 'SetLimit') await client.setLimit(change.limit.prefix, messageOfLimit(change.limit));
       else if (change.kind === 'RemoveLimit') await client.removeLimit(change.prefix);
-      else await post(...requestOf(change), false);
+      else await auth.change(...requestOf(change));
     },
     setAuthentication: async (isEnabled) => {
       if (isEnabled) {
-        const { users = [] } = await read<{ users?: string[] }>('user/list', {});
-        if (!users.includes(ROOT)) await post('user/add', { name: ROOT, ...secretOf(null) }, false);
-        if (!(await rolesOf(ROOT)).includes(ROOT)) await post('user/grant', { user: ROOT, role: ROOT }, false);
+        const { users = [] } = await auth.read<{ users?: string[] }>('user/list', {});
+        if (!users.includes(ROOT)) await auth.change('user/add', { name: ROOT, ...secretOf(null) });
+        if (!(await rolesOf(ROOT)).includes(ROOT)) await auth.change('user/grant', { user: ROOT, role: ROOT });
       }
-      await post(isEnabled ? 'enable' : 'disable', {}, true);
+      await auth.setEnabled(isEnabled);
     },
   };
 }

@@ -14,7 +14,7 @@ import { gatewayRoutes } from './routes.ts';
 
 type Json = Record<string, unknown>;
 
-async function start(t: TestContext) {
+async function start(t: TestContext, limits: Partial<typeof testLimits> = {}) {
   const member = await StoreMember.open();
   const drain = new Drain();
   const faults: object[] = [];
@@ -23,7 +23,7 @@ async function start(t: TestContext) {
   const options = {
     member,
     readiness: () => drain.readiness(member.readiness()),
-    limits: testLimits,
+    limits: { ...testLimits, ...limits },
     version: '3.7.4',
     peerScheme: 'http',
     assertAdmin: async () => {},
@@ -102,6 +102,18 @@ test('a watch is lines, and stays open when all was said; a keep-alive ends', as
   const { ID } = await json('/v3/lease/grant', { TTL: 60 });
   const kept = await post('/v3/lease/keepalive', { ID });
   assert.equal(((await kept.json()) as { result: Json }).result['TTL'], '60');
+});
+
+test('without a leader, who wants one is refused at once, and cut off in the end', async (t) => {
+  const { member, post } = await start(t, { electionTimeoutMs: 20 });
+  const wanting = { 'grpc-metadata-hasleader': 'true' };
+  const watch = await post('/v3/watch', { create_request: { key: 'YQ==' } }, wanting);
+  member.isLeaderLost = true;
+  const read = { key: 'YQ==', serializable: true };
+  const refused = await post('/v3/kv/range', read, wanting);
+  assert.deepEqual([refused.status, ((await refused.json()) as Json)['message']], [503, 'etcdserver: no leader']);
+  assert.equal((await post('/v3/kv/range', read)).status, 200);
+  assert.match(await watch.text(), /"created":true.*\n\{"error":.*etcdserver: no leader/);
 });
 
 test('a lease id beyond 2^53 may come back as a number', async (t) => {

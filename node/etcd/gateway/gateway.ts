@@ -10,7 +10,7 @@ import { LARGE_ANSWER_BYTES } from '../../server/held-answers.ts';
 import { documentText } from '../../utf8.ts';
 import type { EtcdContext } from '../context.ts';
 import { errorOf, etcdError } from '../errors.ts';
-import { Call } from '../grpc/call.ts';
+import { Call, type Metadata } from '../grpc/call.ts';
 import type { Method, Methods } from '../grpc/method.ts';
 import { Code, GrpcError } from '../grpc/status.ts';
 import { parseTimeout } from '../grpc/timeout.ts';
@@ -25,6 +25,8 @@ export type GatewayOptions = {
   readonly methods: Methods;
   /** Refuses requests that a page of another origin sends through its visitor's browser. */
   readonly assertSameOrigin: (headers: IncomingHttpHeaders) => void;
+  /** Looks at each call before its method does. @throws what `errorOf` understands */
+  readonly before: (call: Call, kind: Method['kind']) => void;
   /** Told of each call of a method, once it is over. */
   readonly observe: (path: string, code: Code, seconds: number) => void;
   readonly log: (error: unknown, path: string) => void;
@@ -86,14 +88,14 @@ export class Gateway {
   }
 
   async #answer(name: string, request: IncomingMessage, response: ServerResponse): Promise<void> {
-    const { etcd, methods, assertSameOrigin, observe, log } = this.#options;
+    const { etcd, methods, assertSameOrigin, before, observe, log } = this.#options;
     const route = gatewayRoutes.get(name);
     const method = route === undefined ? undefined : methods[route.method];
     if (route === undefined || method === undefined) return fail(response, 404, Code.NotFound, 'Not Found');
     if (request.method !== 'POST') return fail(response, 405, Code.Unimplemented, 'Method Not Allowed');
     const timeoutMs = parseTimeout(request.headers['grpc-timeout'] as string | undefined);
     if (Number.isNaN(timeoutMs)) return fail(response, 400, Code.InvalidArgument, 'malformed grpc-timeout');
-    const call = new Call(route.method, withToken(request.headers), response, timeoutMs, etcd.limits.requestTimeoutMs);
+    const call = new Call(route.method, metadataOf(request.headers), response, timeoutMs, etcd.limits.requestTimeoutMs);
     this.#calls += 1;
     response.once('close', () => {
       this.#calls -= 1;
@@ -104,6 +106,7 @@ export class Gateway {
       if (this.#calls > etcd.limits.maxCalls) throw etcdError('tooManyRequests');
       const documents = await this.#read(request, response);
       const messages = documents.map((document) => encodeJson(route.request, document));
+      before(call, method.kind);
       await this.#run(method, route, messages, call, response);
     } catch (error) {
       if (response.destroyed) {
@@ -136,8 +139,9 @@ export class Gateway {
       return response.destroyed ? undefined : send(response, 200, toJson(frame), this.#options.etcd.member.answers);
     }
     this.#open.add(response);
+    const { signal } = call;
     const sendOne = (frame: Buffer, more: readonly Buffer[] = []): Promise<void> | undefined => {
-      if (call.isOver || response.writableEnded) return undefined;
+      if (call.isOver || response.writableEnded || signal.aborted) return undefined;
       // The header keeps a proxy from compressing: it would hold lines back until it has a block of them.
       const headers = { 'content-type': 'application/json', 'cache-control': 'no-transform' };
       if (!response.headersSent) response.writeHead(200, headers);
@@ -157,7 +161,10 @@ export class Gateway {
     else if (method.kind === 'AnswerEach') {
       for (const message of messages) await sendOne(await method.run(message, call));
     } else await method.run(inOrder(messages), call, sendOne);
-    if (!response.writableEnded) response.end();
+    if (response.writableEnded || response.destroyed) return;
+    // A stream that ended in silence would look complete.
+    signal.throwIfAborted();
+    response.end();
   }
 
   /** Reads the documents of a request's body, whose size is bounded. */
@@ -189,10 +196,10 @@ async function* inOrder(messages: readonly Buffer[]): AsyncGenerator<Buffer, voi
   yield* messages;
 }
 
-/** Takes the token from `Authorization`, with or without `Bearer`, as etcd's gateway does. */
-function withToken(headers: IncomingHttpHeaders): IncomingHttpHeaders {
-  const { authorization } = headers;
-  return authorization === undefined ? headers : { ...headers, token: authorization.replace(/^Bearer +/i, '') };
+/** Takes the token from `Authorization`, with or without `Bearer`, and the wish for a leader, as etcd's gateway does. */
+function metadataOf(headers: IncomingHttpHeaders): Metadata {
+  const token = headers.authorization?.replace(/^Bearer +/i, '') ?? headers['token'];
+  return { ...headers, token, hasleader: headers['grpc-metadata-hasleader'] };
 }
 
 function fail(response: ServerResponse, status: number, code: Code, message: string): void {

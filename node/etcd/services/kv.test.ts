@@ -291,3 +291,12 @@ test('a physical compaction is answered when what it gave up is erased', async (
   await compact(etcd, 4);
   assert.equal(etcd.member.calls.at(-1)?.[0], 'propose');
 });
+
+test('large and small values whose frames come between each other on one connection are stored whole', async (t) => {
+  const etcd = await startTestEtcd(t);
+  const values = [1_000_000, 9000, 300_000, 1, 16_370, 70_000, 12_000].map((size, n) =>
+    `${n}`.padEnd(size, `value ${n}`),
+  );
+  await Promise.all(values.map((value, n) => put(etcd, `k${n}`, value)));
+  assert.deepEqual(valuesOf(await range(etcd, { key: bytes('k'), range_end: bytes('l') })), values);
+});

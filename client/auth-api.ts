@@ -1,0 +1,68 @@
+/** The calls about users and roles, for the command line and the operator. They are etcd's, by its JSON gateway: `/v3/auth/`. */
+import type { Caller, Request } from './caller.ts';
+import { createCaller } from './create-caller.ts';
+import type { ClientOptions } from './options.ts';
+import type { ApiErrorBody, ApiErrorCode } from './types.ts';
+
+export class AuthApi {
+  readonly #caller: Caller;
+  readonly #changeTimeoutMs: number | undefined;
+
+  constructor(options: ClientOptions) {
+    const { fetch = globalThis.fetch } = options;
+    this.#caller = createCaller({ ...options, fetch: async (url, init) => inWordsOfHttpApi(await fetch(url, init)) });
+    this.#changeTimeoutMs = options.attemptTimeoutMs ?? options.timeoutMs;
+  }
+
+  /** @param call its path after `/v3/auth/` */
+  read<Answer>(call: string, body: object): Promise<Answer> {
+    return this.#post(call, { body, isRepeatable: true, isReadOnly: true });
+  }
+
+  /**
+   * Makes a change. It is not sent again where it may have happened: the second answer would say that it cannot be. So its one
+   * attempt has all the time of the call, which hashing a password takes on a busy member.
+   */
+  async change(call: string, body: object): Promise<void> {
+    await this.#post(call, { body, isRepeatable: false, attemptTimeoutMs: this.#changeTimeoutMs });
+  }
+
+  /** Sets whether every call needs a user. It may be sent again, since a cluster that is so already stays as it is. */
+  async setEnabled(isEnabled: boolean): Promise<void> {
+    await this.#post(isEnabled ? 'enable' : 'disable', { body: {}, isRepeatable: true });
+  }
+
+  #post<Answer>(call: string, request: Omit<Request, 'method' | 'path'>): Promise<Answer> {
+    return this.#caller.json({ method: 'POST', path: `/v3/auth/${call}`, ...request }, {});
+  }
+}
+
+/** What the HTTP API calls the gateway's refusals: by these names the client knows what it may try again. */
+const codes: readonly (readonly [refusal: RegExp, code: ApiErrorCode])[] = [
+  [/user name is empty|authentication failed/, 'unauthenticated'],
+  [/revision of auth store is old/, 'auth_outdated'],
+  [/no leader|unhealthy cluster/, 'no_leader'],
+  [/too many requests/, 'overloaded'],
+  [/server stopped/, 'stopping'],
+];
+
+const ROOT_STAYS = 'root and its role must stay while every call needs a user; quorate auth disable ends that';
+
+async function inWordsOfHttpApi(response: Response): Promise<Response> {
+  if (response.ok) return response;
+  const body = (await response.json().catch(() => null)) as { message?: string } | null;
+  const refusal = body?.message?.replace(/^etcdserver: /, '');
+  if (refusal === undefined) return new Response(null, response);
+  const message = refusal === 'invalid auth management' ? ROOT_STAYS : refusal;
+  const error: ApiErrorBody['error'] = { code: codeOf(response.status, refusal), message };
+  return Response.json({ error }, response);
+}
+
+function codeOf(status: number, message: string): ApiErrorCode {
+  const known = codes.find(([refusal]) => refusal.test(message));
+  if (known !== undefined) return known[1];
+  if (status === 401) return 'unauthenticated';
+  if (status === 403) return 'permission_denied';
+  if (status === 500) return 'internal';
+  return status > 500 ? 'outcome_unknown' : 'auth_refused';
+}
