@@ -1609,6 +1609,9 @@ spec:
                 image:
                   description: Image that the members shall run.
                   type: string
+                lastGoodImage:
+                  description: The last image with which all members were well. A rollout turns back to it without a wait.
+                  type: string
                 target:
                   description: Size that the cluster is being brought to. A change of the spec counts from the next safe point on.
                   required:

@@ -96,9 +96,12 @@ test('every label and annotation of the operator is explained', () => {
 
 test('every reason of a condition is explained', () => {
   const page = readFileSync(path.join(root, 'docs/operator-conditions.md'), 'utf8');
-  const sources = globSync('operator/status/conditions/*.ts', { cwd: root, exclude: ['**/*.test.ts'] });
+  const sources = globSync(['operator/status/conditions/*.ts', 'operator/decide/begin-upgrade.ts'], {
+    cwd: root,
+    exclude: ['**/*.test.ts'],
+  });
   const reasons = sources.flatMap((file) => [
-    ...readFileSync(path.join(root, file), 'utf8').matchAll(/\b(?:yes|no|unknown)\(\s*'(\w+)'/g),
+    ...readFileSync(path.join(root, file), 'utf8').matchAll(/\b(?:(?:yes|no|unknown)\(|reason:)\s*'(\w+)'/g),
   ]);
   assert.ok(reasons.length > 40);
   for (const [, reason] of reasons) {

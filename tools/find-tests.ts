@@ -6,7 +6,7 @@ export type TestFiles = {
   readonly local: string[];
   /** Tests on a real Kubernetes cluster, with one operator installed for all of them; mostly they wait for it. */
   readonly endToEnd: string[];
-  /** Tests that have the Kubernetes cluster to themselves: they take nodes away, or replace the operator. */
+  /** Tests that have the Kubernetes cluster to themselves: they cordon nodes or take them away, or replace the operator. */
   readonly endToEndAlone: string[];
 };
 
@@ -25,7 +25,7 @@ export const ROOMS_WITH_TESTS: readonly string[] = [
 
 const END_TO_END = 'test/e2e/';
 const ALONE =
-  /^test\/e2e\/(?:drain|maintenance-window|node-faults|operators|tour|upgrade-from-release|without-helm)\.test\.ts$/;
+  /^test\/e2e\/(?:drain|drain-under-way|maintenance-window|node-faults|operators|tour|upgrade-from-release|without-helm)\.test\.ts$/;
 /** Files that take a minute or more. They begin first, so that none of them is left to run alone at the end. */
 const LONG: readonly string[] = [
   'test/toolchain/bare-debian.test.ts',

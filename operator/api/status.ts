@@ -203,6 +203,10 @@ export const raftClusterStatus = z.object({
     .optional()
     .describe('Whether the cluster has formed. Once it has, no other is ever formed in its place, whatever is lost.'),
   image: z.string().optional().describe('Image that the members shall run.'),
+  lastGoodImage: z
+    .string()
+    .optional()
+    .describe('The last image with which all members were well. A rollout turns back to it without a wait.'),
   target: z
     .object({
       replicas: count.describe('Number of voting members.'),

@@ -39,6 +39,21 @@ test('members that are silent for longer than the threshold are given up for los
   assert.equal(isOffered(afterMinutes(6, { report: null })), true);
 });
 
+test('where pods that do not start have cost the quorum, the plan and the conditions say why they do not', () => {
+  const pod = podOf(0, { isReady: false, phase: 'Pending', waitingReason: 'ImagePullBackOff' });
+  const members = [{ name: 'db-0', role: 'Leader' as const, ready: false, incarnation: 'i0' }];
+  const change = { slots: [slotOf(0, { pod, report: null })], configuration: null, configurationError: 'no answer' };
+  const view = viewOf(
+    settledOf({ replicas: 1 }, { members, target: { replicas: 1, readReplicas: 0, generation: 1 } }, change),
+  );
+  const { plan, conditions } = statusOf(view, decide(view), view.status);
+  assert.ok(plan?.blockers.includes('pod db-0 does not start with spec.image: ImagePullBackOff'), JSON.stringify(plan));
+  assert.equal(
+    conditions?.find(({ type }) => type === 'Ready')?.message,
+    '1 of 1 voters are needed, and db-0 is not ready. Pod db-0 does not start with spec.image: ImagePullBackOff.',
+  );
+});
+
 test('members that still open their data get as much longer as before a replacement, and are named', () => {
   const opening: Partial<Slot> = {
     report: { kind: 'Unreachable', error: 'it still opens its data', isOpening: true },

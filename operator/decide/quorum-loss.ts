@@ -12,6 +12,7 @@ import { lostForMs, patienceMs } from './lost.ts';
 import { formerHome, movedHere, wayHome } from './moved.ts';
 import { type Outcome, pass, type Rule, record, SOON_MS, wait } from './rule.ts';
 import { runAllWithData } from './run-all-with-data.ts';
+import { troublesOf } from './why-silent.ts';
 
 export const quorumBack: Rule<ConfiguredView> = ({ status, cluster }) => {
   if (status.quorumRecovery?.step !== 'Offered') return pass;
@@ -44,6 +45,7 @@ export const quorumLoss: Rule = (view) => {
   const blockers = [
     `of ${voters.length} voters ${lost.length} are away: ${names.join(', ')}`,
     ...opening.map((name) => `${name} is alive and still opens its data`),
+    ...troublesOf(view, names),
   ];
   const lostForLong = lost.filter((voter) => isGone(view, voter) || isAwayForLong(view, voter));
   if (hasQuorumWithout(halves, lostForLong)) return wait(reason, blockers);

@@ -2,6 +2,7 @@
 import { addMembers } from './add-members.ts';
 import { adopt } from './adopt.ts';
 import { authentication } from './authentication.ts';
+import { beginUpgrade } from './begin-upgrade.ts';
 import type { ConfiguredView } from './cluster-view.ts';
 import { dataDiffers } from './data-differs.ts';
 import { deletion } from './deletion.ts';
@@ -16,7 +17,6 @@ import { hibernate } from './hibernate.ts';
 import { identity } from './identity.ts';
 import { initial } from './initial.ts';
 import { joint } from './joint.ts';
-import { latchImage } from './latch-image.ts';
 import { latchTarget } from './latch-target.ts';
 import { letVolumesGo } from './let-volumes-go.ts';
 import { markVolumes } from './mark-volumes.ts';
@@ -48,7 +48,7 @@ export const rules: readonly Rule[] = [
   restoreHindered,
   moved,
   adopt,
-  latchImage,
+  beginUpgrade,
   markVolumes,
   stuckPods,
   quorumRecovery,

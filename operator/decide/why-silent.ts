@@ -4,7 +4,7 @@
  */
 import { listed } from '../api/listed.ts';
 import type { PodView } from '../observe/types.ts';
-import type { Place } from './cluster-view.ts';
+import type { ClusterView, Place } from './cluster-view.ts';
 
 export function whySilent(place: Pick<Place, 'name' | 'pod' | 'error' | 'warning'>): string {
   const { name, pod, error, warning } = place;
@@ -30,6 +30,11 @@ export function troubleOf({ name, unschedulable, waitingReason }: PodView): stri
   if (unschedulable !== null) return `pod ${name} has no node${fieldsIn(' for its', unschedulable)}: ${unschedulable}`;
   if (waitingReason !== null) return `pod ${name} does not start${fieldsIn(' with', waitingReason)}: ${waitingReason}`;
   return null;
+}
+
+/** What keeps the pods of these members from running, for those of which it is known. */
+export function troublesOf({ places }: ClusterView, names: readonly string[]): readonly string[] {
+  return places.flatMap(({ name, pod }) => (pod !== null && names.includes(name) ? (troubleOf(pod) ?? []) : []));
 }
 
 /** Whether no node takes the pod because of others there; one whose local disk is on a drained node, say, needs no room. */

@@ -1,7 +1,7 @@
 /** What several conditions need beside the view of the cluster, computed once: members, voters, wanted and outdated pods. */
 import type { MemberStatus, RaftCluster, RaftClusterStatus } from '../api/types.ts';
+import { type ClosedWindow, closedWindow } from '../decide/begin-upgrade.ts';
 import { type ClusterView, quorumOf } from '../decide/cluster-view.ts';
-import { type ClosedWindow, closedWindow } from '../decide/latch-image.ts';
 import type { Decision, Plan } from '../decide/types.ts';
 import type { Observed, Slot } from '../observe/types.ts';
 

@@ -52,6 +52,19 @@ test('with a new image that is written down, the members are not up to date any 
   assert.equal(conditionIn(status, 'Ready').status, 'False');
 });
 
+test('an image is the last good one once all members are well with it, and not before', () => {
+  const cluster = clusterOf({}, { image: 'next', lastGoodImage: 'before' });
+  const good = (change: Partial<Observed>, previous = cluster.status) =>
+    statusOf(viewOf(observedOf({ cluster, slots: ledSlots(), ...change })), decisionOf(), previous).lastGoodImage;
+  const withLast = (change: Partial<Slot>) => ({ slots: ledSlots().with(2, slotOf(2, change)) });
+  assert.equal(good({}), 'next');
+  assert.equal(good({}, { ...cluster.status, image: 'written down in this pass' }), 'next');
+  assert.equal(good(withLast({ pod: podOf(2, { templateHash: 'before' }) })), 'before');
+  assert.equal(good(withLast({ pod: podOf(2, { isReady: false }) })), 'before');
+  assert.equal(good(withLast(gone)), 'before');
+  assert.equal(good({ slots: [], configuration: null }), 'before');
+});
+
 test('a healthy cluster', () => {
   const status = statusOf(viewOf(observedOf()), decisionOf(), formed);
   const { conditions, plan, members = [], ...rest } = status;
@@ -59,6 +72,7 @@ test('a healthy cluster', () => {
     hasFormed: true,
     clusterID: clusterId,
     image: 'quorate:1.0.0',
+    lastGoodImage: 'quorate:1.0.0',
     observedGeneration: 1,
     replicas: 3,
     readyReplicas: 3,
@@ -372,7 +386,7 @@ test('pods of another template are named, and say who restarts them', () => {
 
 test('a cluster that waits for another to take the image of the operator is ready and says so', () => {
   const status = statusAfterHealth({ operatorImage: 'quorate:2', rollingElsewhere: 'apps/other' });
-  assert.match(conditionIn(status, 'MembersUpToDate').message, /until apps\/other has taken/);
+  assert.match(conditionIn(status, 'MembersUpToDate').message, /until apps\/other is well with/);
   assert.equal(conditionIn(status, 'Ready').status, 'True');
 });
 

@@ -57,6 +57,7 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
   const { cluster, observed, voters, now } = facts;
   const { name, generation } = cluster.metadata;
   const version = lowestVersion(members) ?? previous.currentVersion;
+  const goodImage = lastGoodImage(facts);
   const volumeSize = smallestVolume(facts);
   const requestedSize = largestRequest(facts);
   const { leader: _, ...kept } = previous;
@@ -70,6 +71,7 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
     learners: observed.configuration?.members.filter(({ role }) => role === 'Learner').length ?? previous.learners ?? 0,
     ...(view.leader === null ? {} : { leader: view.leader.name }),
     ...(version === undefined ? {} : { currentVersion: version }),
+    ...(goodImage === undefined ? {} : { lastGoodImage: goodImage }),
     ...(volumeSize === null ? {} : { volumeSize: bytesText(volumeSize) }),
     ...(requestedSize === null ? {} : { requestedSize: bytesText(requestedSize) }),
     members: [...members],
@@ -83,6 +85,14 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
       .filter((type) => type !== 'SoleOperator' || previous.operator?.other !== undefined)
       .map((type) => conditionOf(type, facts, now)),
   };
+}
+
+/** The image with which all members are ready now, or else were so last. One that this pass has written down is nobody's yet. */
+function lastGoodImage({ view, members, previous }: Facts): string | undefined {
+  const wanted = view.places.filter(({ isWanted }) => isWanted);
+  const isReady = (name: string): boolean => members.some((member) => member.name === name && member.ready);
+  const isGood = wanted.length > 0 && wanted.every(({ name, isOutdated }) => isReady(name) && !isOutdated);
+  return isGood ? view.status.image : previous.lastGoodImage;
 }
 
 /**

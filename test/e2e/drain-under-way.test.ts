@@ -1,6 +1,6 @@
 /**
- * Drains that meet something else that is under way. Only the pods of the test's own RaftCluster leave, so that other tests
- * can run beside it.
+ * Drains that meet something else that is under way. Only the pods of the test's own RaftCluster leave, but no other test may
+ * run beside it: while a node is cordoned, two of its voters would share one, and the operator would later move one of them.
  */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

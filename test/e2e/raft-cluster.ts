@@ -162,11 +162,23 @@ export function podsOf({ kubectl, name }: RaftClusterUnderTest): Promise<readonl
   return kubectl.list('pods', `quorate.dev/cluster=${name}`);
 }
 
-async function describe({ kubectl, name }: RaftClusterUnderTest): Promise<string> {
+/** What the operator waits for comes first, because the summary of a run has only the first lines of a failure. */
+async function describe(cluster: RaftClusterUnderTest): Promise<string> {
+  const { kubectl, name } = cluster;
   const parts = await Promise.all([
-    kubectl.run(['get', 'raftcluster', name, '-o', 'yaml']).catch(String),
+    readCluster(cluster).then(whyNotAtRest, String),
     kubectl.run(['get', 'pods,pvc,statefulsets,pdb', '-o', 'wide']).catch(String),
+    kubectl.run(['get', 'raftcluster', name, '-o', 'yaml']).catch(String),
     kubectl.run(['get', 'events', '--sort-by=.lastTimestamp']).catch(String),
   ]);
   return parts.join('\n---\n');
+}
+
+function whyNotAtRest(object: KubeJson): string {
+  const { metadata, status } = object;
+  return [
+    `generation ${metadata.generation}, observed ${status?.observedGeneration}, voters ${status?.voters}`,
+    `plan: ${JSON.stringify(status?.plan)}`,
+    ...['Ready', 'MembersUpToDate'].map((type) => JSON.stringify(conditionOf(object, type))),
+  ].join('\n');
 }

@@ -23,6 +23,8 @@ export function restrictedPod(
         {
           name: metadata.name,
           imagePullPolicy: 'IfNotPresent',
+          // A pod that requests no processor time gets far less than a member, and a busy node stops it for seconds.
+          resources: { requests: { cpu: '100m' } },
           securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
           ...container,
         },

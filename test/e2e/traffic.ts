@@ -49,8 +49,7 @@ export class Traffic {
             `--endpoints=${endpoints.join()}`,
             options.user === undefined ? `--token-file=${TOKEN_FOLDER}/token` : `--user=${options.user}`,
           ],
-          // The pod requests processor time: without that it gets a hundredth of what members get, and a busy node
-          // stops the writers for seconds.
+          // The writers get more processor time than members, so that a pause which they measure is the cluster's and not their own.
           resources: { requests: { cpu: '500m', memory: '64Mi' } },
           volumeMounts: [{ name: 'token', mountPath: TOKEN_FOLDER }],
         },

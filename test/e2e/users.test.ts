@@ -18,6 +18,8 @@ import { restrictedPod } from './restricted-pod.ts';
 const teams = ['orders', 'bills', 'stock'] as const;
 /** The team that may have one key. */
 const limitedTeam = 'stock';
+/** A command's time runs while it loads its own code, too, and these tests are about what members answer, not when. */
+const PATIENCE = '--timeout=1m';
 
 test('three teams log in with their Secrets, and reach their own keys; a wrong password reaches none', async (t) => {
   const cluster = await useNamespace(t);
@@ -69,7 +71,7 @@ test('three teams log in with their Secrets, and reach their own keys; a wrong p
 
   await changeSpec(cluster, { authentication: 'Disabled' });
   await untilCluster(cluster, 'nothing to do', ({ status }) => status?.plan?.action === 'Steady');
-  await until('everybody to be let in again', 60_000, async () => {
+  await until('everybody to be let in again', 120_000, async () => {
     const pod = `again-${Date.now()}`;
     return (await put(cluster, pod, null, 'anybody', [])).phase === 'Succeeded';
   });
@@ -114,7 +116,7 @@ function untilReady({ kubectl }: RaftClusterUnderTest, user: string, message: Re
 /** Does it as docs/teams.md has it, and returns the login. */
 async function giveRootPassword({ kubectl, name }: RaftClusterUnderTest): Promise<string> {
   const login = 'root:of-the-traffic';
-  const passwd = ['user', 'passwd', login, '--token-file', '/etc/quorate/admin/token'];
+  const passwd = ['user', 'passwd', login, '--token-file', '/etc/quorate/admin/token', PATIENCE];
   await kubectl.run(['exec', `${name}-0`, '-c', 'member', '--', 'node', '/app/cli/main.js', ...passwd]);
   return login;
 }
@@ -149,10 +151,11 @@ async function run(
   { kubectl, environment, name: clusterName }: RaftClusterUnderTest,
   pod: string,
   user: string | null,
-  args: readonly string[],
+  command: readonly string[],
   env: readonly Variable[] = [],
 ): Promise<{ readonly phase: string; readonly log: string }> {
   const { image } = environment;
+  const args = [...command, PATIENCE];
   const secret = `${user}-quorate`;
   const endpoint = { name: 'QUORATE_ENDPOINTS', value: `http://${clusterName}:2379` };
   const manifest =
@@ -170,7 +173,7 @@ async function run(
           { volumes: [{ name: 'login', secret: { secretName: secret } }] },
         );
   await kubectl.apply(manifest);
-  const phase = await until(`the pod ${pod} to end`, 60_000, async () => {
+  const phase = await until(`the pod ${pod} to end`, 120_000, async () => {
     const now: string | undefined = (await kubectl.get('pod', pod))?.status?.phase;
     return now === 'Succeeded' || now === 'Failed' ? now : null;
   });

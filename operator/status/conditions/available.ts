@@ -1,10 +1,12 @@
 /** Available: whether a quorum serves. */
 
 import { listed } from '../../api/listed.ts';
+import { wholeSentence } from '../../api/sentence.ts';
 import { verb } from '../../api/verb.ts';
+import { troublesOf } from '../../decide/why-silent.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
-export const available: Finder = ({ observed, cluster, voters, previous, members }) => {
+export const available: Finder = ({ view, observed, cluster, voters, previous, members }) => {
   if (cluster.spec.replicas === 0) {
     return no('Hibernating', 'replicas is 0: the pods are stopped, and the volumes are kept.');
   }
@@ -27,8 +29,8 @@ export const available: Finder = ({ observed, cluster, voters, previous, members
     );
   }
   const away = names.filter((name) => members.some((member) => member.name === name && !member.ready));
-  return no(
-    'NoQuorum',
-    `${quorum} of ${names.length} voters are needed, and ${away.length === 0 ? 'too few answer' : `${listed(away)} ${verb(away, 'is', 'are')} not ready`}.`,
-  );
+  const who = away.length === 0 ? 'too few answer' : `${listed(away)} ${verb(away, 'is', 'are')} not ready`;
+  const [trouble] = troublesOf(view, away);
+  const why = trouble === undefined ? '' : ` ${wholeSentence(trouble)}`;
+  return no('NoQuorum', `${quorum} of ${names.length} voters are needed, and ${who}.${why}`);
 };

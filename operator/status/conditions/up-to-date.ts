@@ -33,7 +33,7 @@ export const membersUpToDate: Finder = ({ view, observed, cluster, outdated, pre
       'WaitsForTurn',
       observed.rollingElsewhere === null
         ? `The members run ${previous.image}; the operator's image is ${observed.operatorImage}.`
-        : `The members run ${previous.image} until ${observed.rollingElsewhere} has taken the operator's image ${observed.operatorImage}.`,
+        : `The members run ${previous.image} until ${observed.rollingElsewhere} is well with the operator's image ${observed.operatorImage}.`,
     );
   }
   if (observed.slots.every(({ pod }) => pod === null)) return unknown('NoPods', 'There are no pods.');

@@ -1,7 +1,7 @@
 /**
  * Decides which image the members shall run. An image that the user names counts at once. Without one, the operator's
  * own is taken in a maintenance window, when no other cluster is busy with that, and only by a cluster whose members are
- * well: a bad image must not reach a second one.
+ * well: a bad image must not reach a second one. A rollout that is taken back waits for none of that.
  *
  * A window that closes stops no rollout: all other clusters wait for its end, and two versions would run side by side.
  */
@@ -10,18 +10,20 @@ import { maintenanceWindow } from './maintenance-window.ts';
 import { consequence, leftToOthers, type Outcome, pass, type Rule, record } from './rule.ts';
 import { refusedVersion, wantedImage } from './upgrade-path.ts';
 
-export const latchImage: Rule = (view) => {
-  const { spec, status, observed } = view;
+export const beginUpgrade: Rule = (view) => {
+  const { status, observed } = view;
   const wanted = wantedImage(view);
   if (status.image === wanted) return pass;
   const objection = refusedVersion(view);
   if (objection !== null) return leftToOthers(objection);
-  if (spec.image !== undefined) return choose(view, wanted, 'spec.image has changed');
+  const reason = whyAtOnce(view);
+  if (reason !== null) return choose(view, wanted, reason);
   const closed = closedWindow(view);
   // No time to look again: the window may open in days, and members are looked at meanwhile.
   if (closed !== null) return leftToOthers(closed.why);
   if (observed.rollingElsewhere !== null) {
-    return leftToOthers(`waits for ${observed.rollingElsewhere} to be well with the operator's image`, 30_000);
+    const advice = adviceMeanwhile(view);
+    return leftToOthers(`waits for ${observed.rollingElsewhere} to be well with the operator's image${advice}`, 30_000);
   }
   const unwell = firstToWaitFor(view);
   if (unwell !== undefined) return consequence(`takes the operator's image when ${unwell.name} is well`);
@@ -33,8 +35,8 @@ export type ClosedWindow = { readonly reason: 'WaitsForWindow' | 'NoWindowOpens'
 /** The maintenance window for which the operator's image waits; null when it waits for none. */
 export function closedWindow(view: ClusterView): ClosedWindow | null {
   const { spec, status, observed } = view;
-  const isUpgrade = spec.image === undefined && status.hasFormed === true && status.image !== wantedImage(view);
-  if (!isUpgrade || needsAnotherImage(view)) return null;
+  const isUpgrade = status.hasFormed === true && status.image !== wantedImage(view);
+  if (!isUpgrade || whyAtOnce(view) !== null || needsAnotherImage(view)) return null;
   const window = maintenanceWindow(spec, observed.nowMs);
   const subject = `the operator's image ${observed.operatorImage} waits for a maintenance window`;
   switch (window.kind) {
@@ -45,6 +47,25 @@ export function closedWindow(view: ClusterView): ClosedWindow | null {
     case 'NeverOpens':
       return { reason: 'NoWindowOpens', why: `${subject}, and none ever opens: ${window.problem}` };
   }
+}
+
+/**
+ * Why the wanted image needs no window and no turn; null when it does. To wait would keep members down, or let the rollout
+ * of an image that was withdrawn go on, for as long as any other cluster is not well.
+ */
+function whyAtOnce(view: ClusterView): string | null {
+  const { spec, status } = view;
+  if (spec.image !== undefined) return 'spec.image has changed';
+  if (status.hasFormed !== true && needsAnotherImage(view))
+    return "it is the operator's, and the one before does not start";
+  return status.lastGoodImage === wantedImage(view) ? 'it is the last one with which all were well' : null;
+}
+
+/** What a user can do for members that are down while the cluster waits for its turn; empty when there is nothing. */
+function adviceMeanwhile(view: ClusterView): string {
+  const { image, lastGoodImage } = view.status;
+  if (lastGoodImage === undefined || lastGoodImage === image || !needsAnotherImage(view)) return '';
+  return `; until then, set spec.image to ${lastGoodImage}, with which all members were well`;
 }
 
 /**

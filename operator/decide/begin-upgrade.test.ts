@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiStatus } from '../../client/types.ts';
-import { finalizer, type RaftClusterSpecInput } from '../api/types.ts';
+import { finalizer, type RaftClusterSpecInput, type RaftClusterStatus } from '../api/types.ts';
 import type { Observed, PodView } from '../observe/types.ts';
 import {
   answerOf,
@@ -52,6 +52,61 @@ function latchedImage(observed: Observed): string | null {
 
 test("a broken image that is taken out of the spec gives way to the operator's, without hands", () => {
   assert.equal(latchedImage(latched('no-such:1', broken, image)), image);
+});
+
+function withStatus(observed: Observed, status: RaftClusterStatus): Observed {
+  return { ...observed, cluster: { ...observed.cluster, status: { ...observed.cluster.status, ...status } } };
+}
+
+/** Adds all that holds a new image back: another cluster that is not well, and a window that is closed. */
+function heldBack(observed: Observed): Observed {
+  const maintenance = { windows: [{ start: '0 2 * * 6', durationMinutes: 60 }], timeZone: 'UTC' };
+  const cluster = { ...observed.cluster, spec: { ...observed.cluster.spec, maintenance } };
+  return { ...observed, cluster, rollingElsewhere: 'apps/other' };
+}
+
+/** Members of which none answers, with the latched image `wrong:1`. @param pod null where Kubernetes refuses to make it */
+function allDown(pod: Partial<PodView> | null): Observed {
+  const observed = latched('wrong:1', broken, image);
+  const slots = observed.slots.map(({ ordinal }) =>
+    slotOf(ordinal, { pod: pod && podOf(ordinal, { image: 'wrong:1', ...pod }), report: null }),
+  );
+  return { ...observed, slots, configuration: null };
+}
+
+test('a rollout that is taken back waits for no other cluster, no window, and no member', () => {
+  const halfWay = latched('wrong:1', broken, image);
+  const away = slotOf(1, { pod: podOf(1, { isReady: false, phase: 'Unknown' }), report: null });
+  const states = {
+    'one pod does not start': halfWay,
+    'the image starts': latched('wrong:1', {}, image),
+    'the quorum hangs on that pod': { ...halfWay, slots: halfWay.slots.with(1, away), configuration: null },
+    'no pod starts': allDown(broken),
+    'no pod answers': allDown({ isReady: false }),
+    'no pod is made': allDown(null),
+  };
+  for (const [state, observed] of Object.entries(states))
+    assert.equal(latchedImage(withStatus(heldBack(observed), { lastGoodImage: image })), image, state);
+});
+
+test('a cluster whose image does not let it form waits no more than a new one; one that is forming waits its turn', () => {
+  const next = (pod: Partial<PodView>) => {
+    const observed = withStatus(heldBack(allDown(pod)), { hasFormed: false });
+    return latchedImage({ ...observed, slots: observed.slots.map((slot) => ({ ...slot, volume: null })) });
+  };
+  assert.equal(next(broken), image);
+  assert.equal(next({ isReady: false }), null);
+});
+
+test('a cluster that is down waits its turn for an image that it was never well with, and says what heals it', () => {
+  const observed = withStatus(heldBack(allDown(broken)), {
+    lastGoodImage: 'quorate:built-before',
+    currentVersion: '1.0.0',
+  });
+  assert.equal(latchedImage(observed), null);
+  const { blockers } = decide(viewOf(observed)).plan;
+  const advice = 'until then, set spec.image to quorate:built-before, with which all members were well';
+  assert.ok(blockers.includes(`waits for apps/other to be well with the operator's image; ${advice}`), blockers.join());
 });
 
 test('an image of the operator that does not start gives way to that of the next operator', () => {
