@@ -425,7 +425,7 @@ export class Client {
 
   /**
    * After the loss of a quorum, and only then: makes the member at this client's only endpoint the one voter of a new
-   * cluster. The processes of all others must have been stopped for good before (docs/contract.md, "Quorum recovery").
+   * cluster. The processes of all others must have been stopped for good before (docs/internals/operator-contract.md, "Quorum recovery").
    */
   async recover(record: ApiRecover, options: CallOptions = {}): Promise<void> {
     this.#onlyEndpoint('recover', ', the survivor');

@@ -1,5 +1,5 @@
 /**
- * The HTTP API in types: what docs/http-api.md says in prose. Revisions and indexes are JSON numbers (below 2^53),
+ * The HTTP API in types: what docs/reference/http-api.md says in prose. Revisions and indexes are JSON numbers (below 2^53),
  * lease ids decimal strings (int64). A key or value that is not UTF-8 text comes, and may be sent, as
  * `key_base64` / `value_base64` in place of `key` / `value`.
  *

@@ -88,14 +88,14 @@ test('the manual leads to every page of docs/', () => {
 });
 
 test('every label and annotation of the operator is explained', () => {
-  const page = readFileSync(path.join(root, 'docs/labels.md'), 'utf8');
+  const page = readFileSync(path.join(root, 'docs/reference/labels.md'), 'utf8');
   for (const name of [...Object.values(labels), ...Object.values(annotations), ...Object.keys(argoCdLeaves)]) {
-    assert.ok(page.includes(`\`${name}\``), `docs/labels.md does not explain ${name}`);
+    assert.ok(page.includes(`\`${name}\``), `docs/reference/labels.md does not explain ${name}`);
   }
 });
 
 test('every reason of a condition is explained', () => {
-  const page = readFileSync(path.join(root, 'docs/operator-conditions.md'), 'utf8');
+  const page = readFileSync(path.join(root, 'docs/reference/conditions.md'), 'utf8');
   const sources = globSync(['operator/status/conditions/*.ts', 'operator/decide/begin-upgrade.ts'], {
     cwd: root,
     exclude: ['**/*.test.ts'],
@@ -105,7 +105,7 @@ test('every reason of a condition is explained', () => {
   ]);
   assert.ok(reasons.length > 40);
   for (const [, reason] of reasons) {
-    assert.ok(page.includes(`\`${reason}\``), `docs/operator-conditions.md does not explain ${reason}`);
+    assert.ok(page.includes(`\`${reason}\``), `docs/reference/conditions.md does not explain ${reason}`);
   }
 });
 

@@ -3,9 +3,9 @@ import { makeFile } from './made-file.ts';
 import { metricsPage } from './metrics-page.ts';
 import { settingsPage } from './settings-page.ts';
 
-makeFile('docs/settings.md', settingsPage(), 'is not what the schema in node/config/settings.ts says');
+makeFile('docs/reference/configuration.md', settingsPage(), 'is not what the schema in node/config/settings.ts says');
 makeFile(
-  'docs/metrics.md',
+  'docs/reference/metrics.md',
   await metricsPage(),
   'is not what the code declares: node/metrics/, operator/, monitoring/',
 );

@@ -11,7 +11,7 @@ export async function metricsPage(): Promise<string> {
 
 # Metrics and alerts
 
-[monitoring.md](monitoring.md) says how to scrape members, and which of these to look at first. Beside them there are those of every
+[monitoring.md](../guides/monitoring.md) says how to scrape members, and which of these to look at first. Beside them there are those of every
 Node process, \`process_…\` and \`nodejs_…\`.
 
 ## Alerts about members
@@ -35,7 +35,7 @@ ${await metricTable(createOperatorMetrics().registry)}
 function alertTable(alerts: readonly Alert[]): string {
   const rows = alerts.map(
     ({ name, severity, for: time, description }) =>
-      `| [${name}](runbooks/${name}.md) | ${severity} | ${time} | ${inCell(description)} |`,
+      `| [${name}](../runbooks/${name}.md) | ${severity} | ${time} | ${inCell(description)} |`,
   );
   return ['| alert | severity | after | meaning |', '|---|---|---|---|', ...rows].join('\n');
 }

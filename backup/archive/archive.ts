@@ -1,6 +1,6 @@
 /**
  * How an object is stored: a frame that `zstd` skips, with what is needed to read the rest, and then the content,
- * compressed, and encrypted if there is a key. Without one, `zstd -d` opens it, too. docs/backup.md has the format.
+ * compressed, and encrypted if there is a key. Without one, `zstd -d` opens it, too. docs/guides/backup-restore.md has the format.
  */
 import { Readable, type Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';

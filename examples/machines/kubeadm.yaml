@@ -1,4 +1,4 @@
-# /etc/kubernetes/manifests/quorate.yaml, in place of etcd.yaml: docs/from-etcd.md. NAME and ADDRESS are those of the node, as in --initial-cluster.
+# /etc/kubernetes/manifests/quorate.yaml, in place of etcd.yaml: docs/migration/from-etcd.md. NAME and ADDRESS are those of the node, as in --initial-cluster.
 apiVersion: v1
 kind: Pod
 metadata:

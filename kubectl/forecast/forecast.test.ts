@@ -85,7 +85,7 @@ test('from three to one: leadership stays, members go before their pods, volumes
 });
 
 test('the documentation shows what is printed', () => {
-  const page = readFileSync(new URL('../../docs/kubectl.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/kubernetes/kubectl-plugin.md', import.meta.url), 'utf8');
   const [, shown] = /^\$ kubectl quorate plan db --replicas=1\n([\s\S]*?)^```/m.exec(page) ?? [];
   const lines = forecastLines('db', of({ replicas: 1 }, {}, { configuration: configurationOf(3) }));
   assert.equal(lines.map((line) => `${line}\n`).join(''), shown);

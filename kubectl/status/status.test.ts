@@ -59,7 +59,7 @@ test('the cause comes first, as the documentation shows', () => {
   );
   const table = memberTable(memberViews(cluster.status.members ?? [], reports, nowMs));
   const printed = [...clusterLines(cluster, nowMs), '', ...table].map((line) => `${line}\n`).join('');
-  const page = readFileSync(new URL('../../docs/kubectl.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/kubernetes/kubectl-plugin.md', import.meta.url), 'utf8');
   assert.equal(/^\$ kubectl quorate status\n([\s\S]*?)^```/m.exec(page)?.[1], printed);
   assert.match(printed, /^db: not ready, pod db-2 does not start with spec\.image: ImagePullBackOff\n/);
 });
@@ -105,7 +105,7 @@ test('members outside of the operator are named with their lag, as the documenta
       .map((line) => `${line}\n`)
       .join('');
   };
-  const page = readFileSync(new URL('../../docs/another-region.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../docs/guides/remote-learners.md', import.meta.url), 'utf8');
   assert.equal(/^```\n(MEMBER [\s\S]*?)^```/m.exec(page)?.[1], tableOf(status));
   assert.match(tableOf({ ...status, peers: [{ ...peerOf(8), last_contact_ms: null }] }), /^eu .* outside, and away$/m);
 });

@@ -4,7 +4,7 @@ import { RequestError } from '../server/request-error.ts';
 
 type ErrorEntry = { readonly status: number; readonly meaning: string };
 
-/** The errors by their code. docs/http-api.md carries this table; a test compares the two. */
+/** The errors by their code. docs/reference/http-api.md carries this table; a test compares the two. */
 export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
   invalid_request: {
     status: 400,
@@ -62,7 +62,7 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
   limit_reached: {
     status: 409,
     meaning:
-      'The prefix has as many keys or bytes as [its limit](teams.md) allows; the message names both. Nothing was done.',
+      'The prefix has as many keys or bytes as [its limit](../guides/multi-tenancy.md) allows; the message names both. Nothing was done.',
   },
   compacted: {
     status: 410,
@@ -98,7 +98,8 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
   },
   rate_limited: {
     status: 429,
-    meaning: 'The prefix is written as often as [its limit](teams.md) allows. Nothing was done; try again.',
+    meaning:
+      'The prefix is written as often as [its limit](../guides/multi-tenancy.md) allows. Nothing was done; try again.',
   },
   internal: {
     status: 500,

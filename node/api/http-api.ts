@@ -43,7 +43,7 @@ export function createHttpApi(options: HttpApiOptions): HttpApi {
   }
   app.use((request, response) => {
     const exchange = new Exchange(api, request, response, unknownRoute);
-    exchange.refuse('not_found', `there is no ${exchange.path} here; docs/http-api.md lists the calls`);
+    exchange.refuse('not_found', `there is no ${exchange.path} here; docs/reference/http-api.md lists the calls`);
   });
   const onError: ErrorRequestHandler = (error: unknown, request, response, _next) => {
     const exchange = new Exchange(api, request, response, unknownRoute);

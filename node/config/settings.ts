@@ -1,5 +1,5 @@
 /**
- * Every setting of a member, once: the flags, the variables, the file's keys, the help and docs/settings.md all
+ * Every setting of a member, once: the flags, the variables, the file's keys, the help and docs/reference/configuration.md all
  * come from this schema.
  */
 import { z } from 'zod';

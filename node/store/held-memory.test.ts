@@ -8,7 +8,7 @@ setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 
 const MIB = 1 << 20;
-/** What docs/settings.md says of the store's caches. The test has few newest versions, and few keys that are not there. */
+/** What docs/reference/configuration.md says of the store's caches. The test has few newest versions, and few keys that are not there. */
 const MAX_BYTES = { ranges: 4 * MIB, keysOfLeases: 16 * MIB, others: MIB };
 
 async function bufferBytes(): Promise<number> {

@@ -16,7 +16,7 @@ import type { Users } from './users.ts';
 /**
  * The members of one cluster, by pod name. A call that takes `names` works with any member that forwards it to the
  * leader: the members are tried in turn. Every call has a deadline. Except for `isOpening`, every call throws the
- * client's `QuorateError`, with a code of docs/http-api.md or of the client itself.
+ * client's `QuorateError`, with a code of docs/reference/http-api.md or of the client itself.
  */
 export interface Members {
   status(name: string): Promise<ApiStatus>;

@@ -31,7 +31,7 @@ const context = process.env['QUORATE_E2E_CONTEXT'] ?? '';
 /** Why tests with an API server are skipped, for their option `skip`; false when there is one. */
 export const skip: string | false =
   context === ''
-    ? 'needs a Kubernetes API server: set QUORATE_E2E_CONTEXT to a kubeconfig context (docs/testing.md)'
+    ? 'needs a Kubernetes API server: set QUORATE_E2E_CONTEXT to a kubeconfig context (docs/internals/testing.md)'
     : false;
 
 export class InstalledCrd {

@@ -1,4 +1,4 @@
-/** Types the commands of docs/another-region.md. One voter stands for the first region, and ports for the machines. */
+/** Types the commands of docs/guides/remote-learners.md. One voter stands for the first region, and ports for the machines. */
 import { test } from 'node:test';
 import { type Client, createClient } from '../../client/client.ts';
 import { temporaryFolder } from '../cli/testing/folder.ts';
@@ -7,7 +7,7 @@ import { assertPrints, linesOf } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';
 import type { Shell } from './shell.ts';
 
-const PAGE = 'docs/another-region.md';
+const PAGE = 'docs/guides/remote-learners.md';
 const limits = { timeout: 180_000 };
 
 class Regions implements AsyncDisposable {

@@ -1,4 +1,4 @@
-/** Types commands of docs/backup.md: a backup, what there is of it, and the way back, for all keys or some. */
+/** Types commands of docs/guides/backup-restore.md: a backup, what there is of it, and the way back, for all keys or some. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
@@ -18,7 +18,7 @@ test('a backup is taken and restored as the page says', { timeout: 180_000 }, as
   const port = await freePorts(6);
   const shell = shellIn(folder.path);
   await shell.run(`export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}`);
-  const lines = linesOf('docs/backup.md');
+  const lines = linesOf('docs/guides/backup-restore.md');
   const end = lines.findIndex(({ text }) => text.startsWith('quorate up '));
   assert.ok(end >= 5, 'the first commands lead from a backup to a cluster that is made of it');
   for (const { text, shown } of lines.slice(0, end)) {
@@ -39,7 +39,7 @@ test('some keys come back out of a backup', { timeout: 180_000, skip: skipWithou
   await using restored = await UpCluster.start(1);
   await restored.client.put('config/colour', 'green');
   await restored.client.put('other', 'old');
-  const [copy] = linesOf('docs/backup.md', 'Only some keys');
+  const [copy] = linesOf('docs/guides/backup-restore.md', 'Only some keys');
   await using terminal = await Terminal.open(folder.path, {});
   await terminal.type(
     `${copy!.text.replace('http://127.0.0.1:2579', restored.endpoints[0]!).replace('http://127.0.0.1:2379', cluster.endpoints[0]!)} &`,
@@ -58,7 +58,7 @@ test('who has written a key is told by the cluster, and by the archive', { timeo
   await cluster.client.put('config/colour', 'green');
   const shell = shellIn(folder.path);
   await shell.run(`export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}`);
-  const lines = linesOf('docs/backup.md', 'Who has written it');
+  const lines = linesOf('docs/guides/backup-restore.md', 'Who has written it');
   assert.equal(lines.length, 2);
   for (const { text, shown } of lines) {
     // This cluster has no users.

@@ -1,4 +1,4 @@
-/** Types the drill of docs/drill.md on members of this machine. */
+/** Types the drill of docs/guides/failure-drills.md on members of this machine. */
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
 import { temporaryFolder } from '../cli/testing/folder.ts';
@@ -10,5 +10,6 @@ test('a drill passes as the page says', { timeout: 180_000 }, async () => {
   await using cluster = await UpCluster.start();
   const shell = shellIn(folder.path);
   await shell.run(`export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}`);
-  for (const line of linesOf('docs/drill.md', 'Members of your own')) assertPrints(line, await shell.run(line.text));
+  for (const line of linesOf('docs/guides/failure-drills.md', 'Members of your own'))
+    assertPrints(line, await shell.run(line.text));
 });

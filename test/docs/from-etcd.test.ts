@@ -1,4 +1,4 @@
-/** Types the commands of docs/from-etcd.md: an etcd moves in by its snapshot, or while it runs. */
+/** Types the commands of docs/migration/from-etcd.md: an etcd moves in by its snapshot, or while it runs. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -18,7 +18,7 @@ import { until } from '../processes/local-cluster.ts';
 import { linesOf, root } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 
-const PAGE = 'docs/from-etcd.md';
+const PAGE = 'docs/migration/from-etcd.md';
 
 test('an etcd moves in by its snapshot', {
   timeout: 180_000,

@@ -1,4 +1,4 @@
-/** Types the examples of docs/http-api.md, in order: the revisions that the page shows are those of a new cluster. */
+/** Types the examples of docs/reference/http-api.md, in order: the revisions that the page shows are those of a new cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
@@ -20,7 +20,7 @@ test('the examples of the HTTP API', { timeout: 180_000 }, async () => {
     text.replace(/127\.0\.0\.1:(23\d\d)/g, (_, port) => `127.0.0.1:${first + Number(port) - 2379}`);
   const shell = shellIn(folder.path);
   let typed = 0;
-  for (const { text, shown } of linesOf('docs/http-api.md')) {
+  for (const { text, shown } of linesOf('docs/reference/http-api.md')) {
     for (const key of before.find(([example]) => text.startsWith(example))?.[1] ?? [])
       await cluster.client.put(key, '1');
     // A stream has no end, and some examples leave out what each reader has to put in.

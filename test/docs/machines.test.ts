@@ -1,5 +1,5 @@
 /**
- * Types the commands of docs/machines.md, and starts members from the files in examples/machines/, with the three
+ * Types the commands of docs/guides/deploy-on-machines.md, and starts members from the files in examples/machines/, with the three
  * machines exchanged for ports of this one. What needs root or Docker is left out.
  */
 import assert from 'node:assert/strict';
@@ -14,7 +14,7 @@ import { until } from '../processes/local-cluster.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';
 
-const PAGE = 'docs/machines.md';
+const PAGE = 'docs/guides/deploy-on-machines.md';
 const limits = { timeout: 180_000 };
 const numbers = [1, 2, 3] as const;
 

@@ -1,4 +1,4 @@
-/** Types the commands of docs/monitoring.md beside one member, and asks the Prometheus that they start. */
+/** Types the commands of docs/guides/monitoring.md beside one member, and asks the Prometheus that they start. */
 import assert from 'node:assert/strict';
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -34,7 +34,7 @@ test('Prometheus takes the example, knows members by their labels, and has their
 
   const shell = shellIn(folder.path);
   const config = path.join(folder.path, 'prometheus.yaml');
-  const lines = linesOf('docs/monitoring.md');
+  const lines = linesOf('docs/guides/monitoring.md');
   assert.equal(lines.at(-1)!.text, 'prometheus --config.file=prometheus.yaml');
   for (const line of lines.slice(0, -1)) {
     const output = await shell.run(loopback.exchange(line.text));

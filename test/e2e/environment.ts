@@ -17,7 +17,7 @@ export type Environment = {
 /** The reason that a skipped test gives. */
 export const howToRun =
   'needs a Kubernetes cluster: set QUORATE_E2E_CONTEXT to a kubeconfig context that may be broken, and ' +
-  'QUORATE_E2E_IMAGE to an image of this tree that its nodes can start (docs/testing.md)';
+  'QUORATE_E2E_IMAGE to an image of this tree that its nodes can start (docs/internals/testing.md)';
 
 export function readEnvironment(): Environment | null {
   const context = process.env['QUORATE_E2E_CONTEXT'];

@@ -1,5 +1,5 @@
 /**
- * Measures the figures in docs/operator-acts.md, but for those of nodes and of upgrades. They count when this file runs by
+ * Measures the figures in docs/kubernetes/operator-behavior.md, but for those of nodes and of upgrades. They count when this file runs by
  * itself: a gap that is measured while another test uses up the processors is not the product's.
  */
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-/** Reports figures that the tests take on their way; docs/operator-acts.md has them. */
+/** Reports figures that the tests take on their way; docs/kubernetes/operator-behavior.md has them. */
 import { type Gap, gapLength } from '../../cli/drill/gaps.ts';
 
 export function report(what: string, value: string): void {

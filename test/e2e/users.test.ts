@@ -113,7 +113,7 @@ function untilReady({ kubectl }: RaftClusterUnderTest, user: string, message: Re
   );
 }
 
-/** Does it as docs/teams.md has it, and returns the login. */
+/** Does it as docs/guides/multi-tenancy.md has it, and returns the login. */
 async function giveRootPassword({ kubectl, name }: RaftClusterUnderTest): Promise<string> {
   const login = 'root:of-the-traffic';
   const passwd = ['user', 'passwd', login, '--token-file', '/etc/quorate/admin/token', PATIENCE];

@@ -1,10 +1,10 @@
-/** Tests that docs/etcd.md has a row for every method that is served, and no row for one that is not. */
+/** Tests that docs/reference/etcd-api.md has a row for every method that is served, and no row for one that is not. */
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 
 const PROTOS = new URL('../../node/etcd/proto/', import.meta.url);
-const PAGE = new URL('../../docs/etcd.md', import.meta.url);
+const PAGE = new URL('../../docs/reference/etcd-api.md', import.meta.url);
 
 async function served(): Promise<Set<string>> {
   const names = new Set<string>();

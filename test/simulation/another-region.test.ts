@@ -1,4 +1,4 @@
-/** Tests docs/another-region.md: learners far away take over, when all voters are lost, and as planned. */
+/** Tests docs/guides/remote-learners.md: learners far away take over, when all voters are lost, and as planned. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { putOf } from './actors/writer.ts';

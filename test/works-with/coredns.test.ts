@@ -1,4 +1,4 @@
-/** Tests CoreDNS with its records in Quorate: docs/works-with.md says how it is configured. */
+/** Tests CoreDNS with its records in Quorate: docs/migration/compatible-software.md says how it is configured. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { Resolver } from 'node:dns/promises';

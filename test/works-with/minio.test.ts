@@ -1,4 +1,4 @@
-/** Tests MinIO with its users in Quorate: docs/works-with.md says how it is configured. */
+/** Tests MinIO with its users in Quorate: docs/migration/compatible-software.md says how it is configured. */
 import assert from 'node:assert/strict';
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { join } from 'node:path';

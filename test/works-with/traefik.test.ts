@@ -1,4 +1,4 @@
-/** Tests Traefik with its routes in Quorate: docs/works-with.md says how it is configured. */
+/** Tests Traefik with its routes in Quorate: docs/migration/compatible-software.md says how it is configured. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createServer } from 'node:http';

@@ -21,7 +21,7 @@ export function writeChecksums(folder: string): void {
 
 /**
  * Signs with ssh-keygen, which reads the key itself, asks for its password, or leaves it to an agent or a token. Whoever
- * releases has such a key for git, and whoever verifies has ssh-keygen, on every system: docs/releasing.md has the command.
+ * releases has such a key for git, and whoever verifies has ssh-keygen, on every system: docs/internals/releasing.md has the command.
  *
  * @param key file of a private key, or of a public one whose private one an agent holds
  */

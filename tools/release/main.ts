@@ -1,4 +1,4 @@
-/** `npm run release -- --out FOLDER` makes everything that a release consists of: docs/releasing.md. */
+/** `npm run release -- --out FOLDER` makes everything that a release consists of: docs/internals/releasing.md. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { Command } from 'commander';

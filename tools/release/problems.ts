@@ -64,7 +64,7 @@ function problemsOfVersion(version: string): readonly string[] {
   const same = releases.find((release) => release.version === version);
   if (same !== undefined) {
     return [
-      `${version} has been released (commit ${same.commit.slice(0, 7)}): raise the version first (docs/releasing.md)`,
+      `${version} has been released (commit ${same.commit.slice(0, 7)}): raise the version first (docs/internals/releasing.md)`,
     ];
   }
   if (isCommitKnown(lastRelease.commit)) return [];

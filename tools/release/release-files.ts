@@ -45,7 +45,7 @@ export async function writeReleaseFiles(
   write('operator.yaml', operatorManifest(chart, version));
 
   const isTemplateChanged = await isPodTemplateChangedSince(lastRelease.commit, workFolder('last-release'));
-  const upgrading = readFileSync(path.join(root, 'docs/upgrading.md'), 'utf8');
+  const upgrading = readFileSync(path.join(root, 'docs/guides/upgrading.md'), 'utf8');
   write('release-notes.md', releaseNotes({ version, lastVersion: lastRelease.version, isTemplateChanged, upgrading }));
 }
 

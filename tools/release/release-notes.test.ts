@@ -7,8 +7,8 @@ test('a link to another page of the documentation is told as a path', () => {
 
 ## Since 1.0.0
 
-- Whoever lists leases needs a right: [grant it](etcd.md#users-and-roles).
-- The condition \`Stalled\` ([operator.md](operator.md#what-it-shows)), and a package ([README](../README.md#start)).
+- Whoever lists leases needs a right: [grant it](../reference/etcd-api.md#users-and-roles).
+- The condition \`Stalled\` ([operator.md](../kubernetes/operator.md#what-it-shows)), and a package ([README](../../README.md#start)).
 - [Elsewhere](https://example.com/page.md).
 
 ## Since 0.9.0
@@ -16,8 +16,8 @@ test('a link to another page of the documentation is told as a path', () => {
 - Old.
 `;
   const notes = releaseNotes({ version: '1.1.0', lastVersion: '1.0.0', isTemplateChanged: false, upgrading });
-  assert.ok(notes.includes('grant it (docs/etcd.md).'), notes);
-  assert.ok(notes.includes('`Stalled` (docs/operator.md), and a package (README.md).'), notes);
+  assert.ok(notes.includes('grant it (docs/reference/etcd-api.md).'), notes);
+  assert.ok(notes.includes('`Stalled` (docs/kubernetes/operator.md), and a package (README.md).'), notes);
   assert.ok(notes.includes('[Elsewhere](https://example.com/page.md).'), notes);
   assert.ok(!notes.includes('Old.'), notes);
 });

@@ -1,5 +1,5 @@
 /**
- * Writes the release notes for those who run Quorate. docs/upgrading.md tells what has changed for them, in the words
+ * Writes the release notes for those who run Quorate. docs/guides/upgrading.md tells what has changed for them, in the words
  * of whoever changed it.
  */
 import path from 'node:path';
@@ -10,7 +10,7 @@ export type NotesFacts = {
   readonly lastVersion: string;
   /** Whether members restart that keep their image. */
   readonly isTemplateChanged: boolean;
-  /** The text of docs/upgrading.md. */
+  /** The text of docs/guides/upgrading.md. */
   readonly upgrading: string;
 };
 
@@ -50,10 +50,10 @@ $ ctr --namespace k8s.io images import quorate-image-${version}.tar
 function changesSince(lastVersion: string, page: string): string {
   const heading = `## Since ${lastVersion}\n`;
   const [, rest] = page.split(heading);
-  if (rest === undefined) throw new Error(`docs/upgrading.md has no heading "${heading.trimEnd()}"`);
+  if (rest === undefined) throw new Error(`docs/guides/upgrading.md has no heading "${heading.trimEnd()}"`);
   const section = rest.split(/^## /m)[0]!.trim();
   return section.replaceAll(/\[([^\]]+)\]\((?!https?:)([^)#]+)(?:#[^)]*)?\)/g, (_, text: string, target: string) => {
-    const file = path.posix.join('docs', target);
+    const file = path.posix.join('docs/guides', target);
     const isNameOfFile = path.posix.basename(text, '.md') === path.posix.basename(file, '.md');
     return isNameOfFile ? file : `${text} (${file})`;
   });

@@ -1,6 +1,6 @@
 /** Decides when the leader notes what its wall clock shows: first of all, and then while something is written. */
 
-/** How exactly the revision at a time of day is known. docs/http-api.md promises it. */
+/** How exactly the revision at a time of day is known. docs/reference/http-api.md promises it. */
 const INTERVAL_MS = 10_000;
 
 export class TimeKeeper {

@@ -54,7 +54,7 @@ const put = fc
   .map((one) => (one.ignore_value ? { ...one, lease: 0n } : one));
 const deleteRange = fc.record({ key, range_end: rangeEnd, prev_kv: fc.boolean() });
 // Deletes within a transaction. etcd overlooks some conflicts between the puts and deletes of a branch, which are
-// refused here (docs/etcd.md), so these are not asked for.
+// refused here (docs/reference/etcd-api.md), so these are not asked for.
 const deleteInTxn = deleteRange.filter(({ range_end }) => !range_end.equals(bytes('\0')));
 // Reads within a transaction. A revision below 0 means the newest, but counts as compacted in a transaction of etcd's,
 // so it is not asked for.
@@ -165,7 +165,7 @@ export function bytes(text: string): Buffer {
 
 /**
  * The answer without differences that mean nothing: the order where there is none, the time that has passed on leases,
- * and the leases of keys that are asked for alone, which etcd leaves out (docs/etcd.md).
+ * and the leases of keys that are asked for alone, which etcd leaves out (docs/reference/etcd-api.md).
  */
 export function comparable(answer: Answer, request: Request): Answer {
   if ('error' in answer) return answer;

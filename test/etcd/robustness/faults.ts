@@ -20,7 +20,7 @@ const SLOW_MS = 20;
 const UPGRADED_FROM: Release = { version: '0.1.0', commit: '8e9b50e6a26b216eb79a591b647d82939bc41b0d' };
 /**
  * That version tells a watch of the future of progress before its beginning, from where etcd's client goes on after a restart
- * (docs/upgrading.md). The judge would end with that fault, which no later version can mend, so those members tell of no progress.
+ * (docs/guides/upgrading.md). The judge would end with that fault, which no later version can mend, so those members tell of no progress.
  */
 const NO_PROGRESS = '--watch-progress-notify-interval=1h';
 

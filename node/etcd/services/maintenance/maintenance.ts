@@ -91,7 +91,7 @@ async function moveLeader(etcd: EtcdContext, targetId: bigint, call: Call): Prom
 const CANCEL = 2;
 
 /**
- * Refuses to lower the version. Formats only rise here (docs/architecture.md), so the refusals are those of an etcd
+ * Refuses to lower the version. Formats only rise here (docs/internals/architecture.md), so the refusals are those of an etcd
  * that has no older version to go to.
  */
 async function refuseDowngrade(action: number, version: string): Promise<never> {
