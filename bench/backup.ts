@@ -14,15 +14,22 @@ export async function measureBackup(gigabytes: number): Promise<void> {
   const cluster = await LocalCluster.form(3);
   try {
     await fillWith(cluster, gigabytes * 1e9);
-    const backups = join(cluster.folder, 'backups');
-    const restored = join(cluster.folder, 'restored.snapshot');
+    const backups = join(cluster.directory, 'backups');
+    const restored = join(cluster.directory, 'restored.snapshot');
     const endpoints = endpointsOf(cluster);
     const taken = await timed(cluster, ['backup', 'run', '--to', backups, '--endpoints', endpoints, '--json']);
     const { size_bytes, stored_bytes, proof } = JSON.parse(taken) as BackupRecord;
     console.log(`snapshot ${size_bytes} bytes, stored ${stored_bytes}, ${proof.kind}`);
     await timed(cluster, ['backup', 'verify', '--from', backups]);
     await timed(cluster, ['backup', 'restore', '--from', backups, '--out', restored]);
-    await timed(cluster, ['snapshot', 'restore', restored, '--data-dir', join(cluster.folder, 'new'), '--members=1']);
+    await timed(cluster, [
+      'snapshot',
+      'restore',
+      restored,
+      '--data-dir',
+      join(cluster.directory, 'new'),
+      '--members=1',
+    ]);
   } finally {
     await cluster.remove();
   }
@@ -38,7 +45,7 @@ export async function measureFollow(rounds: number, measureMs: number): Promise<
     for (let round = 0; round < rounds; round++) {
       figures.alone.push(await cpuMicrosecondsAPut(cluster, measureMs));
       await using follower = start([
-        ...['backup', 'follow', '--to', join(cluster.folder, 'backups'), '--endpoints', endpointsOf(cluster)],
+        ...['backup', 'follow', '--to', join(cluster.directory, 'backups'), '--endpoints', endpointsOf(cluster)],
       ]);
       await follower.printed(round === 0 ? 'is there' : 'archiving the log');
       figures.archived.push(await cpuMicrosecondsAPut(cluster, measureMs));

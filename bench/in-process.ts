@@ -10,7 +10,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { resolveAddresses } from '../node/addresses.ts';
 import { parseConfig } from '../node/config/parse-config.ts';
 import { memberOptions } from '../node/member-options.ts';
-import { openFolder } from '../node/open-folder.ts';
+import { openDirectory } from '../node/open-data-directory.ts';
 import { systemClock } from '../node/server/clock.ts';
 import { LocalMember } from '../node/server/member.ts';
 import { silentObserver } from '../node/server/observer.ts';
@@ -26,17 +26,17 @@ export type Call = 'put' | 'read';
 const TIMEOUT = { timeoutMs: 60_000 };
 
 export class InProcessMember {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #member: LocalMember;
 
   /** Starts the member; resolves when it leads. */
   static async start(): Promise<InProcessMember> {
-    const folder = await mkdtemp(join(tmpdir(), 'quorate-in-process-'));
-    const config = parseConfig({ 'data-dir': folder, name: 'm1' }, {}, () => '');
+    const directory = await mkdtemp(join(tmpdir(), 'quorate-in-process-'));
+    const config = parseConfig({ 'data-dir': directory, name: 'm1' }, {}, () => '');
     const addresses = resolveAddresses(config, { hostname: hostname(), interfaces: networkInterfaces() });
     const member = await LocalMember.start({
       options: memberOptions(config, addresses, 'in-process'),
-      openFolder: () => openFolder(folder, 0),
+      openDirectory: () => openDirectory(directory, 0),
       createNetwork: () => nobody,
       clock: systemClock,
       random: Math.random,
@@ -49,11 +49,11 @@ export class InProcessMember {
     const self = { id: 1, name: 'm1', peerAddress: addresses.advertisePeer, incarnation: incarnation! };
     await member.bootstrap({ clusterId: '1', founders: [self], snapshotPath: null });
     await member.readBarrier(TIMEOUT);
-    return new InProcessMember(folder, member);
+    return new InProcessMember(directory, member);
   }
 
-  private constructor(folder: string, member: LocalMember) {
-    this.#folder = folder;
+  private constructor(directory: string, member: LocalMember) {
+    this.#directory = directory;
     this.#member = member;
   }
 
@@ -109,7 +109,7 @@ export class InProcessMember {
 
   async remove(): Promise<void> {
     await this.#member.stop();
-    await rm(this.#folder, { recursive: true });
+    await rm(this.#directory, { recursive: true });
   }
 }
 

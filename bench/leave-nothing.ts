@@ -5,13 +5,13 @@ import { join } from 'node:path';
 
 /** To be called before anything is started or written. */
 export function leaveNothingBehind(): void {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-bench-'));
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-bench-'));
   // Whoever asks for a temporary folder from here on gets one inside, and so do the processes that are started.
-  process.env['TMPDIR'] = folder;
+  process.env['TMPDIR'] = directory;
   process.once('exit', () => {
     for (const pid of children()) process.kill(pid, 'SIGKILL');
     // A process that is being killed may still write a file: the folder is then not empty at the first attempt.
-    rmSync(folder, { recursive: true, force: true, maxRetries: 20 });
+    rmSync(directory, { recursive: true, force: true, maxRetries: 20 });
   });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
     process.once(signal, () => process.exit(128 + constants.signals[signal]));

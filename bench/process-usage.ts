@@ -33,11 +33,11 @@ export function forgetPeak(pid: number): void {
 
 /** The threads that the process has at this moment; null where the system does not tell. */
 export function threadsOf(pid: number): ThreadUsage[] | null {
-  const folder = `/proc/${pid}/task`;
-  if (!existsSync(folder)) return null;
-  return readdirSync(folder).flatMap((id) => {
+  const directory = `/proc/${pid}/task`;
+  if (!existsSync(directory)) return null;
+  return readdirSync(directory).flatMap((id) => {
     try {
-      return [parseStat(readFileSync(`${folder}/${id}/stat`, 'latin1'))];
+      return [parseStat(readFileSync(`${directory}/${id}/stat`, 'latin1'))];
     } catch {
       // The thread has ended since the folder was listed.
       return [];

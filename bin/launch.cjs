@@ -32,10 +32,10 @@ function findPinnedNode(platform, arch) {
   if (platform === 'linux' && !fs.existsSync(loader)) return null;
   var name = 'node-' + platform + '-' + arch;
   // The package of Node lies beside this one when this is a dependency of another, and inside it otherwise.
-  var folders = [path.join(ROOT, 'node_modules'), path.join(ROOT, '..')];
-  var found = folders
-    .map(function (folder) {
-      return path.join(folder, name, 'bin', 'node');
+  var directories = [path.join(ROOT, 'node_modules'), path.join(ROOT, '..')];
+  var found = directories
+    .map(function (directory) {
+      return path.join(directory, name, 'bin', 'node');
     })
     .filter(fs.existsSync);
   return found.length > 0 ? found[0] : null;
@@ -86,11 +86,11 @@ function sameFile(a, b) {
  */
 function findMissingLibrary(host, node) {
   if (host.platform !== 'linux') return null;
-  var folders = ['/lib', '/lib64', '/usr/lib', '/usr/lib64'].concat((host.env.LD_LIBRARY_PATH || '').split(':'));
+  var directories = ['/lib', '/lib64', '/usr/lib', '/usr/lib64'].concat((host.env.LD_LIBRARY_PATH || '').split(':'));
   var triplet = (host.arch === 'arm64' ? 'aarch64' : 'x86_64') + '-linux-gnu';
-  folders.push('/lib/' + triplet, '/usr/lib/' + triplet);
-  var isThere = folders.some(function (folder) {
-    return folder !== '' && host.exists(folder + '/libatomic.so.1');
+  directories.push('/lib/' + triplet, '/usr/lib/' + triplet);
+  var isThere = directories.some(function (directory) {
+    return directory !== '' && host.exists(directory + '/libatomic.so.1');
   });
   if (isThere) return null;
   var message = (host.loadBinding || loadBinding)(node || host.execPath);

@@ -9,38 +9,38 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { makeWhole } from './all-or-nothing.ts';
 
-function temporaryFolder(t: TestContext): string {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-whole-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  return folder;
+function temporaryDirectory(t: TestContext): string {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-whole-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  return directory;
 }
 
 test('what is made appears when it is whole, in folders that need not be there', async (t) => {
-  const folder = temporaryFolder(t);
-  const path = join(folder, 'a', 'b');
+  const directory = temporaryDirectory(t);
+  const path = join(directory, 'a', 'b');
   const result = await makeWhole(path, async (unfinished) => {
     await writeFile(unfinished, 'content');
-    assert.ok(!readdirSync(join(folder, 'a')).includes('b'));
+    assert.ok(!readdirSync(join(directory, 'a')).includes('b'));
     return 7;
   });
   assert.equal(result, 7);
-  assert.deepEqual([readFileSync(path, 'utf8'), readdirSync(join(folder, 'a'))], ['content', ['b']]);
+  assert.deepEqual([readFileSync(path, 'utf8'), readdirSync(join(directory, 'a'))], ['content', ['b']]);
 });
 
 test('what fails leaves nothing', async (t) => {
-  const folder = temporaryFolder(t);
-  const making = makeWhole(join(folder, 'a'), async (unfinished) => {
+  const directory = temporaryDirectory(t);
+  const making = makeWhole(join(directory, 'a'), async (unfinished) => {
     await writeFile(unfinished, 'half');
     throw new Error('the disk is full');
   });
   await assert.rejects(making, /the disk is full/);
-  assert.deepEqual(readdirSync(folder), []);
+  assert.deepEqual(readdirSync(directory), []);
 });
 
 test('a folder that cannot be written is named, and not the temporary file in it', async (t) => {
-  const folder = temporaryFolder(t);
+  const directory = temporaryDirectory(t);
   const make = (path: string) => makeWhole(path, (unfinished) => writeFile(unfinished, ''));
-  const file = join(folder, 'file');
+  const file = join(directory, 'file');
   await writeFile(file, '');
   for (const inPlace of [file, join(file, 'below')]) {
     const message = `there can be no folder ${inPlace}, because a file is in its place: choose another folder`;
@@ -53,19 +53,19 @@ test('a folder that cannot be written is named, and not the temporary file in it
     t.mock.restoreAll();
     syncBuiltinESMExports();
   });
-  const message = `this user may not write in the folder ${folder}: choose another one, or mend its rights`;
-  await assert.rejects(make(join(folder, 'a')), { name: 'UserError', message });
+  const message = `this user may not write in the folder ${directory}: choose another one, or mend its rights`;
+  await assert.rejects(make(join(directory, 'a')), { name: 'UserError', message });
 });
 
 test('what a signal breaks off leaves nothing', async (t) => {
-  const folder = temporaryFolder(t);
+  const directory = temporaryDirectory(t);
   const program = `
     const { mkdir, writeFile } = await import('node:fs/promises');
     const { makeWhole, withTemporary } = await import(${JSON.stringify(new URL('./all-or-nothing.ts', import.meta.url).href)});
-    await makeWhole(${JSON.stringify(join(folder, 'a'))}, async (unfinished) => {
+    await makeWhole(${JSON.stringify(join(directory, 'a'))}, async (unfinished) => {
       await mkdir(unfinished);
       await writeFile(unfinished + '/half', '');
-      await withTemporary(${JSON.stringify(join(folder, 'beside'))}, async (beside) => {
+      await withTemporary(${JSON.stringify(join(directory, 'beside'))}, async (beside) => {
         await writeFile(beside, '');
         console.log('begun');
         await new Promise(() => setInterval(() => {}, 1000));
@@ -75,8 +75,8 @@ test('what a signal breaks off leaves nothing', async (t) => {
     stdio: ['ignore', 'pipe', 'inherit'],
   });
   await once(child.stdout, 'data');
-  assert.equal(readdirSync(folder).length, 2);
+  assert.equal(readdirSync(directory).length, 2);
   child.kill('SIGTERM');
   assert.deepEqual((await once(child, 'exit'))[0], 143);
-  assert.deepEqual(readdirSync(folder), []);
+  assert.deepEqual(readdirSync(directory), []);
 });

@@ -16,12 +16,12 @@ import { UserError } from './user-error.ts';
  */
 export async function makeWhole<T>(path: string, make: (unfinished: string) => Promise<T>): Promise<T> {
   const target = resolve(path);
-  const folder = dirname(target);
-  await prepareFolder(folder);
+  const directory = dirname(target);
+  await prepareDirectory(directory);
   return withTemporary(`${target}.unfinished`, async (unfinished) => {
     const result = await make(unfinished);
     await rename(unfinished, target);
-    const handle = await open(folder, 'r');
+    const handle = await open(directory, 'r');
     try {
       await syncFile(handle);
     } finally {
@@ -32,17 +32,17 @@ export async function makeWhole<T>(path: string, make: (unfinished: string) => P
 }
 
 /** An error that came later would name the temporary file, of which the user knows nothing. */
-async function prepareFolder(folder: string): Promise<void> {
+async function prepareDirectory(directory: string): Promise<void> {
   try {
-    await mkdir(folder, { recursive: true });
-    await access(folder, mode.W_OK);
+    await mkdir(directory, { recursive: true });
+    await access(directory, mode.W_OK);
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (['EEXIST', 'ENOTDIR'].includes(code)) {
-      throw new UserError(`there can be no folder ${folder}, because a file is in its place: choose another folder`);
+      throw new UserError(`there can be no folder ${directory}, because a file is in its place: choose another folder`);
     }
     if (['EACCES', 'EPERM'].includes(code)) {
-      throw new UserError(`this user may not write in the folder ${folder}: choose another one, or mend its rights`);
+      throw new UserError(`this user may not write in the folder ${directory}: choose another one, or mend its rights`);
     }
     throw error;
   }

@@ -6,10 +6,10 @@ import { after, test } from 'node:test';
 import { Command } from 'commander';
 import { addConnectionOptions, type ConnectionOptions, clientOptions } from './connection.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'quorate-connection-'));
-after(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), 'quorate-connection-'));
+after(() => rmSync(directory, { recursive: true }));
 const file = (content: string): string => {
-  const path = join(folder, content);
+  const path = join(directory, content);
   writeFileSync(path, content);
   return path;
 };

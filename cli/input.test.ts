@@ -11,15 +11,15 @@ const WHY = 'its rights keep this user out: mend them, or run this as another us
 
 /** A file that this process may not read until the test ends. */
 async function closedFile(t: TestContext): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-input-'));
-  const file = join(folder, 'file');
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-input-'));
+  const file = join(directory, 'file');
   await writeFile(file, '', { mode: 0 });
   // The tests may be run by root, who is allowed everything.
   const isRoot = process.geteuid!() === 0;
   if (isRoot) process.seteuid!(65_534);
   t.after(async () => {
     if (isRoot) process.seteuid!(0);
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   });
   return file;
 }

@@ -1,13 +1,13 @@
 /** The program `quorate`. */
 import { enableCompileCache } from 'node:module';
-import { compileCacheFolder } from './compile-cache.ts';
+import { compileCacheDirectory } from './compile-cache.ts';
 import { becomeSmall } from './small-memory.ts';
 
 const args = process.argv.slice(2);
 becomeSmall(args[0]);
 
 // The cache halves the time that a member takes to start.
-enableCompileCache(compileCacheFolder);
+enableCompileCache(compileCacheDirectory);
 
 const [{ endAfter }, { runQuorate }] = await Promise.all([import('./end-process.ts'), import('./program.ts')]);
 void endAfter('quorate', runQuorate(args));

@@ -175,7 +175,7 @@ const words: ErrorWords = {
     'BackupError',
     'CompactedError',
     'ConfigError',
-    'DataFolderInUse',
+    'DataDirectoryInUse',
     'FollowError',
     'GrantConflict',
     'TlsFileError',

@@ -5,7 +5,7 @@
  * to the main thread.
  */
 import { containerMemoryBytes } from '../node/process/container-memory.ts';
-import { compileCacheFolder } from './compile-cache.ts';
+import { compileCacheDirectory } from './compile-cache.ts';
 
 export const memberNodeFlags: readonly string[] = [
   `--max-semi-space-size=${semiSpaceMiB()}`,
@@ -19,7 +19,7 @@ export const memberEnvironment: Readonly<Record<string, string>> = {
   MALLOC_TRIM_THRESHOLD_: String(16 * 2 ** 20),
   // The cache serves from the first file on: the code that strips types takes 15 MiB, and is not loaded for cached
   // files.
-  NODE_COMPILE_CACHE: compileCacheFolder,
+  NODE_COMPILE_CACHE: compileCacheDirectory,
 };
 
 /**

@@ -54,9 +54,9 @@ export function parseLease(text: string): string {
  * A folder for data. `~` or a variable that the shell has not filled in is a mistake, unless there is such a cluster
  * already.
  */
-export function parseDataFolder(folder: string): string {
-  const mistake = mistakeInPath(folder);
-  if (mistake === null || existsSync(join(folder, 'cluster.json'))) return folder;
+export function parseDataDirectory(directory: string): string {
+  const mistake = mistakeInPath(directory);
+  if (mistake === null || existsSync(join(directory, 'cluster.json'))) return directory;
   throw new InvalidArgumentError(`It ${mistake}.`);
 }
 

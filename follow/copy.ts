@@ -24,7 +24,7 @@ const LEASES_TOGETHER = 1000;
 
 export async function copy(follower: Follower, options: CopyOptions): Promise<void> {
   const { onProgress, signal } = options;
-  await withSnapshotOf(follower.source, follower.folder, onProgress, signal, (snapshot) =>
+  await withSnapshotOf(follower.source, follower.directory, onProgress, signal, (snapshot) =>
     play(follower, snapshot, options),
   );
 }

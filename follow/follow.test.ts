@@ -21,8 +21,8 @@ async function setUp(t: TestContext) {
   const here = await startTestApi(t);
   const position = here.member.position.bind(here.member);
   here.member.position = () => ({ ...position(), clusterId: STANDBY });
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-follow-'));
-  t.after(() => rm(folder, { recursive: true }));
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-follow-'));
+  t.after(() => rm(directory, { recursive: true }));
   const source = new Source({
     endpoints: [there.url],
     credentials: async () => ({ tls: {}, adminToken: 'secret' }),
@@ -35,14 +35,14 @@ async function setUp(t: TestContext) {
     follow({
       source,
       cluster: ours,
-      folder,
+      directory,
       takeOver: { freezer: byFollowing(theirs, STANDBY) },
       news: (text) => void news.push(text),
       onProgress: () => undefined,
       signal: new AbortController().signal,
       ...more,
     });
-  return { there: there.member, here: here.member, theirs, ours, folder, news, run };
+  return { there: there.member, here: here.member, theirs, ours, directory, news, run };
 }
 
 type Client = ReturnType<typeof createClient>;
@@ -58,7 +58,7 @@ async function followUntilSame({ there, here, run }: Awaited<ReturnType<typeof s
 
 test('a store is copied with its history since the last compaction, its leases and users, and taken over from', async (t) => {
   const world = await setUp(t);
-  const { there, here, theirs, ours, folder, run } = world;
+  const { there, here, theirs, ours, directory, run } = world;
   const lease = await theirs.grantLease(60);
   await theirs.grantLease(600);
   for (const key of ['a', 'b', 'c', 'a', 'b', 'a']) await theirs.put(key, 'x'.repeat(2000));
@@ -80,7 +80,7 @@ test('a store is copied with its history since the last compaction, its leases a
   assert.deepEqual(here.store.auth.roles, there.store.auth.roles);
   await assert.rejects(theirs.put('a', 'stale'), { code: 'follower' });
   assert.equal((await ours.put('a', 'on')).revision, there.store.revision + 1);
-  assert.deepEqual(await readdir(folder), []);
+  assert.deepEqual(await readdir(directory), []);
   await assert.rejects(run(), /only one in which nothing was ever written can begin to follow/);
 });
 

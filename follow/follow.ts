@@ -18,7 +18,7 @@ export type FollowOptions = {
   readonly source: Source;
   readonly cluster: FollowingCluster;
   /** For a snapshot of the source. */
-  readonly folder: string;
+  readonly directory: string;
   /** Has the cluster take over once it has caught up; null: it goes on following. */
   readonly takeOver: { readonly freezer: Freezer | null } | null;
   readonly news: (text: string) => void;
@@ -72,7 +72,7 @@ export async function follow(options: FollowOptions): Promise<Switched | null> {
 
 /** Makes the cluster one that follows this source, and has its history where no watch can bring that. */
 async function bringUp(options: FollowOptions, mustCopy: boolean): Promise<Follower> {
-  const { source, cluster, folder, onProgress } = options;
+  const { source, cluster, directory, onProgress } = options;
   const state = await cluster.followed();
   const { clusterId, revision } = await source.position();
   // An etcd that is too old for a takeover says so before everything is copied.
@@ -101,7 +101,7 @@ async function bringUp(options: FollowOptions, mustCopy: boolean): Promise<Follo
     sourceId: clusterId,
     revision: state.revision,
     leases,
-    folder,
+    directory,
     onRevision: (reached) => onProgress(`revision ${reached}`),
   });
   if (isFirst || mustCopy) await copy(follower, { ...options, isFirst });

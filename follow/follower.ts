@@ -31,7 +31,7 @@ export type FollowerOptions = {
   readonly revision: number;
   readonly leases: LeaseBook;
   /** Has room for a snapshot of the source. */
-  readonly folder: string;
+  readonly directory: string;
   readonly onRevision: (revision: number) => void;
 };
 
@@ -40,18 +40,18 @@ export class Follower {
   readonly source: Source;
   readonly sourceId: string;
   readonly leases: LeaseBook;
-  readonly folder: string;
+  readonly directory: string;
   readonly #onRevision: (revision: number) => void;
   #revision: number;
   #failure: { readonly error: unknown } | null = null;
   #changed = Promise.withResolvers<void>();
 
-  constructor({ cluster, source, sourceId, revision, leases, folder, onRevision }: FollowerOptions) {
+  constructor({ cluster, source, sourceId, revision, leases, directory, onRevision }: FollowerOptions) {
     this.cluster = cluster;
     this.source = source;
     this.sourceId = sourceId;
     this.leases = leases;
-    this.folder = folder;
+    this.directory = directory;
     this.#revision = revision;
     this.#onRevision = onRevision;
   }

@@ -7,12 +7,12 @@ import type { Source } from './source.ts';
 
 export async function withSnapshotOf<T>(
   source: Source,
-  folder: string,
+  directory: string,
   onProgress: (text: string) => void,
   signal: AbortSignal,
   use: (snapshot: EtcdSnapshot) => Promise<T>,
 ): Promise<T> {
-  const path = join(folder, `${randomUUID()}.snapshot`);
+  const path = join(directory, `${randomUUID()}.snapshot`);
   try {
     await source.saveSnapshot(path, (bytes) => onProgress(`saved ${Math.round(bytes / 2 ** 20)} MiB`), signal);
     return await withEtcdSnapshot(path, use);

@@ -22,7 +22,7 @@ export async function haveSameUsers({ cluster, source }: Follower): Promise<bool
 /** Copies users and roles anew where they have changed. */
 export async function bringUsers(follower: Follower, signal: AbortSignal): Promise<void> {
   if (await haveSameUsers(follower)) return;
-  const { cluster, source, sourceId, folder } = follower;
-  const auth = await withSnapshotOf(source, folder, () => undefined, signal, usersIn);
+  const { cluster, source, sourceId, directory } = follower;
+  const auth = await withSnapshotOf(source, directory, () => undefined, signal, usersIn);
   await cluster.followCluster({ source: sourceId, revision: null, auth });
 }

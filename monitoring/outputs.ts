@@ -9,13 +9,13 @@ import { operatorDashboard } from './dashboards/operator.ts';
 import type { Dashboard } from './dashboards/types.ts';
 
 /** The files of a folder that holds nothing else: contents by path below it. */
-export type Output = { readonly folder: string; readonly files: ReadonlyMap<string, string> };
+export type Output = { readonly directory: string; readonly files: ReadonlyMap<string, string> };
 
 export const monitoringOutputs: readonly Output[] = [
   alerts('members', memberAlerts),
   alerts('operator', operatorAlerts),
   {
-    folder: 'charts/quorate/files/dashboards',
+    directory: 'charts/quorate/files/dashboards',
     files: new Map([
       ['members.json', dashboard(membersDashboard)],
       ['operator.json', dashboard(operatorDashboard)],
@@ -25,7 +25,7 @@ export const monitoringOutputs: readonly Output[] = [
 
 function alerts(of: 'members' | 'operator', list: readonly Alert[]): Output {
   return {
-    folder: `charts/quorate/files/alerts/${of}`,
+    directory: `charts/quorate/files/alerts/${of}`,
     files: new Map(list.map((alert) => [`${alert.name}.yaml`, stringify({ groups: [ruleGroup(alert)] })])),
   };
 }

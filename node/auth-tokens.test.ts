@@ -11,12 +11,12 @@ import { ecPairs, edPair, otherRsaPair, rsaPair } from './server/testing/foreign
 import { SimpleTokens } from './server/users/user-tokens.ts';
 import { type AuthState, NO_AUTH } from './store/auth/state.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'quorate-keys-'));
-after(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(join(tmpdir(), 'quorate-keys-'));
+after(() => rmSync(directory, { recursive: true }));
 
 function file(name: string, content: string | Buffer): string {
-  writeFileSync(join(folder, name), content);
-  return join(folder, name);
+  writeFileSync(join(directory, name), content);
+  return join(directory, name);
 }
 const pkcs8 = (name: string, key: KeyObject): string =>
   file(name, key.export({ type: 'pkcs8', format: 'pem' }) as string);
@@ -60,8 +60,8 @@ test('a file that will not do is told in one line', () => {
   const text = file('text', 'hello\n');
   const sealed = rsaPair.privateKey.export({ type: 'pkcs8', format: 'pem', cipher: 'aes-128-cbc', passphrase: 'p' });
   const cases: readonly [options: string, message: string][] = [
-    [`RS256,priv-key=${folder}/no`, `cannot read priv-key ${folder}/no (ENOENT`],
-    [`RS256,pub-key=${folder}`, `cannot read pub-key ${folder} (EISDIR`],
+    [`RS256,priv-key=${directory}/no`, `cannot read priv-key ${directory}/no (ENOENT`],
+    [`RS256,pub-key=${directory}`, `cannot read pub-key ${directory} (EISDIR`],
     [
       `RS256,priv-key=${text}`,
       `RS256 needs priv-key to be an RSA key of at least 2048 bits, in PEM, which ${text} is not`,
@@ -72,7 +72,7 @@ test('a file that will not do is told in one line', () => {
     ],
     [`RS256,pub-key=${rsa.priv}`, `which ${rsa.priv} is not (it holds a private key)`],
     [`RS256,priv-key=${rsa.pub}`, `which ${rsa.pub} is not (it holds no private key in PEM)`],
-    [`RS256,priv-key=${file('sealed', sealed)}`, `which ${folder}/sealed is not (it is encrypted: give a key`],
+    [`RS256,priv-key=${file('sealed', sealed)}`, `which ${directory}/sealed is not (it is encrypted: give a key`],
     [`RS256,priv-key=${small}`, `which ${small} is not`],
     [`PS256,priv-key=${pss}`, `which ${pss} is not`],
     [`RS512,priv-key=${ec.priv}`, `RS512 needs priv-key to be an RSA key`],

@@ -18,7 +18,7 @@ import { ConfigError, type Environment, type Flags, parseConfig } from './config
 import { memberOptions } from './member-options.ts';
 import { createMetrics, type Metrics } from './metrics/metrics.ts';
 import { metricsObserver } from './metrics/observer.ts';
-import { openFolder } from './open-folder.ts';
+import { openDirectory } from './open-data-directory.ts';
 import { assertCanListen } from './process/can-listen.ts';
 import { collectAfterStart } from './process/collect-after-start.ts';
 import { containerMemoryBytes } from './process/container-memory.ts';
@@ -30,7 +30,7 @@ import { VERSION } from './process/version.ts';
 import { systemClock } from './server/clock.ts';
 import { LocalMember } from './server/member.ts';
 import type { Observer } from './server/observer.ts';
-import { type FolderLock, lockDataFolder } from './storage/folder-lock.ts';
+import { type DirectoryLock, lockDataDirectory } from './storage/directory-lock.ts';
 import { createTcpNetwork } from './transport/network.ts';
 import type { ReloadingTls } from './transport/tls.ts';
 import type { Network } from './transport/types.ts';
@@ -61,7 +61,7 @@ const FATAL = 70;
  * Runs until SIGTERM or SIGINT, then stops cleanly; a second signal ends the process at once.
  *
  * @returns the exit code
- * @throws ConfigError, also when it cannot listen or use its folder, and DataFolderInUse: nothing is left running then
+ * @throws ConfigError, also when it cannot listen or use its folder, and DataDirectoryInUse: nothing is left running then
  */
 export async function runMember(flags: Flags, env: Environment): Promise<number> {
   const config = parseConfig(flags, env, (file) => documentText(readFileSync(file), 'it'), isInUse);
@@ -80,11 +80,11 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
   process.once('SIGTERM', onSignal);
   process.once('SIGINT', onSignal);
 
-  const dataFolder = resolve(config.dataDir);
+  const dataDirectory = resolve(config.dataDir);
   const mistake = mistakeInPath(config.dataDir);
   if (mistake !== null)
-    logger.log('warn', 'data_dir_as_typed', { data_dir: dataFolder, why: `the setting ${mistake}` });
-  const lock = await lockOwnFolder(dataFolder);
+    logger.log('warn', 'data_dir_as_typed', { data_dir: dataDirectory, why: `the setting ${mistake}` });
+  const lock = await lockOwnDirectory(dataDirectory);
   try {
     await assertCanListen(addresses);
   } catch (error) {
@@ -104,7 +104,7 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
   };
   let member: LocalMember;
   try {
-    member = await startMember({ config, addresses, folder: dataFolder, logger, metrics, peerTls, onFatal });
+    member = await startMember({ config, addresses, directory: dataDirectory, logger, metrics, peerTls, onFatal });
   } catch (error) {
     await health?.close();
     await lock.release();
@@ -127,7 +127,7 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
     logger.log('info', 'serving', {
       client: addresses.advertiseClientUrl,
       peer: addresses.advertisePeer,
-      data_dir: dataFolder,
+      data_dir: dataDirectory,
     });
     if (member.phase.state === 'Parked' && member.phase.reason === 'NoData' && addresses.formation.kind !== 'Wait') {
       form(config, addresses, clientTls, logger.log, forming.signal).catch(ending.reject);
@@ -158,21 +158,21 @@ function isInUse(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isFile() === true || existsSync(join(path, 'identity'));
 }
 
-/** @throws DataFolderInUse, ConfigError */
-async function lockOwnFolder(folder: string): Promise<FolderLock> {
-  if (existsSync(join(folder, 'cluster.json'))) {
+/** @throws DataDirectoryInUse, ConfigError */
+async function lockOwnDirectory(directory: string): Promise<DirectoryLock> {
+  if (existsSync(join(directory, 'cluster.json'))) {
     throw new ConfigError([
-      `${folder} is a folder of quorate up, with a folder for each member: run quorate up --data-dir ${folder}, or name a member's folder`,
+      `${directory} is a folder of quorate up, with a folder for each member: run quorate up --data-dir ${directory}, or name a member's folder`,
     ]);
   }
-  return lockDataFolder(folder).catch((error: unknown) => {
+  return lockDataDirectory(directory).catch((error: unknown) => {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
-    const owner = statSync(folder, { throwIfNoEntry: false })?.uid;
+    const owner = statSync(directory, { throwIfNoEntry: false })?.uid;
     const user = process.getuid?.();
     const whose =
       owner === undefined || owner === user ? '' : `; it belongs to user ${owner}, this process runs as ${user}`;
     throw new ConfigError([
-      `cannot use the data folder ${folder} (${error.message}${whose}): choose another with --data-dir`,
+      `cannot use the data folder ${directory} (${error.message}${whose}): choose another with --data-dir`,
     ]);
   });
 }
@@ -180,7 +180,7 @@ async function lockOwnFolder(folder: string): Promise<FolderLock> {
 type MemberParts = {
   readonly config: Config;
   readonly addresses: Addresses;
-  readonly folder: string;
+  readonly directory: string;
   readonly logger: Logger;
   readonly metrics: Metrics;
   readonly peerTls: ReloadingTls | null;
@@ -188,15 +188,15 @@ type MemberParts = {
 };
 
 async function startMember(parts: MemberParts): Promise<LocalMember> {
-  const { config, addresses, folder, logger, metrics, peerTls, onFatal } = parts;
+  const { config, addresses, directory, logger, metrics, peerTls, onFatal } = parts;
   const { log } = logger;
   const member = await LocalMember.start({
     options: memberOptions(config, addresses, VERSION.quorate),
     foundingSnapshot: async (source, signal) => {
       const { foundingSnapshot } = await import('./forming/founding-snapshot.ts');
-      return foundingSnapshot({ source, downloadTo: join(folder, 'restore.snapshot'), signal, log });
+      return foundingSnapshot({ source, downloadTo: join(directory, 'restore.snapshot'), signal, log });
     },
-    openFolder: () => openFolder(folder, config.logArchiveBytes),
+    openDirectory: () => openDirectory(directory, config.logArchiveBytes),
     createNetwork: () => createNetwork(config, addresses, peerTls, log),
     clock: systemClock,
     random: Math.random,

@@ -14,8 +14,8 @@ const notUnderstood = { metadata, spec: { healing: { mode: 'ByMagic' } } };
 
 test('an API server that has no time for events holds up nothing else', async () => {
   const server = await ScriptedServer.start();
-  const folder = await mkdtemp(path.join(tmpdir(), 'quorate-'));
-  const kubeconfig = path.join(folder, 'config');
+  const directory = await mkdtemp(path.join(tmpdir(), 'quorate-'));
+  const kubeconfig = path.join(directory, 'config');
   const cluster = { name: 'c', cluster: { server: server.apiServer.url } };
   const context = { name: 'x', context: { cluster: 'c', user: 'u' } };
   const users = [{ name: 'u', user: {} }];
@@ -58,6 +58,6 @@ test('an API server that has no time for events holds up nothing else', async ()
     isOver = true;
     await serving;
     await server.kill();
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 });

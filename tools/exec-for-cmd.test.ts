@@ -12,13 +12,13 @@ const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
 };
 
 test('each script begins with a command that Windows has after npm ci', (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-cmd-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const commands = join(folder, 'node_modules/.bin');
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-cmd-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const commands = join(directory, 'node_modules/.bin');
   mkdirSync(commands, { recursive: true });
   const installed = scripts['preprepare']!.replace(/^node /, '');
   const onWindows = `Object.defineProperty(process, 'platform', { value: 'win32' }); require(${JSON.stringify(join(ROOT, installed))})`;
-  execFileSync(process.execPath, ['-e', onWindows], { cwd: folder });
+  execFileSync(process.execPath, ['-e', onWindows], { cwd: directory });
   const known = ['node', 'npm', ...readdirSync(commands).map((file) => file.replace(/\.cmd$/, ''))];
   for (const [name, script] of Object.entries(scripts)) assert.ok(known.includes(script.split(' ')[0]!), name);
   assert.equal(readFileSync(join(commands, 'exec.cmd'), 'utf8'), '@%*\r\n');

@@ -150,7 +150,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       'node/utf8.ts',
       'node/process/version.ts',
       'node/forming/download-snapshot.ts',
-      'node/storage/folder-lock.ts',
+      'node/storage/directory-lock.ts',
       'node/storage/sync-file.ts',
       'node/transport/pem-files.ts',
       'operator/config.ts',

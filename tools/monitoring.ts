@@ -9,11 +9,11 @@ import { fail, isCheck, makeFile } from './made-file.ts';
 
 const COMPLAINT = 'is not what monitoring/ makes';
 
-for (const { folder, files } of monitoringOutputs) {
-  const surplus = existsSync(folder) ? readdirSync(folder).filter((name) => !files.has(name)) : [];
-  for (const file of surplus.map((name) => path.join(folder, name))) {
+for (const { directory, files } of monitoringOutputs) {
+  const surplus = existsSync(directory) ? readdirSync(directory).filter((name) => !files.has(name)) : [];
+  for (const file of surplus.map((name) => path.join(directory, name))) {
     if (isCheck) fail(`${file} ${COMPLAINT}`);
     else rmSync(file, { recursive: true });
   }
-  for (const [name, content] of files) makeFile(path.join(folder, name), content, COMPLAINT);
+  for (const [name, content] of files) makeFile(path.join(directory, name), content, COMPLAINT);
 }

@@ -26,10 +26,10 @@ export function runCommand(program: string, args: readonly string[], { cwd, env,
 
 /** @param program a name that is looked for on PATH, or an absolute path */
 export function isInstalled(program: string): boolean {
-  const folders = path.isAbsolute(program) ? [''] : (process.env['PATH'] ?? '').split(path.delimiter);
-  return folders.some((folder) => {
+  const directories = path.isAbsolute(program) ? [''] : (process.env['PATH'] ?? '').split(path.delimiter);
+  return directories.some((directory) => {
     try {
-      accessSync(path.join(folder, program), constants.X_OK);
+      accessSync(path.join(directory, program), constants.X_OK);
       return true;
     } catch {
       return false;

@@ -13,11 +13,11 @@ function runTestsOf(
   env: Record<string, string> = {},
   args: readonly string[] = ['node'],
 ): Outcome {
-  const folder = mkdtempSync(path.join(os.tmpdir(), 'quorate-tests-'));
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-tests-'));
   try {
     for (const [file, content] of Object.entries(files)) {
-      mkdirSync(path.join(folder, path.dirname(file)), { recursive: true });
-      writeFileSync(path.join(folder, file), `import { test, describe } from 'node:test';\n${content}`);
+      mkdirSync(path.join(directory, path.dirname(file)), { recursive: true });
+      writeFileSync(path.join(directory, file), `import { test, describe } from 'node:test';\n${content}`);
     }
     // The variable is left out: NODE_TEST_CONTEXT would tell the inner run that it is a part of this one.
     const { NODE_TEST_CONTEXT: _, CI: __, ...outer } = process.env;
@@ -25,7 +25,7 @@ function runTestsOf(
       process.execPath,
       [path.join(import.meta.dirname, 'test.ts'), ...args],
       {
-        cwd: folder,
+        cwd: directory,
         encoding: 'utf8',
         env: { ...outer, ...env },
       },
@@ -33,7 +33,7 @@ function runTestsOf(
     const lines = `${stdout}${stderr}`.trimEnd().split('\n');
     return { status, lines, last: lines.at(-1)! };
   } finally {
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   }
 }
 

@@ -4,7 +4,7 @@
  * `npm test -- --no-e2e`: all but `test/e2e`, which another machine can run meanwhile.
  * `npm test -- --quick`: the checks, the tests beside the code, and some seeds of the simulation.
  */
-import { compileCacheFolder } from '../cli/compile-cache.ts';
+import { compileCacheDirectory } from '../cli/compile-cache.ts';
 import { checks, runChecks, shortSimulation } from './checks.ts';
 import { findTests, ROOMS_WITH_TESTS } from './find-tests.ts';
 import { describeTime, runTests, type Totals, withSetup } from './run-tests.ts';
@@ -20,7 +20,7 @@ const SLOWEST = 20;
 const isCi = process.env['CI'] === 'true';
 
 // Each file runs in a process of its own, and most load the same modules: compiled once, they start in half the time.
-process.env['NODE_COMPILE_CACHE'] ??= compileCacheFolder;
+process.env['NODE_COMPILE_CACHE'] ??= compileCacheDirectory;
 // Copies of the tree, which some tests make, find what was compiled by its path from the cache's folder.
 process.env['NODE_COMPILE_CACHE_PORTABLE'] ??= '1';
 

@@ -5,15 +5,15 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
-import { FolderDestination } from '../destination/folder.ts';
+import { DirectoryDestination } from '../destination/directory.ts';
 import { pruneBackups } from '../snapshots/prune.ts';
 import { Catalog, clustersAt } from './catalog.ts';
 import { compared } from './testing/records.ts';
 
-async function emptyDestination(t: TestContext): Promise<FolderDestination> {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-catalog-'));
-  t.after(() => rm(folder, { recursive: true }));
-  return new FolderDestination(folder);
+async function emptyDestination(t: TestContext): Promise<DirectoryDestination> {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-catalog-'));
+  t.after(() => rm(directory, { recursive: true }));
+  return new DirectoryDestination(directory);
 }
 
 async function unreadable(catalog: Catalog): Promise<string> {

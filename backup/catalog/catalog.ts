@@ -36,7 +36,7 @@ export class Catalog {
 
   /** Where the snapshot with this id lies. */
   snapshotName(id: string): string {
-    return `${this.#folder}/${id}${SNAPSHOT}`;
+    return `${this.#directory}/${id}${SNAPSHOT}`;
   }
 
   /**
@@ -45,11 +45,11 @@ export class Catalog {
    * @param onUnreadable is told of each record that cannot be read; the other backups are as good as without it
    */
   async records(onUnreadable: (error: RecordUnreadable) => void = () => {}): Promise<readonly BackupRecord[]> {
-    const names = (await this.destination.list(this.#folder)).filter((name) => name.endsWith(RECORD));
+    const names = (await this.destination.list(this.#directory)).filter((name) => name.endsWith(RECORD));
     const records: BackupRecord[] = [];
     for (let from = 0; from < names.length; from += RECORDS_AT_ONCE) {
       const some = names.slice(from, from + RECORDS_AT_ONCE);
-      for (const record of await Promise.all(some.map((name) => this.#read(`${this.#folder}/${name}`)))) {
+      for (const record of await Promise.all(some.map((name) => this.#read(`${this.#directory}/${name}`)))) {
         if (record instanceof RecordUnreadable) onUnreadable(record);
         else if (record !== null) records.push(record);
       }
@@ -70,7 +70,7 @@ export class Catalog {
 
   /** When the newest backup was taken, by its name alone; null when there is none. */
   async lastTakenAt(): Promise<Date | null> {
-    const names = await this.destination.list(this.#folder);
+    const names = await this.destination.list(this.#directory);
     const times = names.flatMap((name) => withoutEnd(name, RECORD)).map((id) => takenAtOf(id)?.getTime() ?? 0);
     return times.length === 0 ? null : new Date(times.reduce((last, time) => Math.max(last, time)));
   }
@@ -83,19 +83,19 @@ export class Catalog {
 
   /** The ids of snapshots without a record that were taken before this time. */
   async unprovedBefore(time: Date): Promise<readonly string[]> {
-    const names = await this.destination.list(this.#folder);
+    const names = await this.destination.list(this.#directory);
     const recorded = new Set(names.flatMap((name) => withoutEnd(name, RECORD)));
     return names
       .flatMap((name) => withoutEnd(name, SNAPSHOT))
       .filter((id) => !recorded.has(id) && (takenAtOf(id) ?? time) < time);
   }
 
-  get #folder(): string {
+  get #directory(): string {
     return `${this.clusterId}/snapshots`;
   }
 
   #recordName(id: string): string {
-    return `${this.#folder}/${id}${RECORD}`;
+    return `${this.#directory}/${id}${RECORD}`;
   }
 
   /** Null when it is gone: somebody may prune meanwhile. */

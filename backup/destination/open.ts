@@ -1,5 +1,5 @@
 import { BackupError, LastingError } from '../error.ts';
-import { FolderDestination } from './folder.ts';
+import { DirectoryDestination } from './directory.ts';
 import type { Destination, Patience } from './types.ts';
 
 export type StoreOptions = {
@@ -10,7 +10,7 @@ export type StoreOptions = {
 
 /** @param address a folder's path, `s3://BUCKET/PREFIX` or `azure://CONTAINER/PREFIX` */
 export async function openDestination(address: string, { s3Endpoint, patience }: StoreOptions): Promise<Destination> {
-  if (!/^[a-z][a-z\d+.-]*:\/\//i.test(address)) return new FolderDestination(address);
+  if (!/^[a-z][a-z\d+.-]*:\/\//i.test(address)) return new DirectoryDestination(address);
   const [, scheme, name, path] = /^(s3|azure):\/\/([a-z\d][a-z\d.-]+)(?:\/+(.*?))?\/*$/i.exec(address) ?? [];
   if (scheme === undefined || name === undefined) {
     throw new BackupError(

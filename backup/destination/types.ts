@@ -6,7 +6,7 @@ export interface Destination {
    * The names of what lies directly in a folder, sorted; those of folders end with a slash. The folder `''` is the
    * destination itself. One that does not exist is empty.
    */
-  list(folder: string): Promise<readonly string[]>;
+  list(directory: string): Promise<readonly string[]>;
   /**
    * Makes an object, whole or not at all. It holds one piece of the content at a time, and takes the next when that one
    * is written.

@@ -6,7 +6,7 @@ import { Readable } from 'node:stream';
 import { type TestContext, test } from 'node:test';
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { Catalog } from '../catalog/catalog.ts';
-import { FolderDestination } from '../destination/folder.ts';
+import { DirectoryDestination } from '../destination/directory.ts';
 import { ArchivedLog } from './archived-log.ts';
 
 const entry = (index: number, data: Buffer | string = `${index}`): Entry => ({
@@ -17,9 +17,9 @@ const entry = (index: number, data: Buffer | string = `${index}`): Entry => ({
 });
 
 async function openArchive(t: TestContext) {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-archive-'));
-  t.after(() => rm(folder, { recursive: true }));
-  const destination = new FolderDestination(folder);
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-archive-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const destination = new DirectoryDestination(directory);
   const archive = new ArchivedLog(new Catalog(destination, 'c1'));
   const entriesAfter = async (index: number): Promise<Entry[]> => {
     const entries: Entry[] = [];

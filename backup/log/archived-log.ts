@@ -23,17 +23,17 @@ const NAME = /^(\d{16})-(\d{16})\.entries$/;
 export class ArchivedLog {
   readonly #destination: Destination;
   readonly #keys: ArchiveKeys;
-  readonly #folder: string;
+  readonly #directory: string;
 
   constructor({ destination, clusterId, keys }: Catalog) {
     this.#destination = destination;
     this.#keys = keys;
-    this.#folder = `${clusterId}/log`;
+    this.#directory = `${clusterId}/log`;
   }
 
   /** What each object holds, in no order. An archive of weeks takes long to list. */
   async spans(): Promise<readonly Span[]> {
-    const names = await this.#destination.list(this.#folder);
+    const names = await this.#destination.list(this.#directory);
     return names.flatMap((name) => {
       const [, first, last] = NAME.exec(name) ?? [];
       return first === undefined ? [] : [{ first: Number(first), last: Number(last) }];
@@ -106,7 +106,7 @@ export class ArchivedLog {
 
   #nameOf({ first, last }: Span): string {
     const [from, through] = [first, last].map((index) => String(index).padStart(16, '0'));
-    return `${this.#folder}/${from}-${through}.entries`;
+    return `${this.#directory}/${from}-${through}.entries`;
   }
 }
 

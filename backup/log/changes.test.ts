@@ -11,7 +11,7 @@ import { visitChanges } from './changes.ts';
 const DAY_MS = 86_400_000;
 
 test('the archived log tells who has written, and where it lacks something', async (t) => {
-  const { subject, catalog, scratchFolder, take } = await backedUpStore(t);
+  const { subject, catalog, scratchDirectory, take } = await backedUpStore(t);
   const archive = new ArchivedLog(catalog);
   const began = Date.now();
   const dayOf = (day: number): string => new Date(began + day * DAY_MS).toISOString();
@@ -36,7 +36,7 @@ test('the archived log tells who has written, and where it lacks something', asy
       catalog,
       records: (await catalog.records()).map((record, n) => ({ ...record, taken_at: dayOf(n === 0 ? 0 : 5.5) })),
       since: new Date(began + since * DAY_MS),
-      scratchFolder,
+      scratchDirectory,
       isWanted: (key) => key.toString().startsWith('config/'),
       visit: (some) => {
         for (const { type, item, user, time } of some) {

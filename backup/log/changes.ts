@@ -28,7 +28,7 @@ export type ChangesOptions = {
   readonly isWanted: (key: Buffer) => boolean;
   readonly since: Date;
   /** An empty folder of this machine, with room for the whole store and all that was written since. */
-  readonly scratchFolder: string;
+  readonly scratchDirectory: string;
   /** Is given the changes in their order, some at a time. */
   readonly visit: (changes: readonly KeyChange[]) => void;
   /** Is told of each backup with which the history goes on after a gap: nothing is known of the time before it. */
@@ -37,7 +37,7 @@ export type ChangesOptions = {
 
 /** @throws BackupError, NewerFormat */
 export async function visitChanges(options: ChangesOptions): Promise<void> {
-  const { catalog, records, since, scratchFolder, unknownBefore } = options;
+  const { catalog, records, since, scratchDirectory, unknownBefore } = options;
   const archive = new ArchivedLog(catalog);
   let [record] = takenBefore(records, since);
   if (record === undefined) {
@@ -47,7 +47,7 @@ export async function visitChanges(options: ChangesOptions): Promise<void> {
   for (;;) {
     const last = await archive.lastAfter(record.index);
     if (last > record.index) {
-      await withStore(join(scratchFolder, record.id), readBackup(catalog, record), async (engine) => {
+      await withStore(join(scratchDirectory, record.id), readBackup(catalog, record), async (engine) => {
         const { applied } = await readMeta(engine);
         await replay(engine, archive, {});
         await visitHistory(engine, applied.revision + 1, options);

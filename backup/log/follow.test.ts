@@ -9,7 +9,7 @@ import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { encodePiece } from '../../node/storage/log/piece-codec.ts';
 import { Catalog } from '../catalog/catalog.ts';
 import { compared } from '../catalog/testing/records.ts';
-import { FolderDestination } from '../destination/folder.ts';
+import { DirectoryDestination } from '../destination/directory.ts';
 import type { Destination } from '../destination/types.ts';
 import { LastingError } from '../error.ts';
 import { ArchivedLog } from './archived-log.ts';
@@ -22,9 +22,9 @@ const entry = (index: number): Entry => ({ index, term: 1, kind: EntryKind.Norma
 type Member = { first: number; last: number; isAway?: true };
 
 async function start(t: TestContext, members: Readonly<Record<string, Member>>) {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-follow-'));
-  t.after(() => rm(folder, { recursive: true }));
-  const destination = new FolderDestination(folder);
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-follow-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const destination = new DirectoryDestination(directory);
   const keys = [Buffer.alloc(32, 7)];
   const catalog = new Catalog(destination, clusterId, keys);
   const archive = new ArchivedLog(catalog);

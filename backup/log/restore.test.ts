@@ -6,11 +6,11 @@ import { backedUpStore } from '../snapshots/testing/backed-up-store.ts';
 import { type Restored, restore } from './restore.ts';
 
 test('a backup that holds later entries than the time is passed over, whatever the clock says that dated it', async (t) => {
-  const { subject, catalog, scratchFolder, take } = await backedUpStore(t);
+  const { subject, catalog, scratchDirectory, take } = await backedUpStore(t);
   let restores = 0;
   const restoreTo = async (time: number): Promise<Restored> => {
-    const file = join(scratchFolder, `${++restores}.snapshot`);
-    return restore({ catalog, records: await catalog.records(), to: new Date(time), scratchFolder, file });
+    const file = join(scratchDirectory, `${++restores}.snapshot`);
+    return restore({ catalog, records: await catalog.records(), to: new Date(time), scratchDirectory, file });
   };
   const began = Date.now();
   const first = await take();

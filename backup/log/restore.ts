@@ -23,7 +23,7 @@ export type RestoreOptions = {
   /** A time, or the last revision to restore: infinite for all that there is. */
   readonly to: number | Date;
   /** An empty folder of this machine, with room for the whole store. */
-  readonly scratchFolder: string;
+  readonly scratchDirectory: string;
   /** Does not exist. It is no good unless the restore succeeds. */
   readonly file: string;
 };
@@ -47,7 +47,7 @@ type Reached = {
  *
  * @throws BackupError, NewerFormat
  */
-export async function restore({ catalog, records, to, scratchFolder, file }: RestoreOptions): Promise<Restored> {
+export async function restore({ catalog, records, to, scratchDirectory, file }: RestoreOptions): Promise<Restored> {
   const newest = newestUpTo(records);
   const archive = new ArchivedLog(catalog);
   const last = await archive.last();
@@ -60,7 +60,7 @@ export async function restore({ catalog, records, to, scratchFolder, file }: Res
   }
   for (const record of isOfTime ? takenBefore(records, to) : [newestUpTo(records, to)]) {
     const chunks = readBackup(catalog, record);
-    const restored = await withStore(join(scratchFolder, record.id), chunks, async (engine) => {
+    const restored = await withStore(join(scratchDirectory, record.id), chunks, async (engine) => {
       const reached = isOfTime
         ? await replayToTime(engine, archive, to, records)
         : await replayToRevision(engine, archive, to);

@@ -15,11 +15,11 @@ function logged(index: number, key: string, value: string): Entry {
 }
 
 test('the archived log has to lead from a backup to the keys of the next', async (t) => {
-  const { subject, catalog, scratchFolder, take } = await backedUpStore(t);
+  const { subject, catalog, scratchDirectory, take } = await backedUpStore(t);
   const archive = new ArchivedLog(catalog);
   const verify = async (record = second): Promise<string> => {
     const { hash } = await subject.store.hash(record.revision);
-    return (await verifyReplay(catalog, await catalog.records(), record, hash, join(scratchFolder, 'replayed'))).id;
+    return (await verifyReplay(catalog, await catalog.records(), record, hash, join(scratchDirectory, 'replayed'))).id;
   };
   const first = await take();
   await subject.apply(put('a', '1'));

@@ -12,7 +12,7 @@ import { replay } from './replay.ts';
  * Resolves with the backup that the log was played into.
  *
  * @param keysHash of the keys that `record` holds
- * @param scratchFolder does not exist; its disk has room for the whole store
+ * @param scratchDirectory does not exist; its disk has room for the whole store
  * @throws BackupError
  */
 export async function verifyReplay(
@@ -20,7 +20,7 @@ export async function verifyReplay(
   records: readonly BackupRecord[],
   record: BackupRecord,
   keysHash: string,
-  scratchFolder: string,
+  scratchDirectory: string,
 ): Promise<BackupRecord> {
   const earlier = records.findLast(({ index }) => index < record.index);
   if (earlier === undefined) {
@@ -35,7 +35,7 @@ export async function verifyReplay(
       : 'it does not reach so far; while quorate backup follow runs, it does some seconds later';
     throw new BackupError(`the archived log does not lead from ${earlier.id} to ${record.id}: ${why}`);
   }
-  const replayed = await withStore(scratchFolder, readBackup(catalog, earlier), async (engine) => {
+  const replayed = await withStore(scratchDirectory, readBackup(catalog, earlier), async (engine) => {
     await replay(engine, archive, { place: { index: record.index, timeMs: 0 } });
     return stateOf(engine);
   });

@@ -6,14 +6,14 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { parseKeys } from '../archive/encryption.ts';
 import { Catalog, clustersAt } from '../catalog/catalog.ts';
-import { FolderDestination } from '../destination/folder.ts';
+import { DirectoryDestination } from '../destination/directory.ts';
 import { readBack } from './read-back.ts';
 import { readBackup } from './read-snapshot.ts';
 
 test('backups of format 1 are read, plain and encrypted', async (t) => {
   const scratch = await mkdtemp(join(tmpdir(), 'quorate-format-'));
   t.after(() => rm(scratch, { recursive: true, force: true }));
-  const destination = new FolderDestination(join(import.meta.dirname, 'testing/format-1'));
+  const destination = new DirectoryDestination(join(import.meta.dirname, 'testing/format-1'));
   const [clusterId] = await clustersAt(destination);
   const catalog = new Catalog(destination, clusterId!, parseKeys('keys', '1'.padStart(64, '0')));
   const hashes: string[] = [];

@@ -7,32 +7,35 @@ import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { fetchHandedOut, handOutSnapshot } from './handing-out.ts';
 
-async function handOut(t: TestContext, content: Buffer): Promise<{ url: string; folder: string; close: () => void }> {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-handing-out-'));
-  writeFileSync(join(folder, 'snapshot'), content);
-  const server = await handOutSnapshot(join(folder, 'snapshot'), 'the token', 0);
+async function handOut(
+  t: TestContext,
+  content: Buffer,
+): Promise<{ url: string; directory: string; close: () => void }> {
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-handing-out-'));
+  writeFileSync(join(directory, 'snapshot'), content);
+  const server = await handOutSnapshot(join(directory, 'snapshot'), 'the token', 0);
   const close = (): void => {
     server.close();
     server.closeAllConnections();
   };
   t.after(() => {
     close();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, folder, close };
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, directory, close };
 }
 
 test('several fetch the same bytes at once', async (t) => {
   const content = randomBytes(1_000_000);
-  const { url, folder } = await handOut(t, content);
-  const files = ['a', 'b', 'c'].map((name) => join(folder, name));
+  const { url, directory } = await handOut(t, content);
+  const files = ['a', 'b', 'c'].map((name) => join(directory, name));
   await Promise.all(files.map((file) => fetchHandedOut(url, 'the token', file)));
   for (const file of files) assert.ok(readFileSync(file).equals(content));
 });
 
 test('whoever does not know the token reads nothing', async (t) => {
-  const { url, folder } = await handOut(t, Buffer.from('everything'));
-  const stranger = fetchHandedOut(url, 'another token', join(folder, 'a'));
+  const { url, directory } = await handOut(t, Buffer.from('everything'));
+  const stranger = fetchHandedOut(url, 'another token', join(directory, 'a'));
   await assert.rejects(stranger, {
     name: 'BackupError',
     message: /hands out with another token: give both sides the same --token-file$/,
@@ -42,9 +45,9 @@ test('whoever does not know the token reads nothing', async (t) => {
 });
 
 test('a file that is gone, and a server that is gone, are told', async (t) => {
-  const { url, folder, close } = await handOut(t, Buffer.from('everything'));
-  rmSync(join(folder, 'snapshot'));
-  await assert.rejects(fetchHandedOut(url, 'the token', join(folder, 'a')), { name: 'BackupError' });
+  const { url, directory, close } = await handOut(t, Buffer.from('everything'));
+  rmSync(join(directory, 'snapshot'));
+  await assert.rejects(fetchHandedOut(url, 'the token', join(directory, 'a')), { name: 'BackupError' });
   close();
-  await assert.rejects(fetchHandedOut(url, 'the token', join(folder, 'b')), /cannot fetch .*ECONNREFUSED/);
+  await assert.rejects(fetchHandedOut(url, 'the token', join(directory, 'b')), /cannot fetch .*ECONNREFUSED/);
 });

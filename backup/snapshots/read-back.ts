@@ -15,14 +15,14 @@ export type ReadBack = StoredSnapshot & {
 };
 
 /**
- * @param scratchFolder does not exist; its disk has room for all that the snapshot holds
+ * @param scratchDirectory does not exist; its disk has room for all that the snapshot holds
  * @throws BackupError, and the errors of `chunks`
  */
 export function readBack(
   chunks: AsyncGenerator<VerifiedChunk, StoredSnapshot, undefined>,
-  scratchFolder: string,
+  scratchDirectory: string,
 ): Promise<ReadBack> {
-  return withStore(scratchFolder, chunks, async (engine, stored) => {
+  return withStore(scratchDirectory, chunks, async (engine, stored) => {
     const { header } = stored.snapshot;
     const { revision, index, keysHash } = await stateOf(engine);
     if (revision === header.revision && index === header.index) return { ...stored, keysHash };

@@ -9,27 +9,27 @@ import type { StoredSnapshot } from './read-snapshot.ts';
 /**
  * Loads a snapshot, calls `use` with it, and removes it.
  *
- * @param folder does not exist; its disk has room for all that the snapshot holds
+ * @param directory does not exist; its disk has room for all that the snapshot holds
  * @throws BackupError, and the errors of `chunks` and `use`
  */
 export async function withStore<T>(
-  folder: string,
+  directory: string,
   chunks: AsyncGenerator<VerifiedChunk, StoredSnapshot, undefined>,
   use: (engine: Engine, stored: StoredSnapshot) => Promise<T>,
 ): Promise<T> {
-  const engine = await openRocksDbEngine(folder);
+  const engine = await openRocksDbEngine(directory);
   try {
     return await use(engine, await loadSnapshot(chunks, engine));
   } catch (error) {
-    throw ifDiskIsFull(error, noRoomIn(folder));
+    throw ifDiskIsFull(error, noRoomIn(directory));
   } finally {
     await engine.close();
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }
 
-export function noRoomIn(folder: string): string {
-  return `${folder}: the disk has no room for what the snapshot holds; name a larger one with TMPDIR`;
+export function noRoomIn(directory: string): string {
+  return `${directory}: the disk has no room for what the snapshot holds; name a larger one with TMPDIR`;
 }
 
 /** Resolves with what `chunks` returns. */

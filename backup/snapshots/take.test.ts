@@ -60,7 +60,7 @@ test('a snapshot that breaks off leaves nothing', async (t) => {
 test('a snapshot that comes back changed is not kept', async (t) => {
   const { destination, take } = await backedUpStore(t);
   const changing: TakeOptions['destination'] = {
-    list: (folder) => destination.list(folder),
+    list: (directory) => destination.list(directory),
     create: (name, content) => destination.create(name, content),
     remove: (name) => destination.remove(name),
     async *read(name) {
@@ -89,7 +89,7 @@ test('no member goes on working for a backup that has failed', async (t) => {
     },
   };
   const failing: TakeOptions['destination'] = {
-    list: (folder) => destination.list(folder),
+    list: (directory) => destination.list(directory),
     create: () => Promise.reject(new Error('the bucket is full')),
     read: (name) => destination.read(name),
     remove: (name) => destination.remove(name),

@@ -26,7 +26,7 @@ export type TakeOptions = {
   readonly destination: Destination;
   readonly keys: ArchiveKeys;
   /** An empty folder of this machine, with room for the packed snapshot and then for all that it holds. */
-  readonly scratchFolder: string;
+  readonly scratchDirectory: string;
   readonly onStep: (step: string) => void;
 };
 
@@ -40,7 +40,7 @@ type Received = {
 
 /** @throws BackupError, and errors of the client and the disk; nothing is then listed as a backup */
 export async function takeBackup(options: TakeOptions): Promise<BackupRecord> {
-  const { destination, keys, scratchFolder, onStep } = options;
+  const { destination, keys, scratchDirectory, onStep } = options;
   // However it ends, no member goes on with a snapshot or a hash that nobody waits for.
   const end = new AbortController();
   try {
@@ -55,7 +55,7 @@ export async function takeBackup(options: TakeOptions): Promise<BackupRecord> {
     await rm(packedFile);
     try {
       onStep(`reading revision ${header.revision} back`);
-      const record = await prove(catalog, id, received, join(scratchFolder, 'store'));
+      const record = await prove(catalog, id, received, join(scratchDirectory, 'store'));
       await catalog.add(record);
       return record;
     } catch (error) {
@@ -69,7 +69,7 @@ export async function takeBackup(options: TakeOptions): Promise<BackupRecord> {
 }
 
 async function receive(
-  { client, destination, keys, scratchFolder }: TakeOptions,
+  { client, destination, keys, scratchDirectory }: TakeOptions,
   signal: AbortSignal,
 ): Promise<Received> {
   const takenAt = new Date();
@@ -84,11 +84,11 @@ async function receive(
           unknownBecause: `to compare, members read all they hold: not again before ${restEnd.toISOString()}`,
         });
   // The member keeps what it sends until all of it is taken, so it is not made to wait for the destination.
-  const packedFile = join(scratchFolder, 'packed');
+  const packedFile = join(scratchDirectory, 'packed');
   try {
     await pipeline(pack(bytes, keys), createWriteStream(packedFile, { mode: 0o600 }));
   } catch (error) {
-    throw ifDiskIsFull(error, noRoomIn(scratchFolder));
+    throw ifDiskIsFull(error, noRoomIn(scratchDirectory));
   }
   return { header, takenAt, packedFile, membersHash };
 }
@@ -98,9 +98,9 @@ async function prove(
   catalog: Catalog,
   id: string,
   { takenAt, membersHash }: Received,
-  scratchFolder: string,
+  scratchDirectory: string,
 ): Promise<BackupRecord> {
-  const { snapshot, storedBytes, storedSha256, keysHash } = await readBack(readSnapshot(catalog, id), scratchFolder);
+  const { snapshot, storedBytes, storedSha256, keysHash } = await readBack(readSnapshot(catalog, id), scratchDirectory);
   const { clusterId, revision, index } = snapshot.header;
   return {
     format: RECORD_FORMAT,

@@ -106,11 +106,11 @@ async function fillWithKeys(cluster: RunningCluster): Promise<void> {
 }
 
 async function makeCertificates(): Promise<NonNullable<StartOptions['tls']>> {
-  const folder = await mkdtemp(join(tmpdir(), 'tls-'));
+  const directory = await mkdtemp(join(tmpdir(), 'tls-'));
   const files = {
-    certPath: join(folder, 'tls.crt'),
-    keyPath: join(folder, 'tls.key'),
-    caPath: join(folder, 'ca.crt'),
+    certPath: join(directory, 'tls.crt'),
+    keyPath: join(directory, 'tls.key'),
+    caPath: join(directory, 'ca.crt'),
     allowedNames: null,
   };
   await issue(await makeAuthority('bench'), files, ['127.0.0.1', 'localhost']);

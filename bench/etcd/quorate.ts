@@ -17,7 +17,7 @@ const program: Program = {
     const args = [
       'node',
       `--name=${place.name}`,
-      `--data-dir=${place.folder}`,
+      `--data-dir=${place.directory}`,
       `--listen-client=${place.client}`,
       `--listen-peer=${place.peer}`,
       `--advertise-peer=${place.advertisedPeer}`,

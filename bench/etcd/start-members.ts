@@ -13,7 +13,7 @@ const SIZE = 3;
 /** Where a member is; its addresses are `host:port`. */
 export type Place = {
   readonly name: string;
-  readonly folder: string;
+  readonly directory: string;
   readonly client: string;
   readonly peer: string;
   /** Where the other members reach it. */
@@ -31,7 +31,7 @@ export type Program = {
 };
 
 export async function startMembers(program: Program, options: StartOptions): Promise<RunningCluster> {
-  const folder = await mkdtemp(join(tmpdir(), 'members-'));
+  const directory = await mkdtemp(join(tmpdir(), 'members-'));
   const lines: DelayLine[] = [];
   const freePlace = async (n: number): Promise<Place> => {
     const port = await freePorts(3);
@@ -39,7 +39,13 @@ export async function startMembers(program: Program, options: StartOptions): Pro
     if (roundTripMs !== undefined) lines.push(await openDelayLine(port + 2, port + 1, roundTripMs / 2));
     const name = `m${n + 1}`;
     const [client, peer, line] = [`127.0.0.1:${port}`, `127.0.0.1:${port + 1}`, `127.0.0.1:${port + 2}`];
-    return { name, folder: join(folder, name), client, peer, advertisedPeer: roundTripMs === undefined ? peer : line };
+    return {
+      name,
+      directory: join(directory, name),
+      client,
+      peer,
+      advertisedPeer: roundTripMs === undefined ? peer : line,
+    };
   };
   const founders: Place[] = [];
   for (let n = 0; n < SIZE; n++) founders.push(await freePlace(n));
@@ -66,7 +72,7 @@ export async function startMembers(program: Program, options: StartOptions): Pro
     stop: async () => {
       await Promise.all(members.map((member) => endProcess(member.process())));
       for (const line of lines) line.close();
-      await rm(folder, { recursive: true, force: true });
+      await rm(directory, { recursive: true, force: true });
     },
   };
   try {

@@ -23,7 +23,7 @@ const always: readonly Program[] = ['etcd', 'kube-apiserver'];
 
 export class ControlPlane {
   readonly kubeconfig: string;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #processes: ChildProcess[] = [];
   readonly #hasControllers: boolean;
   #etcdUrl = '';
@@ -49,10 +49,10 @@ export class ControlPlane {
     return controlPlane;
   }
 
-  private constructor(folder: string, hasControllers: boolean) {
-    this.#folder = folder;
+  private constructor(directory: string, hasControllers: boolean) {
+    this.#directory = directory;
     this.#hasControllers = hasControllers;
-    this.kubeconfig = path.join(folder, 'kubeconfig');
+    this.kubeconfig = path.join(directory, 'kubeconfig');
   }
 
   /** The address of etcd, whose gRPC gateway takes JSON (etcd.io, api_grpc_gateway). */
@@ -95,13 +95,13 @@ export class ControlPlane {
 
   async stop(): Promise<void> {
     await Promise.all(this.#processes.map((child) => endProcess(child)));
-    await rm(this.#folder, { recursive: true, force: true });
+    await rm(this.#directory, { recursive: true, force: true });
   }
 
   async #start(): Promise<void> {
     const client = await freePorts(4);
     const [peer, secure, controllers] = [client + 1, client + 2, client + 3];
-    const file = (name: string) => path.join(this.#folder, name);
+    const file = (name: string) => path.join(this.#directory, name);
     const token = randomBytes(16).toString('hex');
     const { privateKey, publicKey } = generateKeyPairSync('rsa', {
       modulusLength: 2048,
@@ -157,7 +157,7 @@ export class ControlPlane {
   }
 
   #run(program: Program, args: readonly string[]): ChildProcess {
-    const log = openSync(path.join(this.#folder, `${program}.log`), 'a');
+    const log = openSync(path.join(this.#directory, `${program}.log`), 'a');
     const process = spawn(program, args, { stdio: ['ignore', log, log] });
     this.#processes.push(process);
     return process;

@@ -82,22 +82,22 @@ async function measure(api: KubeApi, operator: OperatorProcess, clusters: number
 }
 
 class OperatorProcess {
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #process: ChildProcess;
   readonly #port: number;
 
   static async start(kubeconfig: string): Promise<OperatorProcess> {
-    const folder = await mkdtemp(path.join(tmpdir(), 'quorate-operator-'));
+    const directory = await mkdtemp(path.join(tmpdir(), 'quorate-operator-'));
     const port = await freePorts(1);
     try {
-      await compile(folder);
+      await compile(directory);
     } catch (error) {
-      await rm(folder, { recursive: true });
+      await rm(directory, { recursive: true });
       throw error;
     }
-    const log = openSync(path.join(folder, 'log'), 'a');
+    const log = openSync(path.join(directory, 'log'), 'a');
     const args = [
-      path.join(folder, 'cli', 'main.js'),
+      path.join(directory, 'cli', 'main.js'),
       'operator',
       `--kubeconfig=${kubeconfig}`,
       `--namespace=${NAMESPACE}`,
@@ -111,7 +111,7 @@ class OperatorProcess {
       stdio: ['ignore', log, log],
       env: { ...globalThis.process.env, MALLOC_ARENA_MAX: '2' },
     });
-    const operator = new OperatorProcess(folder, process, port);
+    const operator = new OperatorProcess(directory, process, port);
     await until('the operator', async () => {
       operator.usage();
       const answer = await fetch(`http://127.0.0.1:${port}/readyz`).catch(() => null);
@@ -120,8 +120,8 @@ class OperatorProcess {
     return operator;
   }
 
-  private constructor(folder: string, process: ChildProcess, port: number) {
-    this.#folder = folder;
+  private constructor(directory: string, process: ChildProcess, port: number) {
+    this.#directory = directory;
     this.#process = process;
     this.#port = port;
   }
@@ -146,21 +146,21 @@ class OperatorProcess {
   }
 
   #lastLine(): string {
-    return readFileSync(path.join(this.#folder, 'log'), 'utf8').trimEnd().split('\n').at(-1) ?? '';
+    return readFileSync(path.join(this.#directory, 'log'), 'utf8').trimEnd().split('\n').at(-1) ?? '';
   }
 
   async stop(): Promise<void> {
     await endProcess(this.#process);
-    await rm(this.#folder, { recursive: true, force: true });
+    await rm(this.#directory, { recursive: true, force: true });
   }
 }
 
 /** Compiles the product, as the Dockerfile does, so that types need not be stripped at run time. */
-async function compile(folder: string): Promise<void> {
+async function compile(directory: string): Promise<void> {
   const root = path.resolve(import.meta.dirname, '../..');
-  const project = path.join(folder, 'tsconfig.json');
+  const project = path.join(directory, 'tsconfig.json');
   const compilerOptions = {
-    outDir: folder,
+    outDir: directory,
     rootDir: root,
     types: [],
     noEmit: false,
@@ -177,8 +177,8 @@ async function compile(folder: string): Promise<void> {
   };
   await writeFile(project, JSON.stringify(content));
   execFileSync(path.join(root, 'node_modules/.bin/tsc'), ['-p', project], { stdio: 'inherit' });
-  await symlink(path.join(root, 'node_modules'), path.join(folder, 'node_modules'));
-  await cp(path.join(root, 'package.json'), path.join(folder, 'package.json'));
+  await symlink(path.join(root, 'node_modules'), path.join(directory, 'node_modules'));
+  await cp(path.join(root, 'package.json'), path.join(directory, 'package.json'));
 }
 
 function report(what: string, value: string): void {

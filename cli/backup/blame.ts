@@ -6,7 +6,7 @@ import { inOneLine } from '../one-line.ts';
 import { printJson, printLines } from '../output.ts';
 import { onlyCatalog, warn } from './catalogs.ts';
 import type { StoredOptions } from './options.ts';
-import { inScratchFolder } from './scratch-folder.ts';
+import { inScratchDirectory } from './scratch-directory.ts';
 
 export type BlameOptions = StoredOptions & { prefix?: true; since?: Date };
 
@@ -16,12 +16,12 @@ export async function blame(name: string, options: BlameOptions): Promise<void> 
     options.prefix ? key.subarray(0, wanted.length).equals(wanted) : key.equals(wanted);
   const catalog = await onlyCatalog(options);
   const records = await catalog.records(warn);
-  await inScratchFolder((scratchFolder) =>
+  await inScratchDirectory((scratchDirectory) =>
     visitChanges({
       catalog,
       records,
       since: options.since ?? new Date(0),
-      scratchFolder,
+      scratchDirectory,
       isWanted,
       visit: (changes) => {
         if (options.json) for (const change of changes) printJson(change);

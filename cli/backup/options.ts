@@ -4,7 +4,7 @@ import type { ArchiveKeys } from '../../backup/archive/encryption.ts';
 import type { StoreOptions } from '../../backup/destination/open.ts';
 import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { readDocument } from '../input.ts';
-import { parseDataFolder } from '../values.ts';
+import { parseDataDirectory } from '../values.ts';
 
 /** What `addTakingOptions` and `addStoredOptions` take for a store; `openDestination` is given all of it. */
 type DestinationOptions = Omit<StoreOptions, 'patience'>;
@@ -43,5 +43,5 @@ export async function readKeys({ encryptionKeyFile: file }: KeyOptions): Promise
 
 /** Leaves an address with a scheme as it is: whoever opens it knows which there are. */
 function parseAddress(text: string): string {
-  return text.includes('://') ? text : parseDataFolder(text);
+  return text.includes('://') ? text : parseDataDirectory(text);
 }

@@ -12,7 +12,7 @@ import { printJson, printLines } from '../output.ts';
 import { UserError } from '../user-error.ts';
 import { onlyCatalog, warn } from './catalogs.ts';
 import type { StoredOptions } from './options.ts';
-import { inScratchFolder } from './scratch-folder.ts';
+import { inScratchDirectory } from './scratch-directory.ts';
 
 export type RestoreOptions = StoredOptions & {
   to: Moment | 'latest';
@@ -38,7 +38,9 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   const records = await catalog.records(warn);
   const to = options.to === 'latest' ? Number.POSITIVE_INFINITY : options.to;
   const { record, revision, isTarget, writtenAt } = await makeWhole(out, async (file) => {
-    const restored = await inScratchFolder((scratchFolder) => restoreTo({ catalog, records, to, scratchFolder, file }));
+    const restored = await inScratchDirectory((scratchDirectory) =>
+      restoreTo({ catalog, records, to, scratchDirectory, file }),
+    );
     // Founders begin with what they are handed, and nobody reads what is printed here.
     if (options.serve !== undefined && typeof options.to === 'number' && !restored.isTarget) {
       throw new UserError(`the backups do not lead to revision ${options.to}: ask for revision ${restored.revision}`);

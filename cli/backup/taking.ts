@@ -7,7 +7,7 @@ import type { Client } from '../../client/client.ts';
 import { connect } from '../connection.ts';
 import { readKeys, type TakingOptions } from './options.ts';
 import { sittingOut } from './patience.ts';
-import { inScratchFolder } from './scratch-folder.ts';
+import { inScratchDirectory } from './scratch-directory.ts';
 
 /** What a backup is taken with, and how. */
 export type Taking = {
@@ -22,6 +22,6 @@ export async function prepareTaking(options: TakingOptions): Promise<Taking> {
   const destination = await openDestination(options.to, { ...options, patience: sittingOut });
   const keys = await readKeys(options);
   const take: Taking['take'] = (onStep) =>
-    inScratchFolder((scratchFolder) => takeBackup({ client, destination, keys, scratchFolder, onStep }));
+    inScratchDirectory((scratchDirectory) => takeBackup({ client, destination, keys, scratchDirectory, onStep }));
   return { client, destination, keys, take };
 }

@@ -7,7 +7,7 @@ import { readBackup } from '../../backup/snapshots/read-snapshot.ts';
 import { printJson, printLines } from '../output.ts';
 import { onlyCatalog, warn } from './catalogs.ts';
 import type { StoredOptions } from './options.ts';
-import { inScratchFolder } from './scratch-folder.ts';
+import { inScratchDirectory } from './scratch-directory.ts';
 
 export type VerifyOptions = StoredOptions & { replay?: true };
 
@@ -16,9 +16,9 @@ export async function verify(id: string | undefined, options: VerifyOptions): Pr
   const catalog = await onlyCatalog(options);
   const records = await catalog.records(warn);
   const record = id === undefined ? newestUpTo(records) : withId(records, id);
-  const { snapshot, earlier } = await inScratchFolder(async (folder) => {
-    const { snapshot, keysHash } = await readBack(readBackup(catalog, record), join(folder, 'store'));
-    const replayed = options.replay && verifyReplay(catalog, records, record, keysHash, join(folder, 'replayed'));
+  const { snapshot, earlier } = await inScratchDirectory(async (directory) => {
+    const { snapshot, keysHash } = await readBack(readBackup(catalog, record), join(directory, 'store'));
+    const replayed = options.replay && verifyReplay(catalog, records, record, keysHash, join(directory, 'replayed'));
     return { snapshot, earlier: await replayed };
   });
   if (options.json) return printJson({ ...record, rows: snapshot.rowCount, replayed_from: earlier?.id });

@@ -62,12 +62,12 @@ async function follow(endpoints: readonly string[] | undefined, options: FollowO
   const other = await quorateAt(endpoints, options.timeout, access);
   const freezer = other === null ? byAlarm(source) : byFollowing(other, await idOf(cluster));
   const progress = new Progress();
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-follow-'));
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-follow-'));
   try {
     const switched = await followSource({
       source,
       cluster,
-      folder,
+      directory,
       takeOver: options.switch ? { freezer: options.frozen ? null : freezer } : null,
       news,
       onProgress: (text) => progress.show(text),
@@ -81,7 +81,7 @@ async function follow(endpoints: readonly string[] | undefined, options: FollowO
     news(formerSource(kind, endpoints, options.endpoints));
   } finally {
     source.close();
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }
 

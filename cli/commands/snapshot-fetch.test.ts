@@ -8,27 +8,27 @@ import { type TestContext, test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { fetchSnapshot } from './snapshot-fetch.ts';
 
-async function serve(t: TestContext, listener: RequestListener): Promise<{ url: string; folder: string }> {
+async function serve(t: TestContext, listener: RequestListener): Promise<{ url: string; directory: string }> {
   const server = createServer(listener);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-fetch-'));
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-fetch-'));
   t.after(() => {
     server.closeAllConnections();
     server.close();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/snapshot`, folder };
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/snapshot`, directory };
 }
 
 const good = async (): Promise<void> => {};
 
 test('a file is fetched once', async (t) => {
   let requests = 0;
-  const { url, folder } = await serve(t, (_, response) => {
+  const { url, directory } = await serve(t, (_, response) => {
     requests += 1;
     response.end('content');
   });
-  const file = join(folder, 'snapshot');
+  const file = join(directory, 'snapshot');
   assert.equal(await fetchSnapshot(url, file, good), true);
   assert.equal(readFileSync(file, 'utf8'), 'content');
   assert.equal(statSync(file).mode & 0o777, 0o600);
@@ -37,8 +37,8 @@ test('a file is fetched once', async (t) => {
 });
 
 test('a file of a volume that is mounted here is copied', async (t) => {
-  const { folder } = await serve(t, () => {});
-  const [source, file] = [join(folder, 'of etcd'), join(folder, 'snapshot')];
+  const { directory } = await serve(t, () => {});
+  const [source, file] = [join(directory, 'of etcd'), join(directory, 'snapshot')];
   writeFileSync(source, 'content');
   await fetchSnapshot(pathToFileURL(source).href, file, good);
   assert.equal(readFileSync(file, 'utf8'), 'content');
@@ -46,7 +46,7 @@ test('a file of a volume that is mounted here is copied', async (t) => {
 });
 
 test('what is refused or breaks off leaves nothing', async (t) => {
-  const { url, folder } = await serve(t, (request, response) => {
+  const { url, directory } = await serve(t, (request, response) => {
     if (request.url === '/snapshot') {
       response.writeHead(404).end();
       return;
@@ -54,54 +54,54 @@ test('what is refused or breaks off leaves nothing', async (t) => {
     response.writeHead(200, { 'content-length': '1000' });
     response.write('half', () => response.destroy());
   });
-  await assert.rejects(fetchSnapshot(url, join(folder, 'a'), good), /answers 404 Not Found/);
+  await assert.rejects(fetchSnapshot(url, join(directory, 'a'), good), /answers 404 Not Found/);
   await assert.rejects(
-    fetchSnapshot(`${url}/broken`, join(folder, 'b'), good),
+    fetchSnapshot(`${url}/broken`, join(directory, 'b'), good),
     /cannot fetch the snapshot from .*\/broken: /,
   );
-  assert.deepEqual(readdirSync(folder), []);
+  assert.deepEqual(readdirSync(directory), []);
 });
 
 test('a file is fetched through the proxy that the usual variables name', async (t) => {
   const asked: (string | undefined)[] = [];
-  const { url, folder } = await serve(t, (request, response) => {
+  const { url, directory } = await serve(t, (request, response) => {
     asked.push(request.url);
     response.end('content');
   });
   process.env['HTTP_PROXY'] = new URL(url).origin;
   t.after(() => delete process.env['HTTP_PROXY']);
   // The name does not exist, so nothing but the proxy can lead there.
-  await fetchSnapshot('http://backups.invalid/snapshot', join(folder, 'a'), good);
+  await fetchSnapshot('http://backups.invalid/snapshot', join(directory, 'a'), good);
   assert.deepEqual(asked, ['http://backups.invalid/snapshot']);
   process.env['HTTP_PROXY'] = 'http://no url';
-  await assert.rejects(fetchSnapshot(url, join(folder, 'b'), good), /HTTP_PROXY .* cannot be used: /);
+  await assert.rejects(fetchSnapshot(url, join(directory, 'b'), good), /HTTP_PROXY .* cannot be used: /);
 });
 
 test('what has arrived before a connection broke is not fetched again', async (t) => {
   const ranges: (string | undefined)[] = [];
-  const { url, folder } = await serve(t, ({ headers: { range } }, response) => {
+  const { url, directory } = await serve(t, ({ headers: { range } }, response) => {
     ranges.push(range);
     if (range !== undefined) return void response.writeHead(206, { etag: '"1"', 'content-length': '4' }).end('tent');
     response.writeHead(200, { etag: '"1"', 'content-length': '7' });
     return void response.write('con', () => response.destroy());
   });
-  const file = join(folder, 'snapshot');
+  const file = join(directory, 'snapshot');
   await fetchSnapshot(url, file, good);
   assert.equal(readFileSync(file, 'utf8'), 'content');
   assert.deepEqual(ranges, [undefined, 'bytes=3-']);
 });
 
 test('what an error says holds no secret of a presigned URL', async (t) => {
-  const { url, folder } = await serve(t, (_, response) => void response.writeHead(403).end());
-  await assert.rejects(fetchSnapshot(`${url}?signature=secret`, join(folder, 'a'), good), ({ message }: Error) => {
+  const { url, directory } = await serve(t, (_, response) => void response.writeHead(403).end());
+  await assert.rejects(fetchSnapshot(`${url}?signature=secret`, join(directory, 'a'), good), ({ message }: Error) => {
     assert.match(message, /\/snapshot answers 403/);
     return !message.includes('secret');
   });
 });
 
 test('what is no backup does not get the name of one', async (t) => {
-  const { url, folder } = await serve(t, (_, response) => void response.end('an error page'));
-  const fetched = fetchSnapshot(url, join(folder, 'a'), () => Promise.reject(new Error('no whole snapshot')));
+  const { url, directory } = await serve(t, (_, response) => void response.end('an error page'));
+  const fetched = fetchSnapshot(url, join(directory, 'a'), () => Promise.reject(new Error('no whole snapshot')));
   await assert.rejects(fetched, /no whole snapshot/);
-  assert.deepEqual(readdirSync(folder), []);
+  assert.deepEqual(readdirSync(directory), []);
 });

@@ -4,14 +4,14 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { verifySnapshot } from '../../node/forming/restore-snapshot.ts';
-import { temporaryFolder } from '../../test/cli/testing/folder.ts';
+import { temporaryDirectory } from '../../test/cli/testing/temporary-directory.ts';
 import { makeOwn } from './snapshot-of-etcd.ts';
 
 const SNAPSHOT = new URL('../../node/etcd/snapshot-file/testing/etcd-3.7.snapshot.gz', import.meta.url);
 
 test('a snapshot of etcd that was fetched becomes one of Quorate, once', async () => {
-  await using folder = await temporaryFolder();
-  const file = join(folder.path, 'fetched');
+  await using directory = await temporaryDirectory();
+  const file = join(directory.path, 'fetched');
   await writeFile(file, gunzipSync(await readFile(SNAPSHOT)));
   await makeOwn(file, true);
   const { header, hash } = await verifySnapshot(file);
@@ -19,5 +19,5 @@ test('a snapshot of etcd that was fetched becomes one of Quorate, once', async (
   await makeOwn(file, false);
   assert.equal((await verifySnapshot(file)).hash, hash);
   await assert.rejects(makeOwn(file, true), /--go-on is for snapshots of etcd, and .*fetched is none/);
-  assert.deepEqual(await readdir(folder.path), ['fetched']);
+  assert.deepEqual(await readdir(directory.path), ['fetched']);
 });

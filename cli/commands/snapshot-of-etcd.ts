@@ -15,12 +15,12 @@ const USUAL_REQUEST_BYTES = 1.5 * 2 ** 20;
 /**
  * Calls `use` with the file, or with what it was converted to.
  *
- * @param folder for what is made meanwhile, which is about as large as the file
+ * @param directory for what is made meanwhile, which is about as large as the file
  * @param goesOn whether revisions go on, as --go-on says
  */
 export async function withOwnSnapshot<T>(
   file: string,
-  folder: string,
+  directory: string,
   goesOn: boolean,
   use: (file: string) => Promise<T>,
 ): Promise<T> {
@@ -30,10 +30,10 @@ export async function withOwnSnapshot<T>(
   }
   // RocksDB's binding is loaded only here: no other file needs it before it is restored.
   const { convertEtcdSnapshot } = await import('../../node/etcd/snapshot-file/from-etcd.ts');
-  return withTemporary(join(folder, 'of-etcd'), (converted) =>
-    withTemporary(`${converted}-scratch`, async (scratchFolder) => {
-      const moved = await convertEtcdSnapshot(file, converted, { goesOn, scratchFolder }).catch((error: unknown) => {
-        const noRoom = `${folder}: the disk has no room for what ${file} holds, up to twice its size meanwhile`;
+  return withTemporary(join(directory, 'of-etcd'), (converted) =>
+    withTemporary(`${converted}-scratch`, async (scratchDirectory) => {
+      const moved = await convertEtcdSnapshot(file, converted, { goesOn, scratchDirectory }).catch((error: unknown) => {
+        const noRoom = `${directory}: the disk has no room for what ${file} holds, up to twice its size meanwhile`;
         throw ifDiskIsFull(error, `${noRoom}. Make some`);
       });
       process.stderr.write(`${describe(moved, goesOn).join('\n')}\n`);

@@ -15,7 +15,7 @@ import { Progress, printJson, printLines } from '../output.ts';
 import { formatBytes, renderTable } from '../table.ts';
 import { decidePlan, HOST, plannedMembers, recordOf } from '../up/plan.ts';
 import { UserError } from '../user-error.ts';
-import { parseDataFolder, parsePositive } from '../values.ts';
+import { parseDataDirectory, parsePositive } from '../values.ts';
 import type { Fetch } from './snapshot-fetch.ts';
 import { makeOwn, summaryOfEtcd, verifyEtcdSnapshot, withOwnSnapshot } from './snapshot-of-etcd.ts';
 
@@ -74,7 +74,7 @@ status, fetch and restore also take what etcdctl snapshot save has made of an et
     .command('restore')
     .description('Make the data folders of a new cluster from a backup. Its members must not run yet.')
     .argument('<FILE>', '-: standard input')
-    .requiredOption('--data-dir <FOLDER>', 'must not exist; gets a folder for each member', parseDataFolder)
+    .requiredOption('--data-dir <FOLDER>', 'must not exist; gets a folder for each member', parseDataDirectory)
     .option('--members <N>', 'for quorate up: how many, 1 to 7 (default 3)', parsePositive)
     .option('--port <PORT>', 'for quorate up: client port of the first (default 2379)', parsePositive)
     .option(
@@ -148,8 +148,8 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
         progress.show(`checking ${file}`);
         const { header } = await verified(backup);
         const { restoreSnapshot } = await import('../../node/forming/restore-snapshot.ts');
-        const folders = members.map((member) => ({ ...member, folder: join(unfinished, member.name) }));
-        const id = await restoreSnapshot(resolve(backup), folders, ({ name }) => progress.show(`restored ${name}`));
+        const directories = members.map((member) => ({ ...member, directory: join(unfinished, member.name) }));
+        const id = await restoreSnapshot(resolve(backup), directories, ({ name }) => progress.show(`restored ${name}`));
         if (isForUp) await writeFile(join(unfinished, 'cluster.json'), recordOf(plan));
         return { clusterId: id, revision: header.revision };
       }),
@@ -159,7 +159,7 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
     `restored revision ${revision} for ${members.map(({ name }) => name).join(', ')} under the new cluster id ${clusterId}`,
   );
   if (options.json)
-    printJson({ cluster_id: clusterId, revision, folders: members.map(({ name }) => resolve(dataDir, name)) });
+    printJson({ cluster_id: clusterId, revision, directories: members.map(({ name }) => resolve(dataDir, name)) });
   else
     printLines([
       isForUp
@@ -210,7 +210,7 @@ async function verified(file: string): Promise<SnapshotSummary> {
  * Runs `use` with the backup's file. A backup on standard input is first written to a file in this folder, because it
  * is read more than once.
  */
-async function withSnapshotFile<T>(file: string, folder: string, use: (file: string) => Promise<T>): Promise<T> {
+async function withSnapshotFile<T>(file: string, directory: string, use: (file: string) => Promise<T>): Promise<T> {
   if (file !== '-') {
     const found = await stat(file).catch((error: NodeJS.ErrnoException) => {
       throw error.code === 'ENOENT' ? new UserError(`there is no file ${file}`) : error;
@@ -218,7 +218,7 @@ async function withSnapshotFile<T>(file: string, folder: string, use: (file: str
     if (!found.isFile()) throw new UserError(`${file} is no file`);
     return use(file);
   }
-  return withTemporary(join(folder, 'standard-input'), async (copy) => {
+  return withTemporary(join(directory, 'standard-input'), async (copy) => {
     await pipeline(process.stdin, createWriteStream(copy, { mode: 0o600 }));
     return use(copy);
   });

@@ -1,13 +1,13 @@
 /** `quorate up` */
 import type { Command } from 'commander';
 import type { UpOptions } from '../up/up.ts';
-import { parseDataFolder, parsePositive } from '../values.ts';
+import { parseDataDirectory, parsePositive } from '../values.ts';
 
 export function define(command: Command): void {
   command
     .option('--members <N>', 'how many, 1 to 7 (default 3)', parsePositive)
     .option('--port <PORT>', 'client port of the first member; each takes two ports (default 2379)', parsePositive)
-    .option('--data-dir <FOLDER>', 'where their data is kept', parseDataFolder, '.quorate')
+    .option('--data-dir <FOLDER>', 'where their data is kept', parseDataDirectory, '.quorate')
     .addHelpText(
       'after',
       `

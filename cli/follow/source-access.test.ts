@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { temporaryFolder } from '../../test/cli/testing/folder.ts';
+import { temporaryDirectory } from '../../test/cli/testing/temporary-directory.ts';
 import { sourceAccessOf } from './source-access.ts';
 
 test('a folder gives what is in it, and what was typed comes before', async () => {
-  await using folder = await temporaryFolder();
-  const sourceCredentials = folder.path;
+  await using directory = await temporaryDirectory();
+  const sourceCredentials = directory.path;
   const nothing = { user: null, tokenFile: undefined, ca: undefined, cert: undefined, key: undefined };
   assert.deepEqual(await sourceAccessOf({ sourceCredentials }), nothing);
 
@@ -20,8 +20,8 @@ test('a folder gives what is in it, and what was typed comes before', async () =
     'tls.crt': 'c',
     'tls.key': 'k',
   };
-  for (const [name, content] of Object.entries(files)) await writeFile(join(folder.path, name), content);
-  const [token, ca, cert, key] = ['token', 'ca.crt', 'tls.crt', 'tls.key'].map((name) => join(folder.path, name));
+  for (const [name, content] of Object.entries(files)) await writeFile(join(directory.path, name), content);
+  const [token, ca, cert, key] = ['token', 'ca.crt', 'tls.crt', 'tls.key'].map((name) => join(directory.path, name));
   const user = { name: 'root', password: 'secret' };
   assert.deepEqual(await sourceAccessOf({ sourceCredentials }), { user, tokenFile: token, ca, cert, key });
   const typed = { sourceUser: { name: 'other', password: 'typed' }, sourceCa: 'own.crt' };
@@ -30,8 +30,8 @@ test('a folder gives what is in it, and what was typed comes before', async () =
 });
 
 test('a folder that is not there, and half a certificate, are refused', async () => {
-  await using folder = await temporaryFolder();
-  const sourceCredentials = join(folder.path, 'missing');
+  await using directory = await temporaryDirectory();
+  const sourceCredentials = join(directory.path, 'missing');
   await assert.rejects(sourceAccessOf({ sourceCredentials }), /^UserError: cannot read .*missing$/);
   await assert.rejects(sourceAccessOf({ sourceCert: 'own.crt' }), /--source-cert and --source-key go together/);
 });

@@ -45,16 +45,17 @@ export function addSourceOptions(command: Command): void {
 
 /** What was typed counts, and of the folder what is there. */
 export async function sourceAccessOf(options: SourceAccessOptions): Promise<SourceAccess> {
-  const { sourceCredentials: folder } = options;
+  const { sourceCredentials: directory } = options;
   const fileOf = async (typed: string | undefined, name: string): Promise<string | undefined> => {
-    if (typed !== undefined || folder === undefined) return typed;
-    const path = join(folder, name);
+    if (typed !== undefined || directory === undefined) return typed;
+    const path = join(directory, name);
     return access(path).then(
       () => path,
       () => undefined,
     );
   };
-  if (folder !== undefined) await access(folder).catch(() => Promise.reject(new UserError(`cannot read ${folder}`)));
+  if (directory !== undefined)
+    await access(directory).catch(() => Promise.reject(new UserError(`cannot read ${directory}`)));
   const [cert, key] = [await fileOf(options.sourceCert, 'tls.crt'), await fileOf(options.sourceKey, 'tls.key')];
   if ((cert === undefined) !== (key === undefined))
     throw new UserError('--source-cert and --source-key go together', 2);

@@ -6,9 +6,9 @@ import { test } from 'node:test';
 import { endOfFile } from './end-of-file.ts';
 
 test('the end of a file can be read, however large it is', (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-end-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const file = join(folder, 'm1.log');
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-end-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const file = join(directory, 'm1.log');
   writeFileSync(file, 'short');
   assert.equal(endOfFile(file, 100), 'short');
   // It takes no room: what was never written is not stored.

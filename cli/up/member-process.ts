@@ -45,12 +45,12 @@ export class MemberProcess {
   }
 
   start(): void {
-    const { name, clientPort, peerPort, folder } = this.plan;
+    const { name, clientPort, peerPort, directory } = this.plan;
     const log = openSync(this.logFile, 'a');
     const startedMs = performance.now();
     const settings = {
       name,
-      'data-dir': join(this.#dataDir, folder),
+      'data-dir': join(this.#dataDir, directory),
       'listen-client': `${HOST}:${clientPort}`,
       'listen-peer': `${HOST}:${peerPort}`,
     };

@@ -5,7 +5,13 @@ import { decidePlan, plannedMembers, recordOf } from './plan.ts';
 test('three members on 2379, 2381, 2383 with peer ports one above, unless wished otherwise', () => {
   const members = plannedMembers(decidePlan({}, null, 'data'));
   assert.deepEqual(
-    members.map(({ name, clientPort, peerPort, folder, endpoint }) => [name, clientPort, peerPort, folder, endpoint]),
+    members.map(({ name, clientPort, peerPort, directory, endpoint }) => [
+      name,
+      clientPort,
+      peerPort,
+      directory,
+      endpoint,
+    ]),
     [
       ['m1', 2379, 2380, 'm1', 'http://127.0.0.1:2379'],
       ['m2', 2381, 2382, 'm2', 'http://127.0.0.1:2381'],

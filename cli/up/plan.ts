@@ -10,7 +10,7 @@ export type PlannedMember = {
   readonly clientPort: number;
   readonly peerPort: number;
   /** The member's own folder, below the data folder of the cluster. */
-  readonly folder: string;
+  readonly directory: string;
   readonly endpoint: string;
 };
 
@@ -30,13 +30,17 @@ const record = z.object({ format: z.number(), members: z.int().min(1).max(MOST_M
  * @param recorded content of the folder's `cluster.json`; null where there is none
  * @throws {UserError} when the wishes cannot be met, or are not those of the folder
  */
-export function decidePlan(wishes: { members?: number; port?: number }, recorded: string | null, folder: string): Plan {
+export function decidePlan(
+  wishes: { members?: number; port?: number },
+  recorded: string | null,
+  directory: string,
+): Plan {
   const { members, port } = wishes;
   if (recorded !== null) {
-    const plan = readRecord(recorded, folder);
+    const plan = readRecord(recorded, directory);
     if ((members ?? plan.memberCount) !== plan.memberCount || (port ?? plan.firstPort) !== plan.firstPort) {
       throw new UserError(
-        `${folder} holds a cluster of ${plan.memberCount} on port ${plan.firstPort}: leave out --members and --port. ${OTHER_PORTS_REMEDY}`,
+        `${directory} holds a cluster of ${plan.memberCount} on port ${plan.firstPort}: leave out --members and --port. ${OTHER_PORTS_REMEDY}`,
       );
     }
     return plan;
@@ -59,20 +63,20 @@ export function plannedMembers({ memberCount, firstPort }: Plan): PlannedMember[
   return Array.from({ length: memberCount }, (_, index) => {
     const name = `m${index + 1}`;
     const clientPort = firstPort + 2 * index;
-    return { name, clientPort, peerPort: clientPort + 1, folder: name, endpoint: `http://${HOST}:${clientPort}` };
+    return { name, clientPort, peerPort: clientPort + 1, directory: name, endpoint: `http://${HOST}:${clientPort}` };
   });
 }
 
-function readRecord(text: string, folder: string): Plan {
+function readRecord(text: string, directory: string): Plan {
   const parsed = record.safeParse(parseJson(text));
   if (!parsed.success)
     throw new UserError(
-      `${folder}/cluster.json is not what quorate up writes; move ${folder} away or choose another --data-dir`,
+      `${directory}/cluster.json is not what quorate up writes; move ${directory} away or choose another --data-dir`,
     );
   const { format, members, port } = parsed.data;
   if (format !== FORMAT) {
     throw new UserError(
-      `${folder} was written by another version of Quorate (format ${format}, this one knows ${FORMAT}); choose another --data-dir`,
+      `${directory} was written by another version of Quorate (format ${format}, this one knows ${FORMAT}); choose another --data-dir`,
     );
   }
   return { memberCount: members, firstPort: port };

@@ -1,7 +1,7 @@
 /** Runs a whole cluster on this machine until Ctrl-C. */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import type { FolderLock } from '../../node/storage/folder-lock.ts';
+import type { DirectoryLock } from '../../node/storage/directory-lock.ts';
 import { UserError } from '../user-error.ts';
 import { LocalCluster } from './local-cluster.ts';
 import { decidePlan, plannedMembers, recordOf } from './plan.ts';
@@ -20,12 +20,12 @@ export async function up(options: UpOptions): Promise<number> {
   const plan = decidePlan(options, recorded, dataDir);
   const members = plannedMembers(plan);
   // A restore by an earlier version was broken off here: its members would start, some of them empty.
-  if (recorded === null && members.some(({ folder }) => existsSync(join(dataDir, folder, 'identity')))) {
+  if (recorded === null && members.some(({ directory }) => existsSync(join(dataDir, directory, 'identity')))) {
     throw new UserError(
       `${dataDir} has members and no cluster.json, as a restore leaves it that was broken off: remove it and restore again, or choose another --data-dir`,
     );
   }
-  const lock = await lockFolder(dataDir);
+  const lock = await lockDirectory(dataDir);
   try {
     await assertPortsFree(members, recorded === null);
     writeWhole(recordFile, recordOf(plan));
@@ -47,12 +47,12 @@ function writeWhole(file: string, text: string): void {
   renameSync(`${file}.new`, file);
 }
 
-async function lockFolder(dataDir: string): Promise<FolderLock> {
-  const { lockDataFolder } = await import('../../node/storage/folder-lock.ts');
+async function lockDirectory(dataDir: string): Promise<DirectoryLock> {
+  const { lockDataDirectory } = await import('../../node/storage/directory-lock.ts');
   try {
-    return await lockDataFolder(dataDir);
+    return await lockDataDirectory(dataDir);
   } catch (error) {
-    if (error instanceof Error && error.name === 'DataFolderInUse') throw error;
+    if (error instanceof Error && error.name === 'DataDirectoryInUse') throw error;
     throw new UserError(
       `cannot use the data folder ${dataDir}: ${(error as Error).message}: choose another with --data-dir`,
     );

@@ -41,15 +41,15 @@ async function report(name: string | undefined, options: Options): Promise<void>
   try {
     const cluster = await chooseCluster(kubernetes, name);
     const time = new Date();
-    const folder = `${cluster.metadata.name}-report-${time.toISOString().slice(0, 19).replace(/[-:]/g, '')}Z`;
-    const { file = `${folder}.tar.gz`, tail: tailLines } = options;
+    const directory = `${cluster.metadata.name}-report-${time.toISOString().slice(0, 19).replace(/[-:]/g, '')}Z`;
+    const { file = `${directory}.tar.gz`, tail: tailLines } = options;
     if (existsSync(file)) throw new UserError(`${file} exists already`);
     const access = await openMembers(kubernetes, cluster);
     try {
       await untilInterrupted(async (signal) => {
         const collected = await collect({ kubernetes, cluster, access, tailLines, signal });
         const about = { path: 'about.txt', content: aboutText(cluster.metadata, time, collected) };
-        const content = await archive(folder, [...collected.files, about], time);
+        const content = await archive(directory, [...collected.files, about], time);
         await makeWhole(file, (unfinished) => writeFile(unfinished, content));
         warn(collected.missing.map((one) => `not in it: ${one}`));
         if (options.output === 'json') printJson({ file, missing: collected.missing });

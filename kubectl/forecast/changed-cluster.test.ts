@@ -9,9 +9,9 @@ const text =
   'apiVersion: quorate.dev/v1\r\nkind: RaftCluster\r\nmetadata:\r\n  name: db\r\nspec:\r\n  replicas: 3\r\n---\r\n';
 
 test('a manifest is found however it was saved, and beside other objects', async (t) => {
-  const folder = await mkdtemp(path.join(os.tmpdir(), 'quorate-manifest-'));
-  t.after(() => rm(folder, { recursive: true }));
-  const file = path.join(folder, 'db.yaml');
+  const directory = await mkdtemp(path.join(os.tmpdir(), 'quorate-manifest-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const file = path.join(directory, 'db.yaml');
   const read = async (content: Buffer | string) => {
     await writeFile(file, content);
     return readManifest(file);

@@ -5,11 +5,12 @@ import { pack } from 'tar-stream';
 
 export type ReportFile = { readonly path: string; readonly content: string };
 
-/** @param folder the folder in the archive that holds all files, so that unpacking litters nothing */
-export async function archive(folder: string, files: readonly ReportFile[], time: Date): Promise<Buffer> {
+/** @param directory the folder in the archive that holds all files, so that unpacking litters nothing */
+export async function archive(directory: string, files: readonly ReportFile[], time: Date): Promise<Buffer> {
   const tar = pack();
   const sorted = [...files].sort((a, b) => (a.path < b.path ? -1 : 1));
-  for (const { path, content } of sorted) tar.entry({ name: `${folder}/${path}`, mtime: time, mode: 0o644 }, content);
+  for (const { path, content } of sorted)
+    tar.entry({ name: `${directory}/${path}`, mtime: time, mode: 0o644 }, content);
   tar.finalize();
   const zipped = tar.pipe(createGzip());
   const chunks: Buffer[] = [];

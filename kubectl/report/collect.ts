@@ -194,9 +194,9 @@ function logParts(
   source: LogSource,
   scrub: Scrub,
 ): Part[] {
-  const folder = source === 'Member' ? 'members' : 'operator';
+  const directory = source === 'Member' ? 'members' : 'operator';
   const log = (path: string, previous: boolean): Part => ({
-    path: `${folder}/${name}/${path}`,
+    path: `${directory}/${name}/${path}`,
     read: async () => {
       const clean: string[] = [];
       const options = { container, tailLines, ...(previous ? { previous } : {}) };

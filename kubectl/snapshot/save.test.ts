@@ -27,15 +27,15 @@ test('a backup that cannot be written is received no further', async () => {
 });
 
 test('nobody else may read a backup, not even while it is written', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-save-'));
-  t.after(() => rm(folder, { recursive: true }));
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-save-'));
+  t.after(() => rm(directory, { recursive: true }));
   const received = async (): Promise<never> => {
-    const [unfinished] = await readdir(folder);
-    assert.equal((await stat(join(folder, unfinished!))).mode & 0o777, 0o600);
+    const [unfinished] = await readdir(directory);
+    assert.equal((await stat(join(directory, unfinished!))).mode & 0o777, 0o600);
     throw new Error('seen');
   };
   await assert.rejects(
-    saveToFile(join(folder, 'backup'), received, () => undefined),
+    saveToFile(join(directory, 'backup'), received, () => undefined),
     /seen/,
   );
 });

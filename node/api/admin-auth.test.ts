@@ -13,9 +13,9 @@ import { routes } from './routes.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
 function tokenFile(t: TestContext, content: string): string {
-  const folder = mkdtempSync(path.join(tmpdir(), 'quorate-token-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const file = path.join(folder, 'token');
+  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-token-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const file = path.join(directory, 'token');
   writeFileSync(file, content);
   return file;
 }

@@ -50,9 +50,9 @@ test('what names no other cluster, or no users as they are kept, is refused', as
 });
 
 test('whoever has the administrative token goes on when the source has brought its users', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-follow-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const tokenFile = join(folder, 'token');
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-follow-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'right');
   const { request, post, put } = await startTestApi(t, { adminAuth: { tokenFile, certificateNames: null } });
   const headers = { authorization: 'Bearer right' };

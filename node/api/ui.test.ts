@@ -5,12 +5,12 @@ import test from 'node:test';
 import type { ApiClusterView, ApiMemberEvent, ApiMemberView, ApiStatus } from '../../client/types.ts';
 import { startTestApi } from './testing/start-test-api.ts';
 
-const folder = path.join(import.meta.dirname, 'ui');
+const directory = path.join(import.meta.dirname, 'ui');
 
 type Sentence = { readonly kind: string; readonly text: string };
 /** The page's own scripts: JavaScript with types in comments, checked by ui/tsconfig.json. */
 const { changesBetween, describeEvent, entryAt, leaderOf, roleOf, stripWindow } = (await import(
-  path.join(folder, 'members.js')
+  path.join(directory, 'members.js')
 )) as {
   changesBetween(before: ApiClusterView | null, after: ApiClusterView): Sentence[];
   describeEvent(event: ApiMemberEvent, self: string): Sentence | null;
@@ -19,7 +19,7 @@ const { changesBetween, describeEvent, entryAt, leaderOf, roleOf, stripWindow } 
   roleOf(member: ApiMemberView): string;
   stripWindow(view: ApiClusterView, cells: number): { first: number; last: number };
 };
-const { sumByName } = (await import(path.join(folder, 'tiles.js'))) as {
+const { sumByName } = (await import(path.join(directory, 'tiles.js'))) as {
   sumByName(exposition: string): Map<string, number>;
 };
 
@@ -30,11 +30,11 @@ test('the page and all its files are served, under a policy that lets nothing el
   const policy = page.headers.get('content-security-policy')!;
   assert.match(policy, /default-src 'none'/);
   assert.doesNotMatch(policy, /unsafe|\*|https?:/);
-  const files = readdirSync(folder).filter((name) => /\.(js|css|svg)$/.test(name));
+  const files = readdirSync(directory).filter((name) => /\.(js|css|svg)$/.test(name));
   for (const name of files) {
     const response = await request(`/ui/${name}`);
     assert.equal(response.status, 200, name);
-    assert.equal(await response.text(), readFileSync(path.join(folder, name), 'utf8'));
+    assert.equal(await response.text(), readFileSync(path.join(directory, name), 'utf8'));
     assert.equal(response.headers.get('x-content-type-options'), 'nosniff');
   }
   const html = await page.text();

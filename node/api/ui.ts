@@ -7,7 +7,7 @@ import type { Exchange } from './exchange.ts';
 
 type Asset = { readonly type: string; readonly tag: string; readonly content: Buffer };
 
-const folder = path.join(import.meta.dirname, 'ui');
+const directory = path.join(import.meta.dirname, 'ui');
 
 const types: Readonly<Record<string, string>> = {
   '.html': 'text/html; charset=utf-8',
@@ -32,10 +32,10 @@ const contentSecurityPolicy = [
 ].join('; ');
 
 const assets: ReadonlyMap<string, Asset> = new Map(
-  readdirSync(folder).flatMap((name): [string, Asset][] => {
+  readdirSync(directory).flatMap((name): [string, Asset][] => {
     const type = types[path.extname(name)];
     if (type === undefined) return [];
-    const content = readFileSync(path.join(folder, name));
+    const content = readFileSync(path.join(directory, name));
     const tag = createHash('sha256').update(content).digest('hex').slice(0, 16);
     return [[name, { type, tag, content }]];
   }),

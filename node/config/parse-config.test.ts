@@ -180,10 +180,10 @@ test('certificates come as one value, and make the client URL https', () => {
 });
 
 test('every setting is read by the member', () => {
-  const folder = path.join(import.meta.dirname, '..');
-  const sources = globSync('**/*.ts', { cwd: folder })
+  const directory = path.join(import.meta.dirname, '..');
+  const sources = globSync('**/*.ts', { cwd: directory })
     .filter((file) => !file.startsWith('config') && !file.endsWith('.test.ts'))
-    .map((file) => readFileSync(path.join(folder, file), 'utf8'));
+    .map((file) => readFileSync(path.join(directory, file), 'utf8'));
   const unread = Object.keys(parse({})).filter(
     (field) => !sources.some((source) => new RegExp(`\\b${field}\\b`).test(source)),
   );

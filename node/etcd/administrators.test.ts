@@ -23,9 +23,9 @@ const calls: readonly (readonly [path: string, messages: readonly [string, strin
 ];
 
 test('administrative methods want the token, others do not', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-admin-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const tokenFile = join(folder, 'token');
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-admin-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'secret\n');
   const { client, call } = await startTestEtcd(t, {}, {}, async (request) => {
     await assertAdmin({ tokenFile, certificateNames: null }, request, { error: () => {} });
@@ -47,9 +47,9 @@ test('administrative methods want the token, others do not', async (t) => {
 });
 
 test('once there are users, root administers by the HTTP API as over gRPC, and so does who has the token', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-admin-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const tokenFile = join(folder, 'token');
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-admin-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'secret\n');
   const etcd = await enableAuth(t, new SimpleTokens(), { adminAuth: { tokenFile, certificateNames: null } });
   await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name: 'app', password: 'p' });
@@ -63,9 +63,9 @@ test('once there are users, root administers by the HTTP API as over gRPC, and s
 });
 
 test('who has the token keeps users where nobody knows the password of root, and gets no keys by it', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-admin-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const tokenFile = join(folder, 'token');
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-admin-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'secret\n');
   const etcd = await enableAuth(t, new SimpleTokens(), { adminAuth: { tokenFile, certificateNames: null } });
   const post = (path: string, token: string, body: object) => etcd.post(path, body, bearer(token));

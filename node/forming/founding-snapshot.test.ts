@@ -18,17 +18,17 @@ const content = randomBytes(3_000_000);
 const sha256 = createHash('sha256').update(content).digest('hex');
 
 type Place = {
-  readonly folder: string;
+  readonly directory: string;
   bring(source: string, signal?: AbortSignal): Promise<FoundingSnapshot>;
   serve(listener: RequestListener): Promise<string>;
 };
 
 async function place(t: TestContext): Promise<Place> {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-'));
-  t.after(() => rm(folder, { recursive: true, force: true }));
-  const downloadTo = join(folder, 'restore.snapshot');
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-'));
+  t.after(() => rm(directory, { recursive: true, force: true }));
+  const downloadTo = join(directory, 'restore.snapshot');
   return {
-    folder,
+    directory,
     bring: (source, signal = new AbortController().signal) =>
       foundingSnapshot({ source, downloadTo, signal, log: () => {} }),
     serve: async (listener) => {
@@ -41,17 +41,17 @@ async function place(t: TestContext): Promise<Place> {
 }
 
 test('a file is used where it lies, and stays', async (t) => {
-  const { bring, folder } = await place(t);
-  const file = join(folder, 'backup');
+  const { bring, directory } = await place(t);
+  const file = join(directory, 'backup');
   await writeFile(file, content);
   const snapshot = await bring(file);
   await snapshot.release();
-  assert.deepEqual([snapshot.path, snapshot.sha256, await readdir(folder)], [file, sha256, ['backup']]);
+  assert.deepEqual([snapshot.path, snapshot.sha256, await readdir(directory)], [file, sha256, ['backup']]);
 });
 
 test('a snapshot of etcd is made ours for as long as it is needed, and founders compare what it was made', async (t) => {
-  const { bring, folder } = await place(t);
-  const file = join(folder, 'etcd.snapshot');
+  const { bring, directory } = await place(t);
+  const file = join(directory, 'etcd.snapshot');
   const ofEtcd = gunzipSync(
     await readFile(new URL('../etcd/snapshot-file/testing/etcd-3.7.snapshot.gz', import.meta.url)),
   );
@@ -72,10 +72,10 @@ test('a snapshot of etcd is made ours for as long as it is needed, and founders 
   await snapshot.release();
   await writeFile(file, ofEtcd.subarray(0, -1));
   await assert.rejects(bring(file), { code: 'invalid_request', message: /does not end with its checksum/ });
-  assert.deepEqual(await readdir(folder), ['etcd.snapshot']);
+  assert.deepEqual(await readdir(directory), ['etcd.snapshot']);
   await writeFile(file, ofEtcd);
   await assert.rejects(bring(file, AbortSignal.abort()), { code: 'not_ready' });
-  assert.deepEqual(await readdir(folder), ['etcd.snapshot']);
+  assert.deepEqual(await readdir(directory), ['etcd.snapshot']);
 });
 
 test('a disk that is too full to convert a snapshot of etcd is named as such', () => {
@@ -90,15 +90,15 @@ test('a disk that is too full to convert a snapshot of etcd is named as such', (
 });
 
 test('what is not there is said at once', async (t) => {
-  const { bring, folder, serve } = await place(t);
-  await assert.rejects(bring(join(folder, 'none')), { code: 'invalid_request', message: /ENOENT/ });
+  const { bring, directory, serve } = await place(t);
+  await assert.rejects(bring(join(directory, 'none')), { code: 'invalid_request', message: /ENOENT/ });
   const url = await serve((_request, response) => response.writeHead(404).end());
   await assert.rejects(bring(`${url}?secret=1`), { code: 'invalid_request', message: /\/s answers 404/ });
-  assert.deepEqual(await readdir(folder), []);
+  assert.deepEqual(await readdir(directory), []);
 });
 
 test('a download that breaks off goes on where it was', async (t) => {
-  const { bring, folder, serve } = await place(t);
+  const { bring, directory, serve } = await place(t);
   const ranges: (string | undefined)[] = [];
   const url = await serve((request, response) => {
     ranges.push(request.headers.range);
@@ -115,7 +115,7 @@ test('a download that breaks off goes on where it was', async (t) => {
   assert.equal(ranges.length, 2);
   assert.match(ranges[1] ?? '', /^bytes=[1-9]/);
   await snapshot.release();
-  assert.deepEqual(await readdir(folder), []);
+  assert.deepEqual(await readdir(directory), []);
 });
 
 test('a server that cannot send parts, or has another version by now, is read from the beginning', async (t) => {
@@ -130,7 +130,7 @@ test('a server that cannot send parts, or has another version by now, is read fr
 });
 
 test('a server that is ill is asked again, and a stop ends the waiting', async (t) => {
-  const { bring, folder, serve } = await place(t);
+  const { bring, directory, serve } = await place(t);
   let requests = 0;
   const url = await serve((_request, response) => {
     if (++requests === 1) response.writeHead(503).end();
@@ -140,5 +140,5 @@ test('a server that is ill is asked again, and a stop ends the waiting', async (
   const stop = new AbortController();
   const silent = await serve(() => stop.abort());
   await assert.rejects(bring(silent, stop.signal), { code: 'not_ready' });
-  assert.deepEqual(await readdir(folder), []);
+  assert.deepEqual(await readdir(directory), []);
 });

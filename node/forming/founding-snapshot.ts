@@ -31,7 +31,7 @@ export type FoundingSnapshotOptions = {
 export async function foundingSnapshot(options: FoundingSnapshotOptions): Promise<FoundingSnapshot> {
   const brought = await bring(options);
   const converted = `${options.downloadTo}-of-etcd`;
-  const scratchFolder = `${converted}-scratch`;
+  const scratchDirectory = `${converted}-scratch`;
   const release = async (): Promise<void> => {
     await brought.release();
     await rm(converted, { force: true });
@@ -43,9 +43,9 @@ export async function foundingSnapshot(options: FoundingSnapshotOptions): Promis
       return { ...brought, sha256 };
     }
     // A process that was killed meanwhile has left its own there.
-    for (const path of [converted, scratchFolder]) await rm(path, { recursive: true, force: true });
+    for (const path of [converted, scratchDirectory]) await rm(path, { recursive: true, force: true });
     const { signal } = options;
-    const moved = await convertEtcdSnapshot(brought.path, converted, { goesOn: false, scratchFolder, signal });
+    const moved = await convertEtcdSnapshot(brought.path, converted, { goesOn: false, scratchDirectory, signal });
     const sha256 = await sha256OfFile(converted);
     options.log('info', 'snapshot_of_etcd_converted', { ...moved, sha256 });
     return { path: converted, sha256, release };

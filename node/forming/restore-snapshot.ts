@@ -1,15 +1,15 @@
 /** Makes the data folders of a new cluster from a snapshot file, before any of its members runs. */
 import { randomBytes } from 'node:crypto';
-import { restoreFolders } from '../server/snapshots/restored-folders.ts';
-import { type FolderLock, lockDataFolder } from '../storage/folder-lock.ts';
+import { restoreDirectories } from '../server/snapshots/restore-data-directories.ts';
+import { type DirectoryLock, lockDataDirectory } from '../storage/directory-lock.ts';
 import type { SnapshotSummary } from '../storage/snapshot-chain.ts';
 import { verifySnapshotFile } from '../storage/snapshot-file.ts';
 import { systemDisk } from '../storage/system-disk.ts';
-import type { DataFolder } from '../storage/types.ts';
+import type { DataDirectory } from '../storage/types.ts';
 
 export type { SnapshotSummary };
 
-export type RestoredMember = { readonly name: string; readonly peerAddress: string; readonly folder: string };
+export type RestoredMember = { readonly name: string; readonly peerAddress: string; readonly directory: string };
 
 /**
  * Reads the whole file and checks every hash in it.
@@ -34,19 +34,20 @@ export async function restoreSnapshot(
   onRestored: (member: RestoredMember) => void,
 ): Promise<string> {
   // RocksDB's binding is loaded only here, because verifying a file does not need it.
-  const { openFolder } = await import('../open-folder.ts');
-  const opened: { readonly member: RestoredMember; readonly folder: DataFolder; readonly lock: FolderLock }[] = [];
+  const { openDirectory } = await import('../open-data-directory.ts');
+  const opened: { readonly member: RestoredMember; readonly directory: DataDirectory; readonly lock: DirectoryLock }[] =
+    [];
   try {
     for (const member of members) {
-      const lock = await lockDataFolder(member.folder);
-      opened.push({ member, lock, folder: await openFolder(member.folder, 0) });
+      const lock = await lockDataDirectory(member.directory);
+      opened.push({ member, lock, directory: await openDirectory(member.directory, 0) });
     }
     const clusterId = randomBytes(8).toString('hex');
-    await restoreFolders(file, clusterId, opened, onRestored);
+    await restoreDirectories(file, clusterId, opened, onRestored);
     return clusterId;
   } finally {
-    for (const { folder, lock } of opened) {
-      await folder.close();
+    for (const { directory, lock } of opened) {
+      await directory.close();
       await lock.release();
     }
   }

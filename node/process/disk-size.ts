@@ -3,8 +3,8 @@ import { statfs } from 'node:fs/promises';
 
 export type DiskSize = { readonly freeBytes: number; readonly sizeBytes: number };
 
-export async function diskSizeOf(folder: string): Promise<DiskSize> {
-  const { bavail, blocks, bsize } = await statfs(folder);
+export async function diskSizeOf(directory: string): Promise<DiskSize> {
+  const { bavail, blocks, bsize } = await statfs(directory);
   return { freeBytes: bavail * bsize, sizeBytes: blocks * bsize };
 }
 

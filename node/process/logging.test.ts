@@ -69,13 +69,13 @@ test('a process ends although the reader of its last words has stopped', async (
 });
 
 test('a process that has nothing more to do ends although the reader of its log has stopped', async (t) => {
-  const folder = mkdtempSync(path.join(os.tmpdir(), 'quorate-log-'));
-  const pipe = path.join(folder, 'pipe');
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-log-'));
+  const pipe = path.join(directory, 'pipe');
   spawnSync('mkfifo', [pipe]);
   const stderr = openSync(pipe, constants.O_RDWR | constants.O_NONBLOCK);
   t.after(() => {
     closeSync(stderr);
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
   assert.throws(() => {
     for (;;) writeSync(stderr, Buffer.alloc(4096));

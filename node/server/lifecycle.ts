@@ -5,7 +5,7 @@
 import type { ParkedReason } from '../../client/types.ts';
 import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
 import { DataDamaged, GrantConflict, NewerFormat, SnapshotDamaged } from '../storage/errors.ts';
-import type { DataFolder, FoundingRecord, Identity, JoinRecord, RecoveryRecord } from '../storage/types.ts';
+import type { DataDirectory, FoundingRecord, Identity, JoinRecord, RecoveryRecord } from '../storage/types.ts';
 import { UnknownEntry } from '../store/errors.ts';
 import { Exclusive } from '../store/exclusive.ts';
 import type { Network } from '../transport/types.ts';
@@ -32,7 +32,7 @@ export type LifecycleDependencies = {
    */
   readonly foundingSnapshot?: FetchSnapshot;
   /** Opens the folder as it is on disk now; called anew after each grant. */
-  readonly openFolder: () => Promise<DataFolder>;
+  readonly openDirectory: () => Promise<DataDirectory>;
   readonly createNetwork: () => Network;
   readonly clock: Clock;
   /** Random numbers that are uniform in [0, 1). */
@@ -58,7 +58,7 @@ export class Lifecycle {
   /** Lets one change of state happen at a time: a grant and a stop must not cross. */
   readonly #transitions = new Exclusive();
   #phase: Phase = parked('Starting', 'its data folder is being read');
-  #folder: DataFolder | null = null;
+  #directory: DataDirectory | null = null;
   /** Who this member is, from a folder whose rest could not be read: whoever replaces the member needs to know that. */
   #identity: Identity | null = null;
 
@@ -92,13 +92,13 @@ export class Lifecycle {
   }
 
   /** The data folder; null until it could be opened. */
-  get folder(): DataFolder | null {
-    return this.#folder;
+  get directory(): DataDirectory | null {
+    return this.#directory;
   }
 
   /** Who this member is, as far as the folder could be read. */
   get identity(): Identity | null {
-    return this.#folder?.identity ?? this.#identity;
+    return this.#directory?.identity ?? this.#identity;
   }
 
   onEvent(listener: (event: MemberEvent) => void): () => void {
@@ -112,8 +112,8 @@ export class Lifecycle {
    */
   async open(): Promise<void> {
     try {
-      this.#folder = await this.#with.openFolder();
-      await this.#takeUp(this.#folder);
+      this.#directory = await this.#with.openDirectory();
+      await this.#takeUp(this.#directory);
     } catch (error) {
       if (error instanceof DataDamaged || error instanceof NewerFormat) this.#identity = error.identity;
       if (error instanceof DataDamaged) this.#become(parked('Damaged', error.message));
@@ -140,16 +140,16 @@ export class Lifecycle {
   join(record: JoinRecord): Promise<void> {
     return this.#transitions.run(async () => {
       for (const { peerAddress } of record.peers) assertValidPeerAddress(peerAddress);
-      const folder = this.#grantable();
-      if (folder.identity.grant.kind !== 'Joiner') this.#expectNoData('join record');
-      await this.#grant(() => folder.acceptJoin(record));
+      const directory = this.#grantable();
+      if (directory.identity.grant.kind !== 'Joiner') this.#expectNoData('join record');
+      await this.#grant(() => directory.acceptJoin(record));
     });
   }
 
   recover(record: RecoveryRecord): Promise<void> {
     return this.#transitions.run(async () => {
-      const folder = this.#grantable();
-      const accepted = folder.identity.grant;
+      const directory = this.#grantable();
+      const accepted = directory.identity.grant;
       if (accepted.kind === 'Survivor' && accepted.record.nonce === record.nonce) {
         if (accepted.record.clusterId === record.clusterId) return;
         throw new RequestError(
@@ -157,11 +157,11 @@ export class Lifecycle {
           `nonce ${record.nonce} was already used for cluster ${accepted.record.clusterId}`,
         );
       }
-      const replica = assertMayRecover(this.replica, folder.identity, record);
+      const replica = assertMayRecover(this.replica, directory.identity, record);
       try {
         await replica.halt();
         const tail = replica.unappliedEntries();
-        await this.#grant(() => folder.acceptRecovery(record, replica.id, tail), true);
+        await this.#grant(() => directory.acceptRecovery(record, replica.id, tail), true);
       } catch (error) {
         // The replica is halted, and the disk may be of the old or the new cluster: the next start will see which.
         this.#with.onFatal(error);
@@ -176,12 +176,12 @@ export class Lifecycle {
     return this.#transitions.run(async () => {
       await this.replica?.stop(this.#with.options.stopTimeoutMs);
       this.#become(parked('Stopped', 'its process is about to end'));
-      await this.#folder?.close();
+      await this.#directory?.close();
     });
   }
 
-  async #takeUp(folder: DataFolder): Promise<void> {
-    const { identity } = folder;
+  async #takeUp(directory: DataDirectory): Promise<void> {
+    const { identity } = directory;
     const membership = membershipOf(identity);
     if (identity.isRemoved)
       return this.#become(
@@ -192,7 +192,7 @@ export class Lifecycle {
     const { options, createNetwork, clock, random, observer } = this.#with;
     const replica = await Replica.start({
       ...membership,
-      folder,
+      directory,
       network: createNetwork(),
       clock,
       random,
@@ -220,10 +220,10 @@ export class Lifecycle {
 
   #found(record: FoundingRecord, snapshotFile: string | null): Promise<FoundingRecord> {
     return this.#transitions.run(async () => {
-      const folder = this.#grantable();
-      if (folder.identity.grant.kind !== 'Founder') this.#expectNoData('founding record');
+      const directory = this.#grantable();
+      if (directory.identity.grant.kind !== 'Founder') this.#expectNoData('founding record');
       const { id } = this.#founderIn(record);
-      await this.#grant(() => folder.acceptFounding(record, id, snapshotFile));
+      await this.#grant(() => directory.acceptFounding(record, id, snapshotFile));
       return record;
     });
   }
@@ -241,7 +241,7 @@ export class Lifecycle {
 
   /** Makes a record durable and then opens the folder anew, in the same way as after a restart. */
   async #grant(accept: () => Promise<void>, isReplacing = false): Promise<void> {
-    const folder = this.#folder as DataFolder;
+    const directory = this.#directory as DataDirectory;
     const wasParked = this.#phase.state === 'Parked';
     try {
       await accept();
@@ -253,14 +253,14 @@ export class Lifecycle {
       throw error;
     }
     if (!wasParked && !isReplacing) return; // the same grant was accepted before
-    await folder.close();
+    await directory.close();
     await this.open();
   }
 
-  #grantable(): DataFolder {
+  #grantable(): DataDirectory {
     const phase = this.#phase;
     if (phase.state === 'Parked' && phase.reason !== 'NoData') throw parkedError(phase);
-    return this.#folder as DataFolder;
+    return this.#directory as DataDirectory;
   }
 
   #expectNoData(what: string): void {
@@ -296,7 +296,7 @@ export class Lifecycle {
       const { replica } = this;
       if (replica === null) return;
       await replica.halt();
-      if (reason === 'Removed') await this.#folder?.markRemoved();
+      if (reason === 'Removed') await this.#directory?.markRemoved();
       this.#become(parked(reason, message));
     };
     this.#transitions.run(leave).catch((error: unknown) => this.#with.onFatal(error));

@@ -124,7 +124,7 @@ export class LocalMember implements Member {
     return {
       ...(replica?.state.store?.stats() ?? NO_STORE),
       proposalsPending: replica?.writes.pendingCount ?? 0,
-      logArchiveBytes: this.#lifecycle.folder?.log.archiveBytes ?? 0,
+      logArchiveBytes: this.#lifecycle.directory?.log.archiveBytes ?? 0,
       behindSourceMs: replica?.leadership.duties?.behindSourceMs ?? 0,
       limits: this.limits(),
     };
@@ -132,15 +132,15 @@ export class LocalMember implements Member {
 
   async status(): Promise<MemberStatus> {
     const { options, clock } = this.#with;
-    const { folder } = this.#lifecycle;
-    if (this.replica !== null && folder?.engine) this.#databaseBytes = await folder.engine.sizeBytes();
+    const { directory } = this.#lifecycle;
+    if (this.replica !== null && directory?.engine) this.#databaseBytes = await directory.engine.sizeBytes();
     return buildStatus({
       options,
       identity: this.#lifecycle.identity,
       phase: this.phase,
       uptimeSeconds: (clock.nowMs() - this.#startedMs) / 1000,
       databaseBytes: this.#databaseBytes,
-      logBytes: this.#lifecycle.folder?.log.sizeBytes ?? 0,
+      logBytes: this.#lifecycle.directory?.log.sizeBytes ?? 0,
     });
   }
 

@@ -4,7 +4,7 @@
  */
 import { Raft } from '../raft/raft.ts';
 import type { MemberId, RaftCore } from '../raft/types.ts';
-import type { ClusterId, DataFolder } from '../storage/types.ts';
+import type { ClusterId, DataDirectory } from '../storage/types.ts';
 import { configurationOf } from '../store/execute/membership.ts';
 import type { Store } from '../store/store.ts';
 import type { Membership } from '../store/types.ts';
@@ -33,7 +33,7 @@ import { WritePath } from './writes/write-path.ts';
 export type PartsDependencies = {
   readonly clusterId: ClusterId;
   readonly id: MemberId;
-  readonly folder: DataFolder;
+  readonly directory: DataDirectory;
   readonly network: Network;
   readonly clock: Clock;
   /** Random numbers that are uniform in [0, 1). */
@@ -86,7 +86,7 @@ export type Parts = DiskParts & AgreementParts & RequestParts;
 
 /** @param store null until the first snapshot of a member that joins */
 export function assemble(given: PartsDependencies, store: Store | null, wheel: PartsEvents): Parts {
-  const atStart = stateAtStart(given.folder.restored, store);
+  const atStart = stateAtStart(given.directory.restored, store);
   const disk = diskParts(given, store, atStart, wheel);
   const agreement = agreementParts(given, disk, atStart, wheel);
   return { ...disk, ...agreement, ...requestParts(given, { ...disk, ...agreement }, wheel) };
@@ -98,14 +98,14 @@ function diskParts(
   { raft, membership }: StateAtStart,
   wheel: PartsEvents,
 ): DiskParts {
-  const { id, clusterId, folder, clock, observer, options } = given;
-  const log = new LogWriter(folder.log, raft.hardState, clock, observer, wheel);
+  const { id, clusterId, directory, clock, observer, options } = given;
+  const log = new LogWriter(directory.log, raft.hardState, clock, observer, wheel);
   const state = new AppliedState(
     {
       id,
       clusterId,
       mustReapplyThrough: raft.mustReapplyThrough,
-      folder,
+      directory,
       clock,
       observer,
       storeOptions: storeOptions(options),
@@ -119,8 +119,8 @@ function diskParts(
     self: id,
     clock,
     observer,
-    freeBytes: () => folder.freeBytes(),
-    giveUpArchive: (bytes) => folder.log.giveUpArchive(bytes),
+    freeBytes: () => directory.freeBytes(),
+    giveUpArchive: (bytes) => directory.log.giveUpArchive(bytes),
     lowBytes: options.limits.minFreeBytes,
     resumeBytes: options.limits.resumeFreeBytes,
   });
@@ -133,7 +133,7 @@ function agreementParts(
   atStart: StateAtStart,
   wheel: PartsEvents,
 ): AgreementParts {
-  const { clusterId, id, folder, network, clock, random, options, observer, callHandlers, refused } = given;
+  const { clusterId, id, directory, network, clock, random, options, observer, callHandlers, refused } = given;
   const { electionTimeoutMs } = options.timing;
   const { maxLogBytes, logTailBytes, maxAwaitedLogBytes } = options.limits;
   const schedule = (): void => wheel.schedule();
@@ -154,7 +154,7 @@ function agreementParts(
       maxAwaitedLogBytes,
       isAwaited: (index): boolean => snapshots.isAwaited(index),
       appliedIndex: () => state.appliedIndex,
-      storeBytes: async () => (await folder.engine?.sizeBytes()) ?? 0,
+      storeBytes: async () => (await directory.engine?.sizeBytes()) ?? 0,
       isSpaceLow: () => space.isLow,
       flush: () => state.flush(),
       cut: (base) => log.cut(base),
@@ -177,7 +177,7 @@ function agreementParts(
     self: id,
     raft,
     state,
-    folder,
+    directory,
     network,
     clock,
     observer,
@@ -188,7 +188,7 @@ function agreementParts(
   const connections = new Connections({
     clusterId,
     self: id,
-    incarnation: folder.identity.incarnation,
+    incarnation: directory.identity.incarnation,
     network,
     raft,
     calls,

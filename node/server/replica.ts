@@ -42,8 +42,8 @@ export class Replica {
   #halted: Promise<void> | null = null;
 
   static async start(dependencies: ReplicaDependencies): Promise<Replica> {
-    const { folder, options, peerHints } = dependencies;
-    const store = folder.engine === null ? null : await Store.open(folder.engine, storeOptions(options));
+    const { directory, options, peerHints } = dependencies;
+    const store = directory.engine === null ? null : await Store.open(directory.engine, storeOptions(options));
     if (store !== null) assertSpoken(store.format);
     const replica = new Replica(dependencies, store);
     const { raft, connections, peers, state } = replica.#wheel.parts;
@@ -56,7 +56,7 @@ export class Replica {
   }
 
   private constructor(dependencies: ReplicaDependencies, store: Store | null) {
-    const { events, id, clusterId, folder, clock } = dependencies;
+    const { events, id, clusterId, directory, clock } = dependencies;
     this.id = id;
     this.clusterId = clusterId;
     this.#with = dependencies;
@@ -76,7 +76,7 @@ export class Replica {
     this.writes = parts.writes;
     this.reads = parts.reads;
     this.hashes = parts.hashes;
-    this.committedLog = new CommittedLog({ raft: parts.raft, stored: folder.log, clock });
+    this.committedLog = new CommittedLog({ raft: parts.raft, stored: directory.log, clock });
   }
 
   /**

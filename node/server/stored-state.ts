@@ -1,6 +1,6 @@
 /** What a data folder asks about the state that it keeps: storage holds the rows, the store knows what they mean. */
 import { type Entry, EntryKind } from '../raft/types.ts';
-import type { StateOrigin } from '../storage/data-folder.ts';
+import type { StateOrigin } from '../storage/data-directory.ts';
 import type { FoundingRecord, LogPosition, SnapshotHeader } from '../storage/types.ts';
 import { decodeProposal } from '../store/codec/codec.ts';
 import type { Engine, EngineReader } from '../store/engine.ts';

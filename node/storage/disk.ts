@@ -23,14 +23,14 @@ export interface Disk {
   /** Opens a file. `create` makes it, and fails with EEXIST when it is there. */
   open(path: string, mode: 'read' | 'write' | 'create'): Promise<DiskFile>;
   /** The names in a folder, sorted; fails with ENOENT when there is no such folder. */
-  list(folder: string): Promise<string[]>;
+  list(directory: string): Promise<string[]>;
   rename(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
   /** Removes a folder with everything in it; it is no error when there is none. */
-  removeFolder(folder: string): Promise<void>;
+  removeDirectory(directory: string): Promise<void>;
   /** Makes a folder, and those above it. */
-  makeFolder(folder: string): Promise<void>;
+  makeDirectory(directory: string): Promise<void>;
   /** Makes creations, renames and removals in the folder durable. */
-  syncFolder(folder: string): Promise<void>;
-  freeBytes(folder: string): Promise<number>;
+  syncDirectory(directory: string): Promise<void>;
+  freeBytes(directory: string): Promise<number>;
 }

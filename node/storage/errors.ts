@@ -43,10 +43,10 @@ export class GrantConflict extends Error {
   }
 }
 
-export class DataFolderInUse extends Error {
-  constructor(folder: string) {
-    super(`the data folder ${folder} is in use by another process: stop that one, or choose another folder`);
-    this.name = 'DataFolderInUse';
+export class DataDirectoryInUse extends Error {
+  constructor(directory: string) {
+    super(`the data folder ${directory} is in use by another process: stop that one, or choose another folder`);
+    this.name = 'DataDirectoryInUse';
   }
 }
 

@@ -16,13 +16,13 @@ const NAME = /^\w[\w.-]*$/;
 /** The pieces of these files, one a page, from the first whose key is not before `first`. */
 export async function* piecesOf(
   disk: Disk,
-  folder: string,
+  directory: string,
   files: readonly StateFile[],
   first: Buffer,
 ): AsyncGenerator<Row[], void, undefined> {
   let number = 0;
   for (const { name, sizeBytes } of files) {
-    const file = await disk.open(join(folder, name), 'read');
+    const file = await disk.open(join(directory, name), 'read');
     try {
       for (let position = 0; position < sizeBytes; position += PIECE_BYTES) {
         const key = Buffer.concat([Buffer.alloc(NUMBER_BYTES), Buffer.from(name)]);
@@ -39,14 +39,14 @@ export async function* piecesOf(
 /** Makes files of pieces, which come in order. */
 export class PieceWriter {
   readonly #disk: Disk;
-  readonly #folder: string;
+  readonly #directory: string;
   #open: { readonly name: string; readonly file: DiskFile; sizeBytes: number } | null = null;
   /** The file before is synced while the next one arrives: the sender would otherwise wait for the disk after each. */
   #earlierSynced: Promise<void> = Promise.resolve();
 
-  constructor(disk: Disk, folder: string) {
+  constructor(disk: Disk, directory: string) {
     this.#disk = disk;
-    this.#folder = folder;
+    this.#directory = directory;
   }
 
   async write({ key, value }: Row): Promise<void> {
@@ -54,7 +54,7 @@ export class PieceWriter {
     if (this.#open?.name !== name) {
       if (!NAME.test(name)) throw new SnapshotDamaged(`the snapshot has a file of the name ${JSON.stringify(name)}`);
       await this.#endFile();
-      this.#open = { name, file: await this.#disk.open(join(this.#folder, name), 'create'), sizeBytes: 0 };
+      this.#open = { name, file: await this.#disk.open(join(this.#directory, name), 'create'), sizeBytes: 0 };
     }
     const open = this.#open;
     await open.file.write([value], open.sizeBytes);
@@ -65,7 +65,7 @@ export class PieceWriter {
   async finish(): Promise<void> {
     await this.#endFile();
     await this.#earlierSynced;
-    await this.#disk.syncFolder(this.#folder);
+    await this.#disk.syncDirectory(this.#directory);
   }
 
   /** Lets go of the files, whatever has become of them. */

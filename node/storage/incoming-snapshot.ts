@@ -4,7 +4,7 @@ import type { EngineReader, Row } from '../store/engine.ts';
 import type { Membership } from '../store/types.ts';
 import { SnapshotDamaged } from './errors.ts';
 import { afterChunk, CHAIN_BEGIN, type ChainPosition, type ChunkContent, decodeChunk } from './snapshot-format.ts';
-import type { StagedState } from './state-folders.ts';
+import type { StagedState } from './state-directories.ts';
 import type { IncomingSnapshot, SnapshotHeader } from './types.ts';
 
 /** What a state's own rows say that it stands for. */

@@ -17,18 +17,18 @@ const rest: ReclaimOptions = { spareBytes: async () => Number.POSITIVE_INFINITY,
 
 /** An engine with 20 MiB of rows, of which all but the first `kept` are deleted. */
 async function start(t: TestContext, kept: number): Promise<{ engine: Engine; diskBytes: () => number }> {
-  const folder = await mkdtemp(join(tmpdir(), 'reclaim-'));
-  const engine = await openRocksDbEngine(folder);
+  const directory = await mkdtemp(join(tmpdir(), 'reclaim-'));
+  const engine = await openRocksDbEngine(directory);
   t.after(async () => {
     await engine.close();
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   });
   for (let at = 0; at < ROWS; at++)
     await engine.write([{ kind: 'Put', key: keyOf(at), value: randomBytes(0.1 * MIB) }]);
   await engine.flush();
   for (let at = kept; at < ROWS; at++) await engine.write([{ kind: 'Delete', key: keyOf(at) }]);
-  const tables = (): string[] => readdirSync(folder).filter((name) => name.endsWith('.sst'));
-  return { engine, diskBytes: () => tables().reduce((bytes, name) => bytes + statSync(join(folder, name)).size, 0) };
+  const tables = (): string[] => readdirSync(directory).filter((name) => name.endsWith('.sst'));
+  return { engine, diskBytes: () => tables().reduce((bytes, name) => bytes + statSync(join(directory, name)).size, 0) };
 }
 
 test('what deleted rows took is free again, and what is left is there', async (t) => {

@@ -31,8 +31,8 @@ export function decodeRecord(file: string, bytes: Buffer, format: number): unkno
 }
 
 /** Writes the record, which is durable when this resolves. */
-export async function writeRecordFile(disk: Disk, folder: string, name: string, bytes: Buffer): Promise<void> {
-  const temporary = join(folder, temporaryName(name));
+export async function writeRecordFile(disk: Disk, directory: string, name: string, bytes: Buffer): Promise<void> {
+  const temporary = join(directory, temporaryName(name));
   const file = await disk.open(temporary, 'create').catch(async (error: NodeJS.ErrnoException) => {
     if (error.code !== 'EEXIST') throw error;
     await disk.remove(temporary);
@@ -44,8 +44,8 @@ export async function writeRecordFile(disk: Disk, folder: string, name: string, 
   } finally {
     await file.close();
   }
-  await disk.rename(temporary, join(folder, name));
-  await disk.syncFolder(folder);
+  await disk.rename(temporary, join(directory, name));
+  await disk.syncDirectory(directory);
 }
 
 /** Name of the file that a crash in `writeRecordFile` leaves behind; the next write of the same record replaces it. */

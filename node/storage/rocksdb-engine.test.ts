@@ -24,11 +24,11 @@ import { type EngineProcess, startEngineProcess } from './testing/engine-process
 engineConformance({ name: 'RocksDB', create: inThisProcess, createToCrash: inAnother, runs: 20, crashRuns: 4 });
 
 async function inThisProcess(): Promise<EngineHarness> {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-rocksdb-'));
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-rocksdb-'));
   return {
-    open: () => openRocksDbEngine(folder),
+    open: () => openRocksDbEngine(directory),
     crash: () => assert.fail('this process is needed'),
-    dispose: () => rm(folder, { recursive: true }),
+    dispose: () => rm(directory, { recursive: true }),
   };
 }
 
@@ -37,7 +37,7 @@ async function inThisProcess(): Promise<EngineHarness> {
  * flipped.
  */
 async function inAnother(): Promise<EngineHarness> {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-rocksdb-'));
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-rocksdb-'));
   let running: EngineProcess | null = null;
   const kill = async (): Promise<void> => {
     if (running === null || running.child.exitCode !== null || running.child.signalCode !== null) return;
@@ -46,25 +46,25 @@ async function inAnother(): Promise<EngineHarness> {
   };
   return {
     open: async () => {
-      running = await startEngineProcess(folder);
+      running = await startEngineProcess(directory);
       return running.engine;
     },
     crash: async (random) => {
       await kill();
-      if (random() < 0.7) spoilOneLog(folder, random);
+      if (random() < 0.7) spoilOneLog(directory, random);
     },
     dispose: async () => {
       await kill();
-      await rm(folder, { recursive: true });
+      await rm(directory, { recursive: true });
     },
   };
 }
 
-function spoilOneLog(folder: string, random: () => number): void {
-  const logs = readdirSync(folder).filter((name) => name.endsWith('.log'));
+function spoilOneLog(directory: string, random: () => number): void {
+  const logs = readdirSync(directory).filter((name) => name.endsWith('.log'));
   const name = logs[Math.floor(random() * logs.length)];
   if (name === undefined) return;
-  const path = join(folder, name);
+  const path = join(directory, name);
   const content = readFileSync(path);
   if (content.length === 0) return;
   const position = Math.floor(random() * content.length);
@@ -75,35 +75,35 @@ function spoilOneLog(folder: string, random: () => number): void {
   }
 }
 
-async function withEngine(run: (engine: Engine, folder: string) => Promise<void>): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-rocksdb-'));
+async function withEngine(run: (engine: Engine, directory: string) => Promise<void>): Promise<void> {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-rocksdb-'));
   try {
-    await run(await openRocksDbEngine(folder), folder);
+    await run(await openRocksDbEngine(directory), directory);
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }
 
 test('files that are damaged, shortened or missing are told as damage', async () => {
-  const find = (folder: string, pattern: RegExp): string =>
-    join(folder, readdirSync(folder).find((name) => pattern.test(name))!);
-  const damages: readonly ((folder: string) => void)[] = [
-    (folder) => writeFileSync(find(folder, /sst$/), readFileSync(find(folder, /sst$/)).fill(0x55, 0, 20_000)),
-    (folder) => truncateSync(find(folder, /sst$/), 100),
-    (folder) => unlinkSync(find(folder, /sst$/)),
-    (folder) => truncateSync(find(folder, /^MANIFEST/), 30),
-    (folder) => unlinkSync(find(folder, /^MANIFEST/)),
-    (folder) => writeFileSync(find(folder, /^CURRENT/), 'nonsense'),
+  const find = (directory: string, pattern: RegExp): string =>
+    join(directory, readdirSync(directory).find((name) => pattern.test(name))!);
+  const damages: readonly ((directory: string) => void)[] = [
+    (directory) => writeFileSync(find(directory, /sst$/), readFileSync(find(directory, /sst$/)).fill(0x55, 0, 20_000)),
+    (directory) => truncateSync(find(directory, /sst$/), 100),
+    (directory) => unlinkSync(find(directory, /sst$/)),
+    (directory) => truncateSync(find(directory, /^MANIFEST/), 30),
+    (directory) => unlinkSync(find(directory, /^MANIFEST/)),
+    (directory) => writeFileSync(find(directory, /^CURRENT/), 'nonsense'),
   ];
   for (const damage of damages) {
-    await withEngine(async (engine, folder) => {
+    await withEngine(async (engine, directory) => {
       const put = (at: number) => ({ kind: 'Put' as const, key: Buffer.from(`k${at}`), value: Buffer.alloc(500, at) });
       await engine.write(Array.from({ length: 100 }, (_, at) => put(at)));
       await engine.flush();
       await engine.close();
-      damage(folder);
+      damage(directory);
       await assert.rejects(async () => {
-        const again = await openRocksDbEngine(folder);
+        const again = await openRocksDbEngine(directory);
         try {
           await again.scan({ from: Buffer.from('k'), to: Buffer.from('l') }, { limit: 1000 });
         } finally {
@@ -117,8 +117,8 @@ test('files that are damaged, shortened or missing are told as damage', async ()
 test('a state whose older unflushed batches were lost and whose newer ones were not has no hole', async () => {
   const key = (at: number): Buffer => Buffer.from(`k${String(at).padStart(4, '0')}`);
   const applied = Buffer.from('applied');
-  await withEngine(async (engine, folder) => {
-    const crashed = `${folder}-crashed`;
+  await withEngine(async (engine, directory) => {
+    const crashed = `${directory}-crashed`;
     const write = (at: number) =>
       engine.write([
         { kind: 'Put', key: key(at), value: Buffer.alloc(256 * 1024, 1) },
@@ -129,7 +129,7 @@ test('a state whose older unflushed batches were lost and whose newer ones were 
       for (; last < 3; last++) await write(last);
       await engine.flush();
       // There are two logs only while a write buffer is being flushed.
-      while (!copyWithTwoLogs(folder, crashed)) await write(last++);
+      while (!copyWithTwoLogs(directory, crashed)) await write(last++);
       const again = await openRocksDbEngine(crashed);
       const found = Number(await again.get(applied));
       assert.ok(found >= 2, `what was flushed is there: ${found}`);
@@ -150,15 +150,17 @@ test('a state whose older unflushed batches were lost and whose newer ones were 
  * Copies the folder as a loss of power may leave it, with the newer log on disk and nothing of the older. False when
  * there is only one log.
  */
-function copyWithTwoLogs(folder: string, to: string): boolean {
-  const logs = readdirSync(folder).filter((name) => name.endsWith('.log'));
-  if (logs.length < 2 || statSync(join(folder, logs.sort().at(-1)!)).size === 0) return false;
+function copyWithTwoLogs(directory: string, to: string): boolean {
+  const logs = readdirSync(directory).filter((name) => name.endsWith('.log'));
+  if (logs.length < 2 || statSync(join(directory, logs.sort().at(-1)!)).size === 0) return false;
   rmSync(to, { recursive: true, force: true });
   mkdirSync(to);
   // The manifest is copied first: it must not tell of a flush that ended while the logs were copied.
-  const names = readdirSync(folder).sort((a, b) => Number(b.startsWith('MANIFEST')) - Number(a.startsWith('MANIFEST')));
+  const names = readdirSync(directory).sort(
+    (a, b) => Number(b.startsWith('MANIFEST')) - Number(a.startsWith('MANIFEST')),
+  );
   try {
-    for (const name of names) copyFileSync(join(folder, name), join(to, name));
+    for (const name of names) copyFileSync(join(directory, name), join(to, name));
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return false;
     throw error;
@@ -168,9 +170,9 @@ function copyWithTwoLogs(folder: string, to: string): boolean {
 }
 
 test('the engine of another process is not opened, and that is not taken for damage', async () => {
-  await withEngine(async (engine, folder) => {
+  await withEngine(async (engine, directory) => {
     await assert.rejects(
-      startEngineProcess(folder),
+      startEngineProcess(directory),
       (error: Error) => /lock/i.test(error.message) && !/damaged/.test(error.message),
     );
     await engine.close();

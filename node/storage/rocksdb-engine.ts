@@ -51,11 +51,11 @@ const ROWS_PER_BOUNDED_TRIP = 32;
  *
  * @throws DataDamaged when RocksDB finds that files are not what it wrote
  */
-export async function openRocksDbEngine(folder: string): Promise<Engine> {
-  await forgetUnflushed(folder);
-  const db = new RocksDB(folder, OPTIONS);
-  await named(folder, db.ready());
-  return new RocksDbEngine(folder, db);
+export async function openRocksDbEngine(directory: string): Promise<Engine> {
+  await forgetUnflushed(directory);
+  const db = new RocksDB(directory, OPTIONS);
+  await named(directory, db.ready());
+  return new RocksDbEngine(directory, db);
 }
 
 /**
@@ -63,25 +63,25 @@ export async function openRocksDbEngine(folder: string): Promise<Engine> {
  * loss of power the newer one may be there without the older: RocksDB would take the later batches and the applied index in
  * them, notice nothing, and lack keys that nobody replays. The tables hold all batches up to a flush, and nothing after it.
  */
-async function forgetUnflushed(folder: string): Promise<void> {
-  const names = await systemDisk.list(folder).catch((error: NodeJS.ErrnoException) => {
+async function forgetUnflushed(directory: string): Promise<void> {
+  const names = await systemDisk.list(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [];
     throw error;
   });
   const logs = names.filter((name) => /^\d+\.log$/.test(name));
-  for (const name of logs) await systemDisk.remove(join(folder, name));
+  for (const name of logs) await systemDisk.remove(join(directory, name));
   // A log that came back after the next loss of power would be read as the end of what is written from now on.
-  if (logs.length > 0) await systemDisk.syncFolder(folder);
+  if (logs.length > 0) await systemDisk.syncDirectory(directory);
 }
 
 export class RocksDbReader implements EngineReader {
-  protected readonly folder: string;
+  protected readonly directory: string;
   protected readonly db: RocksDB;
   /** The iterators of walks that are under way. RocksDB closes only once there are none. */
   readonly #walks = new Set<RowIterator>();
 
-  constructor(folder: string, db: RocksDB) {
-    this.folder = folder;
+  constructor(directory: string, db: RocksDB) {
+    this.directory = directory;
     this.db = db;
   }
 
@@ -94,7 +94,7 @@ export class RocksDbReader implements EngineReader {
     const batch = this.db.read({ capacity: keys.length, autoDestroy: true });
     const values = keys.map((key) => batch.get(key));
     batch.tryFlush();
-    return named(this.folder, Promise.all(values));
+    return named(this.directory, Promise.all(values));
   }
 
   async scan({ from, to }: KeyRange, options: ScanOptions): Promise<Row[]> {
@@ -104,7 +104,7 @@ export class RocksDbReader implements EngineReader {
     // Asking for one row more than the limit tells the binding that a trip with `limit` rows was the last one.
     const capacity = Math.min(limit + 1, perTrip);
     const iterator = this.db.iterator({ gte: from, lt: to }, { reverse, values: !keysOnly, limit, capacity });
-    return named(this.folder, takePage(iterator, maxBytes ?? Number.POSITIVE_INFINITY));
+    return named(this.directory, takePage(iterator, maxBytes ?? Number.POSITIVE_INFINITY));
   }
 
   async *pages({ from, to }: KeyRange, options: PageOptions): AsyncGenerator<Row[], void, undefined> {
@@ -115,7 +115,7 @@ export class RocksDbReader implements EngineReader {
     this.#walks.add(rows);
     try {
       for (;;) {
-        const page = await named(this.folder, rows.page(pageRows, pageBytes ?? Number.POSITIVE_INFINITY));
+        const page = await named(this.directory, rows.page(pageRows, pageBytes ?? Number.POSITIVE_INFINITY));
         if (page.length === 0) return;
         yield page;
       }
@@ -139,8 +139,8 @@ class RocksDbSnapshot extends RocksDbReader implements EngineSnapshot {
   readonly #open: Set<RocksDbSnapshot>;
 
   /** @param open the snapshots that are open, this one among them until it is closed */
-  constructor(folder: string, db: RocksDB, open: Set<RocksDbSnapshot>) {
-    super(folder, db);
+  constructor(directory: string, db: RocksDB, open: Set<RocksDbSnapshot>) {
+    super(directory, db);
     this.#open = open;
     open.add(this);
   }
@@ -162,19 +162,19 @@ class RocksDbEngine extends RocksDbReader implements Engine {
       else if (operation.kind === 'Delete') batch.tryDelete(operation.key);
       else if (Buffer.compare(operation.from, operation.to) < 0) batch.tryDeleteRange(operation.from, operation.to);
     }
-    await named(this.folder, batch.flush());
+    await named(this.directory, batch.flush());
   }
 
   snapshot(): EngineSnapshot {
-    return new RocksDbSnapshot(this.folder, this.db.snapshot(), this.#snapshots);
+    return new RocksDbSnapshot(this.directory, this.db.snapshot(), this.#snapshots);
   }
 
   flush(): Promise<void> {
-    return named(this.folder, this.db.flush());
+    return named(this.directory, this.db.flush());
   }
 
   reclaim(options: ReclaimOptions): Promise<number> {
-    return named(this.folder, reclaimSpace(this.db, this, options));
+    return named(this.directory, reclaimSpace(this.db, this, options));
   }
 
   async sizeBytes(): Promise<number> {
@@ -213,14 +213,15 @@ const EMPTY = Buffer.alloc(0);
  * in words. What another try could read, or what a full disk or a missing right explains, is no damage: it must not
  * cost a member its data.
  */
-async function named<T>(folder: string, outcome: Promise<T>): Promise<T> {
+async function named<T>(directory: string, outcome: Promise<T>): Promise<T> {
   try {
     return await outcome;
   } catch (error) {
     if (error instanceof MergesStopped) throw error;
     const message = reasonOf(error as Error);
-    if (DAMAGE.test(message) && !NO_DAMAGE.test(message)) throw new DataDamaged(folder, 0, message, { cause: error });
-    throw new Error(`RocksDB in ${folder}: ${message}`, { cause: error });
+    if (DAMAGE.test(message) && !NO_DAMAGE.test(message))
+      throw new DataDamaged(directory, 0, message, { cause: error });
+    throw new Error(`RocksDB in ${directory}: ${message}`, { cause: error });
   }
 }
 

@@ -42,9 +42,9 @@ export const rocksDbFiles: EngineFiles = {
    * checksum, and writes nothing. That takes a twentieth of what it takes to read the rows across the binding. Merges that were
    * due at the sender begin as the copy is opened, though, and do write: the binding cannot turn them off.
    */
-  async check(folder, scratch) {
+  async check(directory, scratch) {
     try {
-      await linkState(folder, scratch);
+      await linkState(directory, scratch);
       const db = new RocksDB(scratch, SPARING);
       await db.ready();
       try {
@@ -90,6 +90,6 @@ function tablesIn(levels: string): string[] {
   return [...levels.matchAll(/^ (\d+):\d+\[/gm)].map(([, number]) => `${number!.padStart(6, '0')}.sst`);
 }
 
-async function fileIn(folder: string, name: string): Promise<StateFile> {
-  return { name, sizeBytes: (await stat(join(folder, name))).size };
+async function fileIn(directory: string, name: string): Promise<StateFile> {
+  return { name, sizeBytes: (await stat(join(directory, name))).size };
 }

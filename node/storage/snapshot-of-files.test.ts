@@ -6,15 +6,15 @@ import { type TestContext, test } from 'node:test';
 import RocksDB from 'rocksdb-native';
 import type { Engine, EngineReader, Row } from '../store/engine.ts';
 import { allRows } from './all-rows.ts';
-import { openDataFolder } from './data-folder.ts';
+import { openDataDirectory } from './data-directory.ts';
 import type { Disk } from './disk.ts';
 import { SnapshotDamaged } from './errors.ts';
 import { openRocksDbEngine } from './rocksdb-engine.ts';
 import { rocksDbFiles } from './rocksdb-files.ts';
 import { chunksOf } from './snapshot-source.ts';
-import { stateFoldersAmong } from './state-folders.ts';
+import { stateDirectoriesAmong } from './state-directories.ts';
 import { systemDisk } from './system-disk.ts';
-import type { DataFolder, IncomingSnapshot, SnapshotHeader, SnapshotToSend } from './types.ts';
+import type { DataDirectory, IncomingSnapshot, SnapshotHeader, SnapshotToSend } from './types.ts';
 
 const INCARNATION = '0123456789abcdef0123456789abcdef';
 const CLUSTER = '00000000000000aa';
@@ -23,7 +23,7 @@ const INDEX_ROW = Buffer.from('m');
 const ALL_SPACE = { spareBytes: async () => Number.POSITIVE_INFINITY, mayGoOn: async () => true };
 const ROOMY: Disk = { ...systemDisk, freeBytes: async () => 2 ** 40 };
 
-type Place = { readonly path: string; readonly folder: DataFolder };
+type Place = { readonly path: string; readonly directory: DataDirectory };
 
 async function headerOf(state: EngineReader): Promise<SnapshotHeader> {
   const index = Number(await state.get(INDEX_ROW));
@@ -40,9 +40,9 @@ function apply(engine: Engine, index: number, valueBytes: number): Promise<void>
 
 async function emptyPlace(t: TestContext, disk: Disk): Promise<Place> {
   const path = await mkdtemp(join(tmpdir(), 'quorate-files-'));
-  const folder = await openDataFolder({
+  const directory = await openDataDirectory({
     disk,
-    folder: path,
+    directory: path,
     openEngine: openRocksDbEngine,
     engineFiles: rocksDbFiles,
     initializeState: (engine) => apply(engine, 1, 10),
@@ -51,34 +51,34 @@ async function emptyPlace(t: TestContext, disk: Disk): Promise<Place> {
     maxLogArchiveBytes: 0,
   });
   t.after(async () => {
-    await folder.close();
+    await directory.close();
     await rm(path, { recursive: true });
   });
-  return { path, folder };
+  return { path, directory };
 }
 
 /** A member that has applied 30 entries: some lie in the lowest level, some in the highest, and some are not flushed. */
 async function leaderPlace(t: TestContext, disk: Disk = ROOMY): Promise<Place & { readonly engine: Engine }> {
-  const { path, folder } = await emptyPlace(t, disk);
+  const { path, directory } = await emptyPlace(t, disk);
   const founders = [{ id: 1, name: 'a', peerAddress: 'a:1', incarnation: INCARNATION }];
-  await folder.acceptFounding({ clusterId: CLUSTER, founders, snapshotPath: null }, 1);
-  const engine = folder.engine!;
+  await directory.acceptFounding({ clusterId: CLUSTER, founders, snapshotPath: null }, 1);
+  const engine = directory.engine!;
   for (let index = 2; index <= 30; index++) {
     await apply(engine, index, 70_000);
     if (index === 20) await engine.reclaim(ALL_SPACE);
     if (index === 25) await engine.flush();
   }
-  return { path, folder, engine };
+  return { path, directory, engine };
 }
 
 async function joinerPlace(t: TestContext, disk: Disk = ROOMY): Promise<Place> {
   const place = await emptyPlace(t, disk);
-  await place.folder.acceptJoin({ clusterId: CLUSTER, memberId: 2, incarnation: INCARNATION, peers: [] });
+  await place.directory.acceptJoin({ clusterId: CLUSTER, memberId: 2, incarnation: INCARNATION, peers: [] });
   return place;
 }
 
-async function receive(folder: DataFolder, source: Omit<SnapshotToSend, 'close'>): Promise<IncomingSnapshot> {
-  const incoming = await folder.startSnapshot(source.id, source.header);
+async function receive(directory: DataDirectory, source: Omit<SnapshotToSend, 'close'>): Promise<IncomingSnapshot> {
+  const incoming = await directory.startSnapshot(source.id, source.header);
   for await (const chunk of source.chunks(0)) await incoming.write(chunk);
   await incoming.finish();
   return incoming;
@@ -98,18 +98,18 @@ async function rowsOf(engine: Engine): Promise<Row[]> {
 }
 
 async function statesIn({ path }: Place): Promise<string[]> {
-  return stateFoldersAmong(await readdir(path));
+  return stateDirectoriesAmong(await readdir(path));
 }
 
 test('files bring the rows of their moment, whatever is merged meanwhile and wherever the transfer breaks', async (t) => {
   const [leader, joiner] = [await leaderPlace(t), await joinerPlace(t)];
   const expected = await rowsOf(leader.engine);
-  const source = (await leader.folder.openSnapshotOfFiles(headerOf))!;
+  const source = (await leader.directory.openSnapshotOfFiles(headerOf))!;
   assert.equal(source.header.index, 30);
   await leader.engine.write([{ kind: 'DeleteRange', from: Buffer.from('k'), to: Buffer.from('l') }]);
   await leader.engine.reclaim(ALL_SPACE);
 
-  const incoming = await joiner.folder.startSnapshot(source.id, source.header);
+  const incoming = await joiner.directory.startSnapshot(source.id, source.header);
   const { length } = await collected(source.chunks(0));
   assert.ok(length > 4);
   while (incoming.chunkCount < length) {
@@ -119,7 +119,7 @@ test('files bring the rows of their moment, whatever is merged meanwhile and whe
     }
   }
   await incoming.finish();
-  const engine = await joiner.folder.installSnapshot(incoming, { term: 1, vote: 0, commit: 30 });
+  const engine = await joiner.directory.installSnapshot(incoming, { term: 1, vote: 0, commit: 30 });
   await source.close();
   assert.deepEqual(await rowsOf(engine), expected);
   assert.deepEqual([await statesIn(leader), await statesIn(joiner)], [['state-1'], ['state-1']]);
@@ -140,16 +140,16 @@ test('files that are kept amid writes, flushes and merges hold exactly what thei
     for (let round = 0; round < 5; round++) {
       const before = applied;
       // A table may come and go while the links are made. The answer must then be an error, never a state that lacks it.
-      const source = await leader.folder.openSnapshotOfFiles(headerOf).catch((error: Error) => {
+      const source = await leader.directory.openSnapshotOfFiles(headerOf).catch((error: Error) => {
         assert.match(error.message, /no such file/i);
         return null;
       });
       if (source === null) continue;
       const { index } = source.header;
       assert.ok(index >= before);
-      if (index > (joiner.folder.engine === null ? 0 : (await headerOf(joiner.folder.engine)).index)) {
+      if (index > (joiner.directory.engine === null ? 0 : (await headerOf(joiner.directory.engine)).index)) {
         const hardState = { term: 1, vote: 0, commit: index };
-        const engine = await joiner.folder.installSnapshot(await receive(joiner.folder, source), hardState);
+        const engine = await joiner.directory.installSnapshot(await receive(joiner.directory, source), hardState);
         assert.equal((await rowsOf(engine)).length, index + 1);
       }
       await source.close();
@@ -158,31 +158,31 @@ test('files that are kept amid writes, flushes and merges hold exactly what thei
     isWriting = false;
     await writing;
   }
-  assert.notEqual(joiner.folder.engine, null);
+  assert.notEqual(joiner.directory.engine, null);
   assert.equal((await rowsOf(leader.engine)).length, applied + 1);
 });
 
 test('a bit that has flipped in any table of the sender is not handed on', async (t) => {
   const [leader, joiner] = [await leaderPlace(t), await joinerPlace(t)];
-  const source = (await leader.folder.openSnapshotOfFiles(headerOf))!;
+  const source = (await leader.directory.openSnapshotOfFiles(headerOf))!;
   const kept = join(leader.path, 'state-2');
   const tables = (await readdir(kept)).filter((name) => name.endsWith('.sst'));
   assert.equal(tables.length, 3);
   for (const table of tables) {
     await flipBitAmid(join(kept, table));
-    await assert.rejects(receive(joiner.folder, source), { name: 'SnapshotDamaged', message: /checksum mismatch/ });
+    await assert.rejects(receive(joiner.directory, source), { name: 'SnapshotDamaged', message: /checksum mismatch/ });
     assert.deepEqual(await statesIn(joiner), []);
     await flipBitAmid(join(kept, table));
   }
-  await receive(joiner.folder, source);
+  await receive(joiner.directory, source);
 });
 
 test('damage that a merge has met first is named, though the binding only says that a write failed', async (t) => {
   const [leader, joiner] = [await leaderPlace(t), await joinerPlace(t)];
-  const source = (await leader.folder.openSnapshotOfFiles(headerOf))!;
+  const source = (await leader.directory.openSnapshotOfFiles(headerOf))!;
   const refusal = new Error('Batch was not applied', { cause: new Error('block checksum mismatch') });
   t.mock.method(RocksDB.prototype, 'deleteRange', () => Promise.reject(refusal));
-  await assert.rejects(receive(joiner.folder, source), { name: 'SnapshotDamaged', message: /checksum mismatch/ });
+  await assert.rejects(receive(joiner.directory, source), { name: 'SnapshotDamaged', message: /checksum mismatch/ });
 });
 
 async function flipBitAmid(path: string): Promise<void> {
@@ -194,7 +194,7 @@ async function flipBitAmid(path: string): Promise<void> {
 
 test('files that lack a table, or have a name that leads elsewhere, are refused', async (t) => {
   const [leader, joiner] = [await leaderPlace(t), await joinerPlace(t)];
-  const { id, header } = (await leader.folder.openSnapshotOfFiles(headerOf))!;
+  const { id, header } = (await leader.directory.openSnapshotOfFiles(headerOf))!;
   const kept = join(leader.path, 'state-2');
   const sent = async (names: readonly string[], prefix = ''): Promise<IncomingSnapshot> => {
     const rows: Row[] = [];
@@ -202,7 +202,7 @@ test('files that lack a table, or have a name that leads elsewhere, are refused'
       await using file = await open(join(kept, name));
       rows.push({ key: Buffer.from(`0000${prefix}${name}`), value: await file.readFile() });
     }
-    return receive(joiner.folder, { id, header, chunks: () => chunksOf(header, [rows]) });
+    return receive(joiner.directory, { id, header, chunks: () => chunksOf(header, [rows]) });
   };
   const names = (await readdir(kept)).sort();
   for (const lacking of names) await assert.rejects(sent(names.filter((name) => name !== lacking)), SnapshotDamaged);
@@ -214,20 +214,20 @@ test('files that lack a table, or have a name that leads elsewhere, are refused'
 test('no files are kept where the disk could not hold them twice, or where they get no header', async (t) => {
   let freeBytes = 2 ** 29;
   const leader = await leaderPlace(t, { ...systemDisk, freeBytes: async () => freeBytes });
-  assert.equal(await leader.folder.openSnapshotOfFiles(headerOf), null);
+  assert.equal(await leader.directory.openSnapshotOfFiles(headerOf), null);
   freeBytes = 2 ** 30;
-  assert.equal(await leader.folder.openSnapshotOfFiles(async () => null), null);
-  await assert.rejects(leader.folder.openSnapshotOfFiles(() => Promise.reject(new Error('unreadable'))));
+  assert.equal(await leader.directory.openSnapshotOfFiles(async () => null), null);
+  await assert.rejects(leader.directory.openSnapshotOfFiles(() => Promise.reject(new Error('unreadable'))));
   assert.deepEqual(await statesIn(leader), ['state-1']);
 });
 
 test('files that could fill the disk, with what is merged of them during their check, are refused before any is written', async (t) => {
   const leader = await leaderPlace(t);
-  const source = (await leader.folder.openSnapshotOfFiles(headerOf))!;
+  const source = (await leader.directory.openSnapshotOfFiles(headerOf))!;
   let freeBytes = 2 ** 29 + 2 * source.header.filesBytes! - 1;
   const joiner = await joinerPlace(t, { ...systemDisk, freeBytes: async () => freeBytes });
-  await assert.rejects(receive(joiner.folder, source), /too little room/);
+  await assert.rejects(receive(joiner.directory, source), /too little room/);
   assert.deepEqual(await statesIn(joiner), []);
   freeBytes += 1;
-  await receive(joiner.folder, source);
+  await receive(joiner.directory, source);
 });

@@ -7,10 +7,10 @@ import type { Disk } from './disk.ts';
 import { PieceWriter, piecesOf } from './file-pieces.ts';
 import type { ArrivingState } from './incoming-snapshot.ts';
 import { RowChunks } from './snapshot-source.ts';
-import type { StagedState, StateFolders } from './state-folders.ts';
+import type { StagedState, StateDirectories } from './state-directories.ts';
 import type { EngineFiles, SnapshotHeader, SnapshotToSend } from './types.ts';
 
-export type FilesPlace = { readonly disk: Disk; readonly states: StateFolders; readonly engineFiles: EngineFiles };
+export type FilesPlace = { readonly disk: Disk; readonly states: StateDirectories; readonly engineFiles: EngineFiles };
 
 /** What stays free for the log and for merges, and keeps a member above its default limit for writes. */
 const SPARED_BYTES = 512 * 1024 * 1024;
@@ -26,7 +26,7 @@ export function hasRoomBesideFiles(freeBytes: number, filesBytes: number): boole
 /**
  * Keeps what the engine in the state folder `current` has flushed, until the snapshot is closed.
  *
- * @param headerOf see `DataFolder.openSnapshotOfFiles`
+ * @param headerOf see `DataDirectory.openSnapshotOfFiles`
  */
 export async function keepFiles(
   { disk, states, engineFiles }: FilesPlace,
@@ -53,8 +53,8 @@ export async function keepFiles(
 }
 
 export async function receiveFiles({ disk, states, engineFiles }: FilesPlace): Promise<ArrivingState> {
-  const stateFolder = await states.make();
-  const path = states.pathOf(stateFolder);
+  const stateDirectory = await states.make();
+  const path = states.pathOf(stateDirectory);
   const writer = new PieceWriter(disk, path);
   let staged: StagedState | null = null;
   const close = (): Promise<void> => staged?.engine.close() ?? writer.close();
@@ -71,13 +71,13 @@ export async function receiveFiles({ disk, states, engineFiles }: FilesPlace): P
       } finally {
         await states.remove([scratch]);
       }
-      staged = await states.stageIn(stateFolder);
+      staged = await states.stageIn(stateDirectory);
       return staged;
     },
     close,
     drop: async () => {
       await close();
-      await states.remove([stateFolder]);
+      await states.remove([stateDirectory]);
     },
   };
 }

@@ -19,12 +19,12 @@
  * States that are not current are what an unfinished grant or snapshot, or a sent or installed one, has left: removed.
  * Then the applied state must fit the log (`checkApplied`).
  */
-import type { FolderRecord } from './folder-record.ts';
+import type { DirectoryRecord } from './directory-record.ts';
 import type { LogPosition, RestoredLog } from './types.ts';
 
 export type Found = {
-  readonly record: FolderRecord | null;
-  readonly stateFolders: readonly string[];
+  readonly record: DirectoryRecord | null;
+  readonly stateDirectories: readonly string[];
   readonly hasLog: boolean;
   /** The position that the log begins after; zeros when there is no log. */
   readonly base: LogPosition;
@@ -36,15 +36,16 @@ export type StartPlan =
   | { readonly kind: 'RestartLog'; readonly remove: readonly string[] }
   | { readonly kind: 'Refuse'; readonly what: string };
 
-export function planStart({ record, stateFolders, hasLog, base }: Found): StartPlan {
+export function planStart({ record, stateDirectories, hasLog, base }: Found): StartPlan {
   if (record === null) {
-    if (!hasLog && stateFolders.length === 0) return { kind: 'DrawIncarnation' };
+    if (!hasLog && stateDirectories.length === 0) return { kind: 'DrawIncarnation' };
     return { kind: 'Refuse', what: 'it is missing, though the folder holds a log or a state' };
   }
   const { current } = record;
-  if (current === null) return { kind: 'GoOn', remove: stateFolders };
-  if (!stateFolders.includes(current.folder)) return { kind: 'Refuse', what: `its state ${current.folder} is missing` };
-  const remove = stateFolders.filter((name) => name !== current.folder);
+  if (current === null) return { kind: 'GoOn', remove: stateDirectories };
+  if (!stateDirectories.includes(current.folder))
+    return { kind: 'Refuse', what: `its state ${current.folder} is missing` };
+  const remove = stateDirectories.filter((name) => name !== current.folder);
   const began = current.position.index;
   if (!current.isLogRestarted && base.index <= began) return { kind: 'RestartLog', remove };
   if (current.isLogRestarted && base.index >= began) return { kind: 'GoOn', remove };

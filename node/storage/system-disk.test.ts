@@ -10,38 +10,38 @@ import { diskConformance } from './testing/disk-conformance.ts';
 import { FaultyDisk } from './testing/faulty-disk.ts';
 
 diskConformance('The file system', async () => {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
-  return { disk: systemDisk, folder, dispose: () => rm(folder, { recursive: true }) };
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
+  return { disk: systemDisk, directory, dispose: () => rm(directory, { recursive: true }) };
 });
 
 diskConformance('The disk of the crash tests', async () => {
   const { disk } = new FaultyDisk(Math.random).boot();
-  return { disk, folder: '/data', dispose: async () => {} };
+  return { disk, directory: '/data', dispose: async () => {} };
 });
 
 test('files are synced where file handles cannot do it, as those of Yarn', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
-  t.after(() => rm(folder, { recursive: true }));
-  const handle = await open(folder, 'r');
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const handle = await open(directory, 'r');
   await handle.close();
   const notImplemented = (): never => assert.fail('Method not implemented.');
   for (const method of ['sync', 'datasync'] as const)
     t.mock.method(Object.getPrototypeOf(handle), method, notImplemented);
-  const file = await systemDisk.open(join(folder, 'file'), 'create');
+  const file = await systemDisk.open(join(directory, 'file'), 'create');
   // Too much for the main thread, which syncs by descriptor anyway.
   await file.write([Buffer.alloc(1 << 20)], 0);
   await file.sync();
   await file.close();
-  await systemDisk.syncFolder(folder);
+  await systemDisk.syncDirectory(directory);
 });
 
 test('nobody else may read what it makes', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
-  t.after(() => rm(folder, { recursive: true }));
-  const made = join(folder, 'data/log');
-  await systemDisk.makeFolder(made);
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const made = join(directory, 'data/log');
+  await systemDisk.makeDirectory(made);
   await (await systemDisk.open(join(made, 'file'), 'create')).close();
-  for (const path of [join(folder, 'data'), made, join(made, 'file')])
+  for (const path of [join(directory, 'data'), made, join(made, 'file')])
     assert.equal((await stat(path)).mode & 0o077, 0, path);
 });
 
@@ -66,12 +66,12 @@ class TimedDisk {
   #nowMs = 0;
 }
 
-async function withFolder(run: (folder: string) => Promise<void>): Promise<void> {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
+async function withDirectory(run: (directory: string) => Promise<void>): Promise<void> {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
   try {
-    await run(folder);
+    await run(directory);
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }
 
@@ -81,9 +81,9 @@ for (const [stalled, times] of Object.entries({
   'write and sync together': { writeMs: 8, syncMs: 8 },
 })) {
   test(`a ${stalled} that held up the main thread is the last one there for long, and all is written`, () =>
-    withFolder(async (folder) => {
+    withDirectory(async (directory) => {
       const timed = new TimedDisk();
-      const file = await timed.disk.open(join(folder, 'a'), 'create');
+      const file = await timed.disk.open(join(directory, 'a'), 'create');
       const append = async (at: number): Promise<void> => {
         await file.write([Buffer.from([at])], at);
         await file.sync();
@@ -101,9 +101,9 @@ for (const [stalled, times] of Object.entries({
 }
 
 test('a stall in the first part of what grows too large for the main thread counts too', () =>
-  withFolder(async (folder) => {
+  withDirectory(async (directory) => {
     const timed = new TimedDisk();
-    const file = await timed.disk.open(join(folder, 'a'), 'create');
+    const file = await timed.disk.open(join(directory, 'a'), 'create');
     timed.writeMs = 5000;
     await file.write([Buffer.alloc(1)], 0);
     await file.write([Buffer.alloc(200_000)], 1);

@@ -30,7 +30,7 @@ const OPEN_FLAGS = { read: 'r', write: 'r+', create: 'wx+' } as const;
 
 /** Files and folders hold what clients have written: nobody but the member's own user reads them, whatever its umask allows. */
 const FILE_MODE = 0o600;
-const FOLDER_MODE = 0o700;
+const DIRECTORY_MODE = 0o700;
 
 /** @param blocking replaced only by tests of disks that stall */
 export function createSystemDisk(blocking: BlockingCalls = KERNEL): Disk {
@@ -38,21 +38,21 @@ export function createSystemDisk(blocking: BlockingCalls = KERNEL): Disk {
   const pace = new DiskPace();
   return {
     open: async (path, mode) => new SystemFile(await open(path, OPEN_FLAGS[mode], FILE_MODE), pace, blocking),
-    list: async (folder) => (await readdir(folder)).sort(),
+    list: async (directory) => (await readdir(directory)).sort(),
     rename,
     remove: unlink,
-    removeFolder: (folder) => rm(folder, { recursive: true, force: true }),
-    makeFolder: async (folder) => void (await mkdir(folder, { recursive: true, mode: FOLDER_MODE })),
-    syncFolder: async (folder) => {
-      const handle = await open(folder, 'r');
+    removeDirectory: (directory) => rm(directory, { recursive: true, force: true }),
+    makeDirectory: async (directory) => void (await mkdir(directory, { recursive: true, mode: DIRECTORY_MODE })),
+    syncDirectory: async (directory) => {
+      const handle = await open(directory, 'r');
       try {
         await syncFile(handle);
       } finally {
         await handle.close();
       }
     },
-    freeBytes: async (folder) => {
-      const { bavail, bsize } = await statfs(folder);
+    freeBytes: async (directory) => {
+      const { bavail, bsize } = await statfs(directory);
       return bavail * bsize;
     },
   };

@@ -1,6 +1,6 @@
 /**
  * A member's data folder, as the driver sees it: who this member is, the Raft log, the applied state, and snapshots
- * that are being received. The formats, and what start does with every state a crash can leave, are in data-folder.ts.
+ * that are being received. The formats, and what start does with every state a crash can leave, are in data-directory.ts.
  */
 import type { Entry, HardState } from '../raft/types.ts';
 import type { Engine, EngineReader, EngineSnapshot } from '../store/engine.ts';
@@ -149,12 +149,12 @@ export interface EngineFiles {
     read: (state: EngineReader) => Promise<T>,
   ): Promise<{ readonly files: readonly StateFile[]; readonly found: T }>;
   /**
-   * Reads all rows of the state in `folder`, which is not open and stays as it is.
+   * Reads all rows of the state in `directory`, which is not open and stays as it is.
    *
    * @param scratch an empty folder beside it
    * @throws SnapshotDamaged
    */
-  check(folder: string, scratch: string): Promise<void>;
+  check(directory: string, scratch: string): Promise<void>;
 }
 
 export type SnapshotHeader = {
@@ -171,7 +171,7 @@ export type SnapshotHeader = {
   readonly revision: number;
 };
 
-export interface DataFolder {
+export interface DataDirectory {
   readonly identity: Identity;
   readonly log: RaftLog;
   /**

@@ -4,9 +4,9 @@ import type { RaftCluster } from './types.ts';
 export type Restore = NonNullable<NonNullable<RaftCluster['spec']['bootstrap']>['restore']>;
 export type ArchiveToRestore = NonNullable<Restore['archive']>;
 
-export const restoreFolder = '/restore';
+export const restoreDirectory = '/restore';
 /** The path of a snapshot that was fetched from a URL, or converted from a volume. */
-export const fetchedSnapshot: string = `${restoreFolder}/snapshot`;
+export const fetchedSnapshot: string = `${restoreDirectory}/snapshot`;
 
 /** The container that fetches it, by `quorate snapshot fetch URL`. */
 export const fetchContainer = 'quorate-restore';
@@ -14,7 +14,7 @@ export const fetchContainer = 'quorate-restore';
 /** The field `snapshot_path` of the founding record; null for a cluster that begins empty. */
 export function snapshotPath(cluster: RaftCluster): string | null {
   const restore = cluster.spec.bootstrap?.restore;
-  if (restore?.volume !== undefined && restore.goOn !== true) return `${restoreFolder}/${restore.volume.path}`;
+  if (restore?.volume !== undefined && restore.goOn !== true) return `${restoreDirectory}/${restore.volume.path}`;
   return restore === undefined ? null : fetchedSnapshot;
 }
 

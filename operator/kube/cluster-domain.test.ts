@@ -6,10 +6,10 @@ import { test } from 'node:test';
 import { clusterDomain } from './cluster-domain.ts';
 
 test("the cluster's domain is the one that its pods search", async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-resolver-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-resolver-'));
+  t.after(() => rmSync(directory, { recursive: true }));
   const domainOf = (settings: string): Promise<string> => {
-    const file = join(folder, 'resolv.conf');
+    const file = join(directory, 'resolv.conf');
     writeFileSync(file, settings);
     return clusterDomain(file);
   };
@@ -17,5 +17,5 @@ test("the cluster's domain is the one that its pods search", async (t) => {
   assert.equal(await domainOf(pod), 'k8s.example');
   assert.equal(await domainOf('nameserver 10.96.0.10\nsearch svc.example.\n'), 'example');
   assert.equal(await domainOf('search corp.example\nnameserver 192.0.2.1\n'), 'cluster.local');
-  assert.equal(await clusterDomain(join(folder, 'none')), 'cluster.local');
+  assert.equal(await clusterDomain(join(directory, 'none')), 'cluster.local');
 });

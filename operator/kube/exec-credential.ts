@@ -34,7 +34,7 @@ export interface ExecCredential {
 
 export interface ExecSurroundings {
   /** The folder of the kubeconfig, to which a command with a slash in it is relative. */
-  readonly folder: string;
+  readonly directory: string;
   readonly cluster: ExecClusterInfo;
   readonly env: Readonly<Record<string, string | undefined>>;
   readonly isTerminal: boolean;
@@ -75,7 +75,7 @@ async function run(plugin: ExecPlugin, surroundings: ExecSurroundings): Promise<
   const info = JSON.stringify({ apiVersion, kind: 'ExecCredential', spec });
   const given = Object.fromEntries((plugin.env ?? []).map(({ name, value }) => [name, value]));
   const env = { ...surroundings.env, ...given, KUBERNETES_EXEC_INFO: info };
-  const output = await outputOf(plugin, surroundings.folder, env, isInteractive);
+  const output = await outputOf(plugin, surroundings.directory, env, isInteractive);
   let status: ExecCredential | undefined;
   try {
     status = (JSON.parse(output) as { readonly status?: ExecCredential } | null)?.status;
@@ -89,11 +89,11 @@ async function run(plugin: ExecPlugin, surroundings: ExecSurroundings): Promise<
 
 function outputOf(
   { command, args, installHint }: ExecPlugin,
-  folder: string,
+  directory: string,
   env: NodeJS.ProcessEnv,
   isInteractive: boolean,
 ): Promise<string> {
-  const program = /[/\\]/.test(command) ? path.resolve(folder, command) : command;
+  const program = /[/\\]/.test(command) ? path.resolve(directory, command) : command;
   return new Promise((resolve, reject) => {
     // What it has to say, such as where to log in, goes to the user at once.
     const child = spawn(program, [...(args ?? [])], {

@@ -7,13 +7,13 @@ import { inClusterApiServer } from './in-cluster.ts';
 import { ManualClock } from './testing/manual-clock.ts';
 
 test('a pod reads where its API server is, and its token again when it is old or was refused', async (t) => {
-  const folder = await mkdtemp(path.join(tmpdir(), 'quorate-in-cluster-'));
-  t.after(() => rm(folder, { recursive: true }));
-  const write = (name: string, content: string) => writeFile(path.join(folder, name), content);
+  const directory = await mkdtemp(path.join(tmpdir(), 'quorate-in-cluster-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const write = (name: string, content: string) => writeFile(path.join(directory, name), content);
   await Promise.all([write('token', 'one\n'), write('ca.crt', 'first'), write('namespace', 'quorate-system\n')]);
   const clock = new ManualClock();
   const env = { KUBERNETES_SERVICE_HOST: 'fd00::1', KUBERNETES_SERVICE_PORT: '443' };
-  const server = await inClusterApiServer({ clock, env, folder });
+  const server = await inClusterApiServer({ clock, env, directory });
   assert.ok(server);
   assert.equal(server.url, 'https://[fd00::1]:443');
   assert.equal(server.namespace, 'quorate-system');

@@ -6,21 +6,21 @@ import { type ApiServer, rereadToken } from './api-server.ts';
 import type { Clock } from './types.ts';
 
 /** Where the kubelet mounts the service account, and keeps its token and certificate up to date. */
-const serviceAccountFolder = '/var/run/secrets/kubernetes.io/serviceaccount';
+const serviceAccountDirectory = '/var/run/secrets/kubernetes.io/serviceaccount';
 
 export interface Surroundings {
   readonly clock: Clock;
   readonly env: Readonly<Record<string, string | undefined>>;
   /** Where token, namespace and certificate are; default: where the kubelet mounts the service account. */
-  readonly folder?: string;
+  readonly directory?: string;
 }
 
 /** Returns null outside a pod. Throws the error of `readFile` if the pod has no service account mounted. */
-export async function inClusterApiServer({ clock, env, folder }: Surroundings): Promise<ApiServer | null> {
+export async function inClusterApiServer({ clock, env, directory }: Surroundings): Promise<ApiServer | null> {
   const host = env['KUBERNETES_SERVICE_HOST'];
   const port = env['KUBERNETES_SERVICE_PORT'];
   if (!host || !port) return null;
-  const file = (name: string) => path.join(folder ?? serviceAccountFolder, name);
+  const file = (name: string) => path.join(directory ?? serviceAccountDirectory, name);
   const token = rereadToken(clock, () => readFile(file('token'), 'utf8'));
   return {
     url: `https://${isIPv6(host) ? `[${host}]` : host}:${port}`,

@@ -28,7 +28,7 @@ export interface KubeconfigUser {
   readonly exec: ExecPlugin | null;
   readonly impersonation: Impersonation;
   /** The folder of the kubeconfig that has this user. */
-  readonly folder: string;
+  readonly directory: string;
 }
 
 export interface KubeconfigContext {
@@ -49,10 +49,10 @@ type Fields = Readonly<Record<string, unknown>>;
 
 /** Paths in it are relative to its folder. @throws Error whose message names the file; its cause is the system's */
 export async function readKubeconfigFile(file: string): Promise<KubeconfigFile> {
-  const folder = path.dirname(file);
+  const directory = path.dirname(file);
   const pathIn = (fields: Fields, name: string): string | undefined => {
     const given = textIn(fields, name);
-    return given === undefined ? undefined : path.resolve(folder, given);
+    return given === undefined ? undefined : path.resolve(directory, given);
   };
   try {
     const content = ((parse(await readFile(file, 'utf8')) as unknown) ?? {}) as Fields;
@@ -84,7 +84,7 @@ export async function readKubeconfigFile(file: string): Promise<KubeconfigFile> 
         hasAuthProvider: Boolean(fields['auth-provider']),
         exec: (fields['exec'] as ExecPlugin | undefined) ?? null,
         impersonation: fields as Impersonation,
-        folder,
+        directory,
       })),
       currentContext: textIn(content, 'current-context') ?? null,
     };

@@ -6,13 +6,13 @@ import { after, before, test } from 'node:test';
 import { stringify } from 'yaml';
 import { kubeconfigApiServer, kubeconfigFiles } from './kubeconfig.ts';
 
-let folder: string;
+let directory: string;
 
 before(async () => {
-  folder = await mkdtemp(path.join(tmpdir(), 'quorate-kubeconfig-'));
+  directory = await mkdtemp(path.join(tmpdir(), 'quorate-kubeconfig-'));
 });
 
-after(() => rm(folder, { recursive: true }));
+after(() => rm(directory, { recursive: true }));
 
 interface Parts {
   readonly cluster?: object;
@@ -22,7 +22,7 @@ interface Parts {
 }
 
 async function fileWith({ cluster = {}, user = {}, current = 'dev', name = 'dev' }: Parts): Promise<string> {
-  const file = path.join(folder, `${Math.random()}.yaml`);
+  const file = path.join(directory, `${Math.random()}.yaml`);
   const content = {
     'current-context': current,
     contexts: [{ name, context: { cluster: 'c', user: 'u', namespace: 'team' } }],
@@ -34,7 +34,7 @@ async function fileWith({ cluster = {}, user = {}, current = 'dev', name = 'dev'
 }
 
 test('certificates come from the file or from beside it', async () => {
-  await writeFile(path.join(folder, 'ca.crt'), 'the CA');
+  await writeFile(path.join(directory, 'ca.crt'), 'the CA');
   const base64 = (text: string) => Buffer.from(text).toString('base64');
   const file = await fileWith({
     cluster: { 'certificate-authority': 'ca.crt', 'tls-server-name': 'kubernetes' },
@@ -75,13 +75,13 @@ test('an identity is taken on with its groups and all else that client-go sends'
 });
 
 test('a token is read from its file each time, and a context may have no user', async () => {
-  const token = path.join(folder, 'token');
+  const token = path.join(directory, 'token');
   await writeFile(token, 'first\n');
   const server = await kubeconfigApiServer({ files: [await fileWith({ user: { tokenFile: 'token', token: 'old' } })] });
   assert.deepEqual(await server.credentials(false), { authorization: 'Bearer first' });
   await writeFile(token, 'second');
   assert.deepEqual(await server.credentials(false), { authorization: 'Bearer second' });
-  const anonymous = path.join(folder, 'anonymous.yaml');
+  const anonymous = path.join(directory, 'anonymous.yaml');
   const contexts = [{ name: 'dev', context: { cluster: 'c' } }];
   const clusters = [{ name: 'c', cluster: { server: 'http://127.0.0.1:8001' } }];
   await writeFile(anonymous, stringify({ 'current-context': 'dev', contexts, clusters }));
@@ -100,7 +100,7 @@ const plugin = `
 
 function execWith(countFile: string, change: object = {}, ends = '2999-01-01T00:00:00Z'): object {
   const env = [
-    { name: 'COUNT_FILE', value: path.join(folder, countFile) },
+    { name: 'COUNT_FILE', value: path.join(directory, countFile) },
     { name: 'ENDS', value: ends },
   ];
   const apiVersion = 'client.authentication.k8s.io/v1beta1';
@@ -140,7 +140,7 @@ test('of several files the first that has a name wins, and the context can be ch
   assert.equal((await kubeconfigApiServer({ files: [one, two] })).url, 'https://one:1');
   assert.equal((await kubeconfigApiServer({ files: [two, one], context: 'one' })).url, 'https://two:2');
   assert.deepEqual(kubeconfigFiles({ HOME: '/home/me' }), ['/home/me/.kube/config']);
-  assert.equal((await kubeconfigApiServer({ files: [path.join(folder, 'absent'), two] })).url, 'https://two:2');
+  assert.equal((await kubeconfigApiServer({ files: [path.join(directory, 'absent'), two] })).url, 'https://two:2');
 });
 
 test('what is missing or not supported is said', async () => {
@@ -150,7 +150,7 @@ test('what is missing or not supported is said', async () => {
   await refused({ cluster: { 'proxy-url': 'http://proxy' } }, /proxy-url is not supported/);
   await refused({ user: { username: 'me', password: 'secret' } }, /passwords are not supported/);
   await refused({ user: { 'auth-provider': { name: 'gcp' } } }, /auth-provider is not supported; use an exec plugin/);
-  const absent = path.join(folder, 'absent');
+  const absent = path.join(directory, 'absent');
   await assert.rejects(
     kubeconfigApiServer({ files: [absent] }),
     /^Error: there is no kubeconfig at .*absent: name yours/,

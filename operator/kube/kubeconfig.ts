@@ -56,7 +56,7 @@ export async function kubeconfigApiServer({ files, context }: KubeconfigChoice):
     exec === null
       ? async () => ({})
       : execCredentials(exec, {
-          folder: user.folder,
+          directory: user.directory,
           cluster: {
             server: cluster.server,
             ...withoutAbsent({
@@ -92,7 +92,7 @@ export async function kubeconfigApiServer({ files, context }: KubeconfigChoice):
 }
 
 /** The user of a context that names none, such as one that leads to a proxy which brings credentials of its own. */
-const nobody: KubeconfigUser = { name: '', exec: null, hasAuthProvider: false, impersonation: {}, folder: '.' };
+const nobody: KubeconfigUser = { name: '', exec: null, hasAuthProvider: false, impersonation: {}, directory: '.' };
 
 /** The file comes before the text beside it, and is read each time: whoever renews the token writes it there. */
 async function tokenOf(user: KubeconfigUser, fromPlugin: () => Promise<ExecCredential>): Promise<string | undefined> {

@@ -9,9 +9,9 @@ import { httpUsers } from './http-users.ts';
 import type { Permission, UserChange } from './users.ts';
 
 test('with the token alone the operator enables authentication, keeps users, and lets everybody in again', async (t) => {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-users-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const tokenFile = join(folder, 'token');
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-users-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'secret');
   const { url, request } = await startTestEtcd(t, {}, { adminAuth: { tokenFile, certificateNames: null } });
   const users = httpUsers({ endpoints: [url], token: 'secret' });

@@ -28,10 +28,10 @@ test('labels and annotations of podTemplate reach the pods of backups, by which 
 
 test('the folder of the pod that archives the log keeps no node from being taken away', () => {
   const { archiver } = podsOf({});
-  const folder = archiver.spec?.volumes?.find(({ emptyDir }) => emptyDir !== undefined)?.name;
-  assert.equal(archiver.metadata?.annotations?.[worthless], folder);
+  const directory = archiver.spec?.volumes?.find(({ emptyDir }) => emptyDir !== undefined)?.name;
+  assert.equal(archiver.metadata?.annotations?.[worthless], directory);
   const more = podsOf({ podTemplate: { annotations: { [worthless]: 'mine' } } }).archiver;
-  assert.equal(more.metadata?.annotations?.[worthless], `mine,${folder}`);
+  assert.equal(more.metadata?.annotations?.[worthless], `mine,${directory}`);
 });
 
 test('a pod of a backup leaves a dead node soon, whatever else it tolerates', () => {

@@ -31,7 +31,7 @@ const DAY_SECONDS = 86_400;
 /** What the Job has said can be read for so long by whoever has lost it. */
 const KEPT_SECONDS = 600;
 
-const userFolder = '/etc/quorate/user';
+const userDirectory = '/etc/quorate/user';
 
 export function drillJob(cluster: RaftCluster, image: string, { name, forMs, userSecretName }: DrillRequest): Job {
   const { metadata } = cluster;
@@ -114,9 +114,9 @@ function userParts(secretName: string | null): {
   return {
     env: [
       { name: 'QUORATE_USER', valueFrom: { secretKeyRef: { name: secretName, key: 'username' } } },
-      { name: 'QUORATE_PASSWORD_FILE', value: `${userFolder}/password` },
+      { name: 'QUORATE_PASSWORD_FILE', value: `${userDirectory}/password` },
     ],
     volumes: [{ name, secret: { secretName, defaultMode: 0o440, items: [{ key: 'password', path: 'password' }] } }],
-    mounts: [{ name, mountPath: userFolder, readOnly: true }],
+    mounts: [{ name, mountPath: userDirectory, readOnly: true }],
   };
 }

@@ -184,8 +184,8 @@ test('the founders of a restored cluster get the snapshot, and nobody after that
   assert.deepEqual(fetched.initContainers?.[0]?.args?.slice(0, 2), ['snapshot', 'fetch']);
   const goingOn = podOf({ bootstrap: { restore: { url: 'https://example.com/s', goOn: true } } });
   assert.deepEqual(goingOn.initContainers?.[0]?.args?.at(-1), '--go-on');
-  const folder = fetched.volumes?.find(({ name }) => name === 'quorate-restore')?.emptyDir;
-  assert.deepEqual(folder, { sizeLimit: '1Gi' }, 'a download does not fill the disk of its node');
+  const directory = fetched.volumes?.find(({ name }) => name === 'quorate-restore')?.emptyDir;
+  assert.deepEqual(directory, { sizeLimit: '1Gi' }, 'a download does not fill the disk of its node');
   const readers = podTemplate(clusterOf({ bootstrap }), shape, 'Readers').spec;
   assert.ok(!readers?.volumes?.some(({ name }) => name === 'quorate-restore'));
 });

@@ -3,7 +3,7 @@
  * formed.
  */
 import * as names from '../api/names.ts';
-import { fetchedSnapshot, type Restore, restoreFolder, snapshotSource } from '../api/restore.ts';
+import { fetchedSnapshot, type Restore, restoreDirectory, snapshotSource } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { Shape } from '../decide/types.ts';
 import type { Pod } from '../kube/kinds.ts';
@@ -29,7 +29,7 @@ export const nothingToRestore: RestoreParts = { annotations: {}, volumes: [], mo
 const volume = 'quorate-restore';
 /** The volume of a snapshot that has to be converted before the member starts, and where it is mounted for that. */
 const sourceVolume = 'quorate-restore-source';
-const sourceFolder = '/restore-source';
+const sourceDirectory = '/restore-source';
 
 export function restoreParts(cluster: RaftCluster, { snapshotUrl }: Pick<Shape, 'snapshotUrl'>): RestoreParts {
   const restore = cluster.spec.bootstrap?.restore;
@@ -41,7 +41,7 @@ export function restoreParts(cluster: RaftCluster, { snapshotUrl }: Pick<Shape, 
     return {
       annotations,
       volumes: [{ name: volume, persistentVolumeClaim: claim }],
-      mounts: [{ name: volume, mountPath: restoreFolder, readOnly: true }],
+      mounts: [{ name: volume, mountPath: restoreDirectory, readOnly: true }],
       fetch: null,
     };
   }
@@ -52,7 +52,7 @@ export function restoreParts(cluster: RaftCluster, { snapshotUrl }: Pick<Shape, 
       { name: volume, emptyDir: { sizeLimit: cluster.spec.storage.size } },
       ...(claim === undefined ? [] : [{ name: sourceVolume, persistentVolumeClaim: claim }]),
     ],
-    mounts: [{ name: volume, mountPath: restoreFolder }],
+    mounts: [{ name: volume, mountPath: restoreDirectory }],
     fetch: fetchOf(restore, source),
   };
 }
@@ -60,8 +60,8 @@ export function restoreParts(cluster: RaftCluster, { snapshotUrl }: Pick<Shape, 
 function fetchOf({ url, volume: from, goOn }: Restore, source: string): NonNullable<RestoreParts['fetch']> {
   if (from !== undefined) {
     const path = from.path.split('/').map(encodeURIComponent).join('/');
-    const { args } = fetchFrom(`file://${sourceFolder}/${path}`, goOn);
-    return { args, mounts: [{ name: sourceVolume, mountPath: sourceFolder, readOnly: true }] };
+    const { args } = fetchFrom(`file://${sourceDirectory}/${path}`, goOn);
+    return { args, mounts: [{ name: sourceVolume, mountPath: sourceDirectory, readOnly: true }] };
   }
   return url === undefined ? fetchRestored(source) : fetchFrom(source, goOn);
 }

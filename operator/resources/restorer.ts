@@ -4,7 +4,7 @@
  */
 import { annotations, labels, ports, restorer as restorerName } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
-import { type ArchiveToRestore, archiveText, archiveToRestore, restoreFolder } from '../api/restore.ts';
+import { type ArchiveToRestore, archiveText, archiveToRestore, restoreDirectory } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { Shape } from '../decide/types.ts';
 import type { Deployment } from '../kube/kinds.ts';
@@ -27,14 +27,14 @@ export function restorer(cluster: RaftCluster, { image }: Pick<Shape, 'image'>):
       ...['backup', 'restore', `--from=${place.address}`, ...place.storeArguments, ...place.keyArguments],
       ...(archive.clusterId === undefined ? [] : [`--cluster-id=${archive.clusterId}`]),
       `--to=${targetOf(archive)}`,
-      `--out=${restoreFolder}/restored`,
+      `--out=${restoreDirectory}/restored`,
       // The port that members have for each other: what lets these through lets founders fetch from here.
       ...[`--serve=${ports.peer}`, `--token-file=${adminTokenFile}`],
     ],
-    env: [...place.env, { name: 'TMPDIR', value: restoreFolder }],
+    env: [...place.env, { name: 'TMPDIR', value: restoreDirectory }],
     envFrom: place.envFrom,
     volumes: [...place.volumes, adminTokenVolume(cluster), { name: volume, emptyDir: { sizeLimit: room(cluster) } }],
-    mounts: [...place.mounts, adminTokenMount, { name: volume, mountPath: restoreFolder }],
+    mounts: [...place.mounts, adminTokenMount, { name: volume, mountPath: restoreDirectory }],
   });
   // Two pods can come to two states, and there are two while one of them ends: founders must all have fetched from the same one.
   return onePodDeployment(cluster, restorerName(cluster.metadata.name), {

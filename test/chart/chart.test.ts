@@ -21,8 +21,8 @@ describe('the chart', { skip: withoutHelm }, () => {
 
   test('keeps the kinds on uninstall, which are else those in crds/', () => {
     const made = render().filter(({ kind }) => kind === 'CustomResourceDefinition');
-    const folder = fileURLToPath(new URL('../../crds/', import.meta.url));
-    const files = readdirSync(folder).map((file) => parse(readFileSync(`${folder}${file}`, 'utf8')) as Manifest);
+    const directory = fileURLToPath(new URL('../../crds/', import.meta.url));
+    const files = readdirSync(directory).map((file) => parse(readFileSync(`${directory}${file}`, 'utf8')) as Manifest);
     assert.equal(made.length, files.length);
     for (const { metadata: original, ...expected } of files) {
       const { metadata, ...content } = made.find(({ metadata: { name } }) => name === original.name)!;

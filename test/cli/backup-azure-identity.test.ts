@@ -10,16 +10,16 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { AzureStore } from '../../backup/destination/testing/azure-store.ts';
 import { issue, makeAuthority, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
-import { temporaryFolder } from './testing/folder.ts';
 import { run } from './testing/program.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const TENANT = '11111111-2222-3333-4444-555555555555';
 
 test('the token of a ServiceAccount opens the container', async (t) => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const files = makeTlsPaths(t);
   await issue(await makeAuthority('azure'), files, ['127.0.0.1']);
-  const federatedToken = join(folder.path, 'token');
+  const federatedToken = join(directory.path, 'token');
   writeFileSync(federatedToken, 'token-of-the-pod');
   const store = new AzureStore();
   let url = '';

@@ -7,13 +7,13 @@ import { createClient } from '../../client/client.ts';
 import { freePorts } from '../free-ports.ts';
 import { until } from '../processes/local-cluster.ts';
 import { UpCluster } from './testing/cluster.ts';
-import { temporaryFolder } from './testing/folder.ts';
 import { run, start } from './testing/program.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 test('what was written while the log was followed can be restored, to any revision', { timeout: 240_000 }, async () => {
   await using cluster = await UpCluster.start();
-  await using folder = await temporaryFolder();
-  const backups = join(folder.path, 'backups');
+  await using directory = await temporaryDirectory();
+  const backups = join(directory.path, 'backups');
   const { client } = cluster;
   await client.put('a', 'before');
   const healthPort = await freePorts(1);
@@ -29,7 +29,7 @@ test('what was written while the log was followed can be restored, to any revisi
   const { revision: last } = await client.put('a', 'wrong');
   let out = '';
   const restore = async (to: string): Promise<string> => {
-    out = join(folder.path, `${randomUUID()}.snapshot`);
+    out = join(directory.path, `${randomUUID()}.snapshot`);
     const args = ['backup', 'restore', '--from', backups, '--to', to, '--out', out];
     const { stdout, stderr } = await cluster.run(args);
     assert.equal(stderr, '');
@@ -54,7 +54,7 @@ test('what was written while the log was followed can be restored, to any revisi
   assert.match(await restore(time.toISOString()), ofWanted);
 
   const port = await freePorts(2);
-  const data = join(folder.path, 'restored');
+  const data = join(directory.path, 'restored');
   const { code, stderr } = await run(['snapshot', 'restore', out, '--data-dir', data, '--members=1', `--port=${port}`]);
   assert.equal(code, 0, stderr);
   await using program = start(['up', '--data-dir', data]);

@@ -9,15 +9,15 @@ import type { ApiReadiness } from '../../client/types.ts';
 import { freePorts } from '../free-ports.ts';
 import { until } from '../processes/local-cluster.ts';
 import { UpCluster } from './testing/cluster.ts';
-import { temporaryFolder } from './testing/folder.ts';
 import { start } from './testing/program.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 test('the log is archived again once the store is back, and until then its probe says why not', async () => {
   let trouble: Trouble = null;
   await using store = await startS3Store({ trouble: () => trouble });
   useS3Store(store.url);
   await using cluster = await UpCluster.start(1);
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const port = await freePorts(1);
   const readiness = async (): Promise<ApiReadiness> =>
     (await (await fetch(`http://127.0.0.1:${port}/readyz`)).json()) as ApiReadiness;
@@ -39,7 +39,7 @@ test('the log is archived again once the store is back, and until then its probe
   await until('the log to be archived', async () => (await readiness()).ready || null);
   follower.child.kill('SIGTERM');
   assert.equal((await follower.ended).code, 0);
-  const out = join(folder.path, 'restored.snapshot');
+  const out = join(directory.path, 'restored.snapshot');
   const { stdout } = await cluster.run(['backup', 'restore', '--from', to, '--to', String(revision), '--out', out]);
   assert.match(stdout, new RegExp(`holds revision ${revision}`));
 });
@@ -52,8 +52,8 @@ test('a command ends with its error, also while the store has not sent everythin
   });
   useS3Store(store.url);
   await using cluster = await UpCluster.start(1);
-  await using folder = await temporaryFolder();
-  const keys = join(folder.path, 'keys');
+  await using directory = await temporaryDirectory();
+  const keys = join(directory.path, 'keys');
   await writeFile(keys, `${'a'.repeat(64)}\n`);
   const taken = await cluster.run(['backup', 'run', '--to', 's3://bucket', '--encryption-key-file', keys]);
   assert.equal(taken.code, 0, taken.stderr);

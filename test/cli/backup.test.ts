@@ -12,20 +12,20 @@ import type { BackupReport } from '../../backup/snapshots/report.ts';
 import { createClient } from '../../client/client.ts';
 import { freePorts } from '../free-ports.ts';
 import { UpCluster } from './testing/cluster.ts';
-import { temporaryFolder } from './testing/folder.ts';
 import { run, start } from './testing/program.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 describe('quorate backup', { timeout: 240_000 }, () => {
   let cluster: UpCluster;
-  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
   let backups: string;
   before(async () => {
-    [cluster, folder] = await Promise.all([UpCluster.start(), temporaryFolder()]);
-    backups = join(folder.path, 'backups');
+    [cluster, directory] = await Promise.all([UpCluster.start(), temporaryDirectory()]);
+    backups = join(directory.path, 'backups');
   });
   after(async () => {
     await cluster[Symbol.asyncDispose]();
-    await folder[Symbol.asyncDispose]();
+    await directory[Symbol.asyncDispose]();
   });
 
   const ok = async (...args: string[]): Promise<string> => {
@@ -57,11 +57,11 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     assert.match(await ok('list', '--from', backups), /CLUSTER ID +ID .*\n.* compared\n.* compared\n$/);
     assert.match(await ok('verify', '--from', backups, first.id), /is whole/);
 
-    const out = join(folder.path, 'then.snapshot');
+    const out = join(directory.path, 'then.snapshot');
     await ok('restore', '--from', backups, '--to', String(revision), '--out', out);
     assert.match(await refused('restore', '--from', backups, '--out', out), /exists already/);
     const port = await freePorts(2);
-    const data = join(folder.path, 'restored');
+    const data = join(directory.path, 'restored');
     const options = ['--data-dir', data, '--members=1', `--port=${port}`];
     const restored = await run(['snapshot', 'restore', out, ...options]);
     assert.equal(restored.code, 0, restored.stderr);
@@ -99,7 +99,7 @@ describe('quorate backup', { timeout: 240_000 }, () => {
 
   test('to a bucket, encrypted, and read after a change of the key', { skip: skipMoto }, async (t) => {
     t.after(await startMoto('bucket'));
-    const keys = join(folder.path, 'keys');
+    const keys = join(directory.path, 'keys');
     await writeFile(keys, `${'a'.repeat(64)}\n`);
     const to = 's3://bucket/quorate/';
     const record: BackupRecord = JSON.parse(await ok('run', '--to', to, '--encryption-key-file', keys, '--json'));
@@ -107,14 +107,14 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     assert.match(await refused('verify', '--from', to), /encrypted with the key [0-9a-f]{16}, which is not among/);
     await writeFile(keys, `${'b'.repeat(64)}\n${'a'.repeat(64)}\n`);
     assert.match(await ok('verify', '--from', to, '--encryption-key-file', keys), /is whole/);
-    const out = join(folder.path, 'from-bucket.snapshot');
+    const out = join(directory.path, 'from-bucket.snapshot');
     await ok('restore', '--from', to, '--encryption-key-file', keys, '--out', out);
     assert.equal((await run(['snapshot', 'status', out])).code, 0);
   });
 
   test('a run removes old backups, reports to a program, and is proved where nothing can be removed', async () => {
-    const to = join(folder.path, 'kept');
-    const report = join(folder.path, 'report');
+    const to = join(directory.path, 'kept');
+    const report = join(directory.path, 'report');
     const run = async (): Promise<BackupReport> => {
       await ok('run', '--to', to, '--keep=1', '--report-file', report);
       return JSON.parse(await readFile(report, 'utf8'));
@@ -137,9 +137,10 @@ describe('quorate backup', { timeout: 240_000 }, () => {
   });
 
   test('the newest state says so when a gap in the log keeps later ones away', async () => {
-    const from = join(folder.path, 'with-gap');
+    const from = join(directory.path, 'with-gap');
     const { cluster_id }: BackupRecord = JSON.parse(await ok('run', '--to', from, '--json'));
-    const restore = (name: string): Promise<string> => ok('restore', '--from', from, '--out', join(folder.path, name));
+    const restore = (name: string): Promise<string> =>
+      ok('restore', '--from', from, '--out', join(directory.path, name));
     assert.doesNotMatch(await restore('whole.snapshot'), /gap/);
     await mkdir(join(from, cluster_id, 'log'));
     await writeFile(join(from, cluster_id, 'log', '0000000000900000-0000000000900001.entries'), '');
@@ -147,12 +148,12 @@ describe('quorate backup', { timeout: 240_000 }, () => {
   });
 
   test('a backup is restored although the log after it, or the record of another, is damaged', async () => {
-    const from = join(folder.path, 'with-damage');
+    const from = join(directory.path, 'with-damage');
     const { cluster_id, revision, index }: BackupRecord = JSON.parse(await ok('run', '--to', from, '--json'));
     const next = String(index + 1).padStart(16, '0');
     await mkdir(join(from, cluster_id, 'log'));
     await writeFile(join(from, cluster_id, 'log', `${next}-${next}.entries`), 'damaged');
-    const out = join(folder.path, 'before-damage.snapshot');
+    const out = join(directory.path, 'before-damage.snapshot');
     assert.match(await refused('restore', '--from', from, '--out', out), /\.entries cannot be read: /);
     await writeFile(join(from, cluster_id, 'snapshots', 'bad.json'), 'damaged');
     const { code, stdout, stderr } = await cluster.run(['backup', 'list', '--from', from]);
@@ -164,8 +165,10 @@ describe('quorate backup', { timeout: 240_000 }, () => {
   });
 
   test('one restore is handed out to several, and the same again after a restart', async () => {
-    const from = join(folder.path, 'handed-out');
-    const [token, out, ...copies] = ['token', 'out', 'first', 'second'].map((name) => join(folder.path, `${name}.of`));
+    const from = join(directory.path, 'handed-out');
+    const [token, out, ...copies] = ['token', 'out', 'first', 'second'].map((name) =>
+      join(directory.path, `${name}.of`),
+    );
     await writeFile(token!, 'secret\n');
     await ok('run', '--to', from);
     const port = await freePorts(1);
@@ -200,9 +203,9 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     await once(member, 'listening');
     try {
       const { port } = member.address() as AddressInfo;
-      const scratch = join(folder.path, 'scratch');
+      const scratch = join(directory.path, 'scratch');
       await mkdir(scratch);
-      const to = join(folder.path, 'interrupted');
+      const to = join(directory.path, 'interrupted');
       const args = ['backup', 'run', '--to', to, '--endpoints', `http://127.0.0.1:${port}`];
       await using program = start(args, { env: { TMPDIR: scratch } });
       await once(member, 'request');
@@ -217,12 +220,12 @@ describe('quorate backup', { timeout: 240_000 }, () => {
   });
 
   test('mistakes are told in one line', async () => {
-    const empty = join(folder.path, 'nothing');
+    const empty = join(directory.path, 'nothing');
     assert.match(await refused('verify', '--from', empty), /there are no backups in/);
     assert.match(await refused('list', '--from', 'ftp://host/x'), /backups go to a folder, or to a bucket like s3:/);
     assert.equal(await ok('list', '--from', empty, '--json'), '[]\n');
     assert.equal(await ok('list', '--from', empty), `there are no backups in ${empty}\n`);
-    await using file = await temporaryFolder();
+    await using file = await temporaryDirectory();
     await appendFile(join(file.path, 'file'), '');
     assert.match(
       await refused('run', '--to', join(file.path, 'file')),

@@ -5,15 +5,15 @@ import { test } from 'node:test';
 import { AUTHORS_FORMAT } from '../../node/store/formats.ts';
 import { until } from '../processes/local-cluster.ts';
 import { UpCluster } from './testing/cluster.ts';
-import { temporaryFolder } from './testing/folder.ts';
 import { run, start } from './testing/program.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const ROOT = '--user=root:secret';
 const ANN = '--user=ann:hers';
 
 test('who has written a key is told by the cluster, and by the archived log', { timeout: 240_000 }, async () => {
   await using cluster = await UpCluster.start();
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const ok = async (...args: readonly string[]): Promise<string> => {
     const { code, stdout, stderr } = await cluster.run(args);
     assert.equal(code, 0, `quorate ${args.join(' ')}: ${stderr}`);
@@ -35,7 +35,7 @@ test('who has written a key is told by the cluster, and by the archived log', { 
     return formats.every((one) => 'status' in one && one.status.cluster_format === AUTHORS_FORMAT) ? true : null;
   });
 
-  const backups = join(folder.path, 'backups');
+  const backups = join(directory.path, 'backups');
   await using follower = start(['backup', 'follow', '--to', backups, '--endpoints', cluster.endpoints.join(), ROOT]);
   await follower.printed('is there');
   // Each member takes writes; two of them hand them on to the third.

@@ -7,8 +7,8 @@ import { after, before, describe, test } from 'node:test';
 import { freePorts } from '../free-ports.ts';
 import { until } from '../processes/local-cluster.ts';
 import { UpCluster } from './testing/cluster.ts';
-import { temporaryFolder } from './testing/folder.ts';
 import { run, start } from './testing/program.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 describe('quorate with a cluster', { timeout: 240_000 }, () => {
   let cluster: UpCluster;
@@ -152,15 +152,15 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
   });
 
   test('a backup is saved, checked and restored as a new cluster that up runs', async () => {
-    await using folder = await temporaryFolder();
+    await using directory = await temporaryDirectory();
     await ok(['put', 'kept', 'safe']);
-    const file = `${folder.path}/backup`;
+    const file = `${directory.path}/backup`;
     const saved = await cluster.run(['snapshot', 'save', file]);
     assert.match(saved.stderr, /^saved .* to .*backup\n$/);
     assert.equal((await stat(file)).mode & 0o777, 0o600);
     assert.match(await refused(['snapshot', 'save', file]), /exists already/);
     const { revision, cluster_id } = JSON.parse(await ok(['snapshot', 'status', file, '--json']));
-    const piped = `${folder.path}/piped`;
+    const piped = `${directory.path}/piped`;
     const output = await open(piped, 'w');
     const args = ['snapshot', 'save', '-', `--endpoints=${cluster.endpoints.join(',')}`];
     const printing = spawn(process.execPath, ['cli/main.ts', ...args], { stdio: ['ignore', output.fd, 'inherit'] });
@@ -171,13 +171,13 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
     );
     assert.equal(again.revision, revision);
     const port = await freePorts(2);
-    const restoring = ['snapshot', 'restore', '-', `--data-dir=${folder.path}/new`, '--members=1', `--port=${port}`];
+    const restoring = ['snapshot', 'restore', '-', `--data-dir=${directory.path}/new`, '--members=1', `--port=${port}`];
     const { stdout, stderr } = await run([...restoring, '--json'], { input: await readFile(file) });
     const restored = JSON.parse(stdout || `"${stderr}"`);
-    assert.deepEqual(await readdir(`${folder.path}/new`), ['cluster.json', 'm1']);
-    assert.equal((await stat(`${folder.path}/new`)).mode & 0o777, 0o700);
+    assert.deepEqual(await readdir(`${directory.path}/new`), ['cluster.json', 'm1']);
+    assert.equal((await stat(`${directory.path}/new`)).mode & 0o777, 0o700);
     assert.notEqual(restored.cluster_id, cluster_id);
-    await using program = start(['up', `--data-dir=${folder.path}/new`]);
+    await using program = start(['up', `--data-dir=${directory.path}/new`]);
     await program.printed('The cluster is ready');
     const endpoint = `--endpoints=http://127.0.0.1:${port}`;
     assert.equal(await ok(['get', 'kept', endpoint]), 'safe');
@@ -186,10 +186,10 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
 });
 
 test('a restore of an earlier version that was broken off is not started as an empty cluster', async () => {
-  await using folder = await temporaryFolder();
-  await mkdir(`${folder.path}/m1`);
-  await writeFile(`${folder.path}/m1/identity`, '');
-  const { code, stderr } = await run(['up', `--data-dir=${folder.path}`]);
+  await using directory = await temporaryDirectory();
+  await mkdir(`${directory.path}/m1`);
+  await writeFile(`${directory.path}/m1/identity`, '');
+  const { code, stderr } = await run(['up', `--data-dir=${directory.path}`]);
   assert.equal(code, 1);
   assert.match(
     stderr,
@@ -198,8 +198,8 @@ test('a restore of an earlier version that was broken off is not started as an e
 });
 
 test('whoever has a file that is no whole snapshot is told what to do', async () => {
-  await using folder = await temporaryFolder();
-  const file = `${folder.path}/cut`;
+  await using directory = await temporaryDirectory();
+  const file = `${directory.path}/cut`;
   await writeFile(file, '');
   const { code, stderr } = await run(['snapshot', 'status', file]);
   assert.equal(code, 1);

@@ -6,8 +6,8 @@ import { type Client, createClient } from '../../client/client.ts';
 import { formCluster, foundingRecord } from '../../client/forming.ts';
 import type { ApiStatus } from '../../client/types.ts';
 import { freePorts } from '../free-ports.ts';
-import { temporaryFolder } from './testing/folder.ts';
 import { type Program, run, start } from './testing/program.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const limits = { timeout: 180_000 };
 
@@ -15,14 +15,14 @@ class Machine {
   readonly name: string;
   readonly endpoint: string;
   readonly client: Client;
-  readonly folder: string;
+  readonly directory: string;
   readonly #peerPort: number;
 
-  constructor(name: string, port: number, folder: string) {
+  constructor(name: string, port: number, directory: string) {
     this.name = name;
     this.endpoint = `http://127.0.0.1:${port}`;
     this.client = createClient({ endpoints: [this.endpoint] });
-    this.folder = `${folder}/${name}`;
+    this.directory = `${directory}/${name}`;
     this.#peerPort = port + 1;
   }
 
@@ -31,7 +31,7 @@ class Machine {
       `--listen-client=${this.endpoint.slice('http://'.length)}`,
       `--listen-peer=127.0.0.1:${this.#peerPort}`,
     ];
-    return start(['node', `--name=${this.name}`, `--data-dir=${this.folder}`, ...listen, ...args]);
+    return start(['node', `--name=${this.name}`, `--data-dir=${this.directory}`, ...listen, ...args]);
   }
 
   /** Resolves with the first status that fulfils the condition. */
@@ -44,9 +44,9 @@ class Machine {
   }
 }
 
-async function machines(count: number, folder: string): Promise<Machine[]> {
+async function machines(count: number, directory: string): Promise<Machine[]> {
   const port = await freePorts(2 * count);
-  return Array.from({ length: count }, (_, index) => new Machine(`m${index + 1}`, port + 2 * index, folder));
+  return Array.from({ length: count }, (_, index) => new Machine(`m${index + 1}`, port + 2 * index, directory));
 }
 
 const isMember = (status: ApiStatus): boolean => status.state === 'Member';
@@ -56,8 +56,8 @@ test(
   '--initial-cluster forms only when the last one is there; a wiped member stays out until it is replaced',
   limits,
   async () => {
-    await using folder = await temporaryFolder();
-    const [one, two, three] = (await machines(3, folder.path)) as [Machine, Machine, Machine];
+    await using directory = await temporaryDirectory();
+    const [one, two, three] = (await machines(3, directory.path)) as [Machine, Machine, Machine];
     const list = `--initial-cluster=${[one, two, three].map(({ name, endpoint }) => `${name}=${endpoint}`).join(',')}`;
     const env = { QUORATE_ENDPOINTS: [one, two, three].map(({ endpoint }) => endpoint).join(',') };
     await using _first = one.start(list);
@@ -75,7 +75,7 @@ test(
       assert.equal((await three.client.get('a'))?.value, '1');
     }
 
-    await rm(three.folder, { recursive: true });
+    await rm(three.directory, { recursive: true });
     await using _wiped = three.start(list);
     await three.status(hasNoData);
     const refused = await run(['member', 'add', three.endpoint], { env });
@@ -97,8 +97,8 @@ test(
 );
 
 test('a forming that broke off after one member had accepted goes on with its record', limits, async () => {
-  await using folder = await temporaryFolder();
-  const [one, two] = (await machines(2, folder.path)) as [Machine, Machine];
+  await using directory = await temporaryDirectory();
+  const [one, two] = (await machines(2, directory.path)) as [Machine, Machine];
   await using _first = one.start();
   await using _second = two.start();
   const statuses = await Promise.all([one, two].map((machine) => machine.status(hasNoData)));
@@ -111,8 +111,8 @@ test('a forming that broke off after one member had accepted goes on with its re
 });
 
 test('a member that is told of fewer addresses than members ends, and says what to list', limits, async () => {
-  await using folder = await temporaryFolder();
-  const [one] = (await machines(1, folder.path)) as [Machine];
+  await using directory = await temporaryDirectory();
+  const [one] = (await machines(1, directory.path)) as [Machine];
   await using program = one.start('--bootstrap-expect=3', `--join=${one.endpoint}`);
   const { code, stderr } = await program.ended;
   assert.equal(code, 1);
@@ -120,8 +120,8 @@ test('a member that is told of fewer addresses than members ends, and says what 
 });
 
 test('members join a cluster of one by --join, and leave it by member remove', limits, async () => {
-  await using folder = await temporaryFolder();
-  const [one, two, three] = (await machines(3, folder.path)) as [Machine, Machine, Machine];
+  await using directory = await temporaryDirectory();
+  const [one, two, three] = (await machines(3, directory.path)) as [Machine, Machine, Machine];
   await using _first = one.start('--bootstrap-expect=1');
   await one.status(isMember);
   for (let key = 0; key < 50; key++) await one.client.put(`key/${key}`, 'x');
@@ -148,7 +148,7 @@ test('members that know each other by IPv6 addresses alone form a cluster; liste
   ...limits,
   skip: hasIPv6 ? false : 'platform: this machine has no IPv6',
 }, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const first = await freePorts(6);
   const ports = [first, first + 2, first + 4] as const;
   const list = ports.map((port) => `m${port}=http://[::1]:${port}`).join(',');
@@ -156,7 +156,7 @@ test('members that know each other by IPv6 addresses alone form a cluster; liste
     start([
       'node',
       `--name=m${port}`,
-      `--data-dir=${folder.path}/${port}`,
+      `--data-dir=${directory.path}/${port}`,
       `--listen-client=[::]:${port}`,
       `--listen-peer=[::]:${port + 1}`,
       `--advertise-client-url=http://[::1]:${port}`,

@@ -12,20 +12,20 @@ import { paths } from '../../operator/resources/member-arguments.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
 import { clusterOf, shape } from '../../operator/resources/testing/specs.ts';
 import { freePorts } from '../free-ports.ts';
-import { temporaryFolder } from './testing/folder.ts';
 import { run, start } from './testing/program.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const RUNBOOKS = path.join(import.meta.dirname, '../../docs/runbooks');
 
 test('the commands of the runbooks work where clients must show certificates', { timeout: 120_000 }, async (t) => {
   const files = makeTlsPaths(t);
   await issue(await makeAuthority('quorate test'), files, ['localhost', '127.0.0.1']);
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const port = await freePorts(2);
   await using _member = start([
     'node',
     '--name=db-0',
-    `--data-dir=${folder.path}/data`,
+    `--data-dir=${directory.path}/data`,
     `--listen-client=127.0.0.1:${port}`,
     `--listen-peer=127.0.0.1:${port + 1}`,
     '--bootstrap-expect=1',

@@ -6,8 +6,8 @@ import { createClient } from '../../client/client.ts';
 import { freePorts } from '../free-ports.ts';
 import { until } from '../processes/local-cluster.ts';
 import { UpCluster } from './testing/cluster.ts';
-import { temporaryFolder } from './testing/folder.ts';
 import { run, start } from './testing/program.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 
@@ -62,7 +62,7 @@ describe('quorate limit', { timeout: 240_000 }, () => {
   });
 
   test('a new cluster from a snapshot has them, but for one of etcd', async (t) => {
-    await using folder = await temporaryFolder();
+    await using directory = await temporaryDirectory();
     await ok('limit', 'set', 'a/', '--keys=2');
     const port = await freePorts(4);
     const expected = [
@@ -70,7 +70,7 @@ describe('quorate limit', { timeout: 240_000 }, () => {
       { format: ['--format=etcd'], keys: [] },
     ];
     for (const [n, { format, keys }] of expected.entries()) {
-      const [file, data] = [join(folder.path, `file-${n}`), join(folder.path, `data-${n}`)];
+      const [file, data] = [join(directory.path, `file-${n}`), join(directory.path, `data-${n}`)];
       await ok('snapshot', 'save', ...format, file);
       const at = ['--members=1', `--port=${port + 2 * n}`, `--data-dir=${data}`];
       const restored = await run(['snapshot', 'restore', file, ...at]);

@@ -8,8 +8,8 @@ import { test } from 'node:test';
 import { issue, makeAuthority, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
 import { clusterOf, shape } from '../../operator/resources/testing/specs.ts';
-import { temporaryFolder } from './testing/folder.ts';
 import { run } from './testing/program.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 test("a snapshot is fetched from a server of the user's own authority, once it is named", async (t) => {
   const files = makeTlsPaths(t);
@@ -19,12 +19,12 @@ test("a snapshot is fetched from a server of the user's own authority, once it i
   );
   t.after(() => server.close());
   await once(server.listen(0, '127.0.0.1'), 'listening');
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const url = `https://localhost:${(server.address() as AddressInfo).port}/snapshot`;
   const fetchWith = async (env: readonly { name: string; value: string }[]): Promise<string> => {
     const cluster = clusterOf({ bootstrap: { restore: { url } }, podTemplate: { env: [...env] } });
     const container = podTemplate(cluster, shape, 'Voters').spec!.initContainers![0]!;
-    const args = [...container.args!.slice(0, -1), `${folder.path}/fetched`];
+    const args = [...container.args!.slice(0, -1), `${directory.path}/fetched`];
     const variables = Object.fromEntries((container.env ?? []).map(({ name, value = '' }) => [name, value]));
     return (await run(args, { env: variables })).stderr;
   };

@@ -5,7 +5,7 @@ import { runStep } from '../../cli/rewind/run-step.ts';
 import { operation } from '../../client/transaction.ts';
 import { until } from '../processes/local-cluster.ts';
 import { UpCluster } from './testing/cluster.ts';
-import { temporaryFolder } from './testing/folder.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 describe('quorate rewind', { timeout: 120_000 }, () => {
   let cluster: UpCluster;
@@ -172,10 +172,16 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     const [key, range_end] = ['mine/', 'mine0'].map((text) => Buffer.from(text).toString('base64'));
     await administer('role/grant', { name: 'owner', perm: { permType: 'READWRITE', key, range_end } });
     await administer('enable', {});
-    await using folder = await temporaryFolder();
+    await using directory = await temporaryDirectory();
     const { token } = await administer('authenticate', { name: 'owner', password: 'owner' });
-    await writeFile(`${folder.path}/token`, token!);
-    const shown = await rewind('mine/', '--prefix', `--to=${revision}`, '--yes', `--token-file=${folder.path}/token`);
+    await writeFile(`${directory.path}/token`, token!);
+    const shown = await rewind(
+      'mine/',
+      '--prefix',
+      `--to=${revision}`,
+      '--yes',
+      `--token-file=${directory.path}/token`,
+    );
     assert.match(shown, /^restore\tmine\/a\nchanged 1 /);
   });
 });

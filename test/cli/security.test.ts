@@ -6,8 +6,8 @@ import { createClient } from '../../client/client.ts';
 import { tlsFetch } from '../../client/tls.ts';
 import { issue, makeAuthority, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { freePorts } from '../free-ports.ts';
-import { temporaryFolder } from './testing/folder.ts';
 import { run, start } from './testing/program.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const limits = { timeout: 120_000 };
 
@@ -15,7 +15,7 @@ test('two members over TLS form by themselves, and serve who shows a certificate
   const files = makeTlsPaths(t);
   // Nobody has the certificate of the root, as where a company's authority has certified one for servers.
   await issue(await makeAuthority('issuing', await makeAuthority('root')), files, ['127.0.0.1']);
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const port = await freePorts(4);
   const endpoints = [port, port + 2].map((one) => `https://127.0.0.1:${one}`);
   const tls = (prefix: string) => [
@@ -27,7 +27,7 @@ test('two members over TLS form by themselves, and serve who shows a certificate
     start([
       'node',
       `--name=m${at + 1}`,
-      `--data-dir=${folder.path}/m${at + 1}`,
+      `--data-dir=${directory.path}/m${at + 1}`,
       `--listen-client=127.0.0.1:${port + 2 * at}`,
       `--listen-peer=127.0.0.1:${port + 2 * at + 1}`,
       `--initial-cluster=${endpoints.map((endpoint, index) => `m${index + 1}=${endpoint}`).join(',')}`,
@@ -77,14 +77,14 @@ test(
 );
 
 test('administrative calls need the token where one is set, others do not', limits, async () => {
-  await using folder = await temporaryFolder();
-  const tokenFile = `${folder.path}/token`;
+  await using directory = await temporaryDirectory();
+  const tokenFile = `${directory.path}/token`;
   writeFileSync(tokenFile, 'correct-horse-battery-staple\n');
   const port = await freePorts(2);
   await using _member = start([
     'node',
     '--name=m1',
-    `--data-dir=${folder.path}/m1`,
+    `--data-dir=${directory.path}/m1`,
     `--listen-client=127.0.0.1:${port}`,
     `--listen-peer=127.0.0.1:${port + 1}`,
     '--bootstrap-expect=1',
@@ -92,12 +92,12 @@ test('administrative calls need the token where one is set, others do not', limi
   ]);
   const shared = [`--endpoints=http://127.0.0.1:${port}`, '--timeout=30s'];
   assert.equal((await run(['put', 'a', '1', ...shared])).code, 0);
-  const refused = await run(['snapshot', 'save', `${folder.path}/backup`, ...shared]);
+  const refused = await run(['snapshot', 'save', `${directory.path}/backup`, ...shared]);
   assert.equal(refused.code, 1);
   assert.match(
     refused.stderr,
     /^quorate: .*administrative call.*; give the right --user, --token-file, or --cert and --key\n$/,
   );
-  const allowed = await run(['snapshot', 'save', `${folder.path}/backup`, ...shared, `--token-file=${tokenFile}`]);
+  const allowed = await run(['snapshot', 'save', `${directory.path}/backup`, ...shared, `--token-file=${tokenFile}`]);
   assert.equal(allowed.code, 0, allowed.stderr);
 });

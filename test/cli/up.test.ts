@@ -8,8 +8,8 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { createClient } from '../../client/client.ts';
 import { freePorts } from '../free-ports.ts';
-import { temporaryFolder } from './testing/folder.ts';
 import { run, start } from './testing/program.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 const limits = { timeout: 120_000 };
@@ -19,9 +19,9 @@ function endpointsFrom(port: number): string[] {
 }
 
 test('up runs a cluster, stops all of it on Ctrl-C, and goes on with the same data', limits, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const port = await freePorts(6);
-  const args = ['up', `--port=${port}`, `--data-dir=${folder.path}/data`];
+  const args = ['up', `--port=${port}`, `--data-dir=${directory.path}/data`];
   {
     await using program = start(args);
     await program.printed('The cluster is ready');
@@ -36,24 +36,24 @@ test('up runs a cluster, stops all of it on Ctrl-C, and goes on with the same da
     assert.equal(code, 0);
     assert.match(stdout, /all members have stopped\n$/);
   }
-  await using again = start(['up', `--data-dir=${folder.path}/data`]);
+  await using again = start(['up', `--data-dir=${directory.path}/data`]);
   await again.printed('The cluster is ready');
   assert.equal((await createClient({ endpoints: endpointsFrom(port) }).get('greeting'))?.value, 'hello');
 
   const second = await run(args);
   assert.equal(second.code, 1);
   assert.match(second.stderr, /^quorate: the data folder .* is in use by another process.*\n$/);
-  const elsewhere = await run(['up', `--port=${port}`, `--data-dir=${folder.path}/other`]);
+  const elsewhere = await run(['up', `--port=${port}`, `--data-dir=${directory.path}/other`]);
   assert.equal(elsewhere.code, 1);
   assert.match(elsewhere.stderr, new RegExp(`^quorate: port ${port}, which member m1 needs, is in use: .*\n$`));
 });
 
 test('up says in one line that a port is in use, before it starts anything', limits, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const port = await freePorts(6);
   const other = createServer().listen(port + 3, '127.0.0.1');
   await once(other, 'listening');
-  const { code, stdout, stderr } = await run(['up', `--port=${port}`, `--data-dir=${folder.path}/data`]);
+  const { code, stdout, stderr } = await run(['up', `--port=${port}`, `--data-dir=${directory.path}/data`]);
   other.close();
   assert.deepEqual([code, stdout], [1, '']);
   assert.match(stderr, new RegExp(`^quorate: port ${port + 3}, which member m2 needs, is in use: .*\n$`));
@@ -63,9 +63,9 @@ test(
   'up starts a member again that was killed, and its members end with it when it is killed itself',
   limits,
   async () => {
-    await using folder = await temporaryFolder();
+    await using directory = await temporaryDirectory();
     const port = await freePorts(2);
-    await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${folder.path}/data`]);
+    await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`]);
     await program.printed('The cluster is ready');
     const client = createClient({ endpoints: [`http://127.0.0.1:${port}`], timeoutMs: 60_000 });
     await client.put('a', '1');
@@ -84,9 +84,9 @@ test(
 
 for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
   test(`npm start that ends by ${signal} takes the cluster along`, limits, async () => {
-    await using folder = await temporaryFolder();
+    await using directory = await temporaryDirectory();
     const port = await freePorts(2);
-    const args = ['start', '--', '--members=1', `--port=${port}`, `--data-dir=${folder.path}/data`];
+    const args = ['start', '--', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`];
     // It would ask the registry for a newer npm.
     const env = { ...process.env, npm_config_update_notifier: 'false' };
     const npm = spawn('npm', args, { cwd: ROOT, env, stdio: ['ignore', 'pipe', 'inherit'] });
@@ -100,9 +100,9 @@ for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
 }
 
 test('a Ctrl-C that arrives from the terminal and from npm stops the members cleanly', limits, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const port = await freePorts(2);
-  await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${folder.path}/data`]);
+  await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`]);
   await program.printed('The cluster is ready');
   program.child.kill('SIGINT');
   await program.printed('stopping; Ctrl-C again kills');
@@ -112,9 +112,9 @@ test('a Ctrl-C that arrives from the terminal and from npm stops the members cle
 });
 
 test('a second Ctrl-C kills members that do not stop', limits, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const port = await freePorts(2);
-  await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${folder.path}/data`]);
+  await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`]);
   await program.printed('The cluster is ready');
   const [member] = await childrenOf(program.child.pid!);
   process.kill(member!, 'SIGSTOP');
@@ -128,9 +128,9 @@ test('a second Ctrl-C kills members that do not stop', limits, async () => {
 });
 
 test('up whose folder was removed says so, starts nothing in its place, and stops in order', limits, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const port = await freePorts(2);
-  const dataDir = `${folder.path}/data`;
+  const dataDir = `${directory.path}/data`;
   await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${dataDir}`]);
   await program.printed('The cluster is ready');
   await rm(dataDir, { recursive: true });
@@ -142,33 +142,36 @@ test('up whose folder was removed says so, starts nothing in its place, and stop
 });
 
 test('node says in one line what is wrong, and exits 1', limits, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const port = await freePorts(2);
   await using other = createServer().listen(port, '127.0.0.1');
   await once(other, 'listening');
   const own = [
-    `--data-dir=${folder.path}/m`,
+    `--data-dir=${directory.path}/m`,
     `--listen-client=127.0.0.1:${port}`,
     `--listen-peer=127.0.0.1:${port + 1}`,
     '--log-level=silent',
   ];
-  await writeFile(`${folder.path}/file`, '');
-  await mkdir(`${folder.path}/of-up`);
-  await writeFile(`${folder.path}/of-up/cluster.json`, '{}');
+  await writeFile(`${directory.path}/file`, '');
+  await mkdir(`${directory.path}/of-up`);
+  await writeFile(`${directory.path}/of-up/cluster.json`, '{}');
   const inUse = (flag: string) => new RegExp(`^quorate: cannot listen on .*:${port}: the port is in use.* ${flag}\n$`);
   for (const [args, message] of [
     [own, inUse('--listen-client')],
     // A member opens its peer port only when it joins, so it would have been added already.
     [[own[0]!, `--listen-client=127.0.0.1:${port + 1}`, `--listen-peer=127.0.0.1:${port}`], inUse('--listen-peer')],
     [['--listen-client=192.0.2.1:1', own[0]!], /192\.0\.2\.1:1: this machine has no such address/],
-    [[`--data-dir=${folder.path}/file`], /^quorate: cannot use the data folder .*: choose another with --data-dir\n$/],
-    [[`--data-dir=${folder.path}/of-up`], /^quorate: .* is a folder of quorate up, .*\n$/],
+    [
+      [`--data-dir=${directory.path}/file`],
+      /^quorate: cannot use the data folder .*: choose another with --data-dir\n$/,
+    ],
+    [[`--data-dir=${directory.path}/of-up`], /^quorate: .* is a folder of quorate up, .*\n$/],
     [
       [own[0]!, `--listen-client=127.1:${port + 1}`, own[2]!],
       /^quorate: --listen-peer: .* is where --listen-client listens: .*\n$/,
     ],
     [
-      [own[0]!, `--client-tls-cert=${folder.path}/no`, `--client-tls-key=${folder.path}/file`],
+      [own[0]!, `--client-tls-cert=${directory.path}/no`, `--client-tls-key=${directory.path}/file`],
       /^quorate: --client-tls-cert: cannot use .*\/no: ENOENT.*\n$/,
     ],
     [['--name={{interface no0}}'], /^quorate: --name: '\{\{interface no0\}\}': .*\n$/],

@@ -6,25 +6,25 @@ import { writeFile } from 'node:fs/promises';
 import { text } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
 import { UpCluster } from './testing/cluster.ts';
-import { temporaryFolder } from './testing/folder.ts';
 import { run } from './testing/program.ts';
+import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 describe('users, roles and rights', { timeout: 240_000 }, () => {
   let cluster: UpCluster;
-  let folder: Awaited<ReturnType<typeof temporaryFolder>>;
+  let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
   let passwords: { root: string; app: string };
   const root = ['--user=root:secret'];
 
   before(async () => {
     cluster = await UpCluster.start(1);
-    folder = await temporaryFolder();
-    passwords = { root: `${folder.path}/root`, app: `${folder.path}/app` };
+    directory = await temporaryDirectory();
+    passwords = { root: `${directory.path}/root`, app: `${directory.path}/app` };
     await writeFile(passwords.root, 'secret\n');
     await writeFile(passwords.app, 'with a space:and a colon\r\n');
   });
   after(async () => {
     await cluster[Symbol.asyncDispose]();
-    await folder[Symbol.asyncDispose]();
+    await directory[Symbol.asyncDispose]();
   });
 
   const ok = async (args: readonly string[], input?: string): Promise<string> => {

@@ -1,8 +1,8 @@
 /** Types the commands of docs/guides/remote-learners.md. One voter stands for the first region, and ports for the machines. */
 import { test } from 'node:test';
 import { type Client, createClient } from '../../client/client.ts';
-import { temporaryFolder } from '../cli/testing/folder.ts';
 import { type Program, start } from '../cli/testing/program.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { assertPrints, linesOf } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';
 import type { Shell } from './shell.ts';
@@ -12,21 +12,21 @@ const limits = { timeout: 180_000 };
 
 class Regions implements AsyncDisposable {
   readonly #loopback: Loopback;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #members = new AsyncDisposableStack();
   readonly shell: Shell;
 
-  constructor(loopback: Loopback, folder: string) {
+  constructor(loopback: Loopback, directory: string) {
     this.#loopback = loopback;
-    this.#folder = folder;
-    this.shell = shellIn(folder);
+    this.#directory = directory;
+    this.shell = shellIn(directory);
   }
 
   /** Starts what a line of the page starts, and waits until it answers. */
   async start(line: string): Promise<{ readonly program: Program; readonly client: Client }> {
     const args = this.#loopback.exchange(line).split(/ +/).slice(1);
     const name = args[args.indexOf('--name') + 1];
-    const program = this.#members.use(start(args, { env: { QUORATE_DATA_DIR: `${this.#folder}/${name}` } }));
+    const program = this.#members.use(start(args, { env: { QUORATE_DATA_DIR: `${this.#directory}/${name}` } }));
     const client = createClient({
       endpoints: [`http://${args[args.indexOf('--listen-client') + 1]}`],
       timeoutMs: 60_000,
@@ -68,8 +68,8 @@ class Regions implements AsyncDisposable {
 }
 
 test('a learner in another region joins, and goes on when the voters are lost', limits, async () => {
-  await using folder = await temporaryFolder();
-  await using regions = new Regions(await Loopback.reserve(4), folder.path);
+  await using directory = await temporaryDirectory();
+  await using regions = new Regions(await Loopback.reserve(4), directory.path);
   const first = await regions.startFirst();
   const learner = await regions.bringIn(4);
   first.child.kill('SIGKILL');
@@ -79,8 +79,8 @@ test('a learner in another region joins, and goes on when the voters are lost', 
 });
 
 test('three learners in another region become the voters in one change', limits, async () => {
-  await using folder = await temporaryFolder();
-  await using regions = new Regions(await Loopback.reserve(6), folder.path);
+  await using directory = await temporaryDirectory();
+  await using regions = new Regions(await Loopback.reserve(6), directory.path);
   await regions.startFirst();
   for (const number of [4, 5, 6]) await regions.bringIn(number);
   await regions.type('Move as planned');

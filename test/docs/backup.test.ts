@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
-import { temporaryFolder } from '../cli/testing/folder.ts';
 import { start } from '../cli/testing/program.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { skipWithoutEtcdctl } from '../etcd/etcdctl.ts';
 import { freePorts } from '../free-ports.ts';
 import { until } from '../processes/local-cluster.ts';
@@ -12,11 +12,11 @@ import { shellIn } from './loopback.ts';
 import { Terminal } from './terminal.ts';
 
 test('a backup is taken and restored as the page says', { timeout: 180_000 }, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start();
   await cluster.client.put('a', '1');
   const port = await freePorts(6);
-  const shell = shellIn(folder.path);
+  const shell = shellIn(directory.path);
   await shell.run(`export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}`);
   const lines = linesOf('docs/guides/backup-restore.md');
   const end = lines.findIndex(({ text }) => text.startsWith('quorate up '));
@@ -34,13 +34,13 @@ test('a backup is taken and restored as the page says', { timeout: 180_000 }, as
 });
 
 test('some keys come back out of a backup', { timeout: 180_000, skip: skipWithoutEtcdctl }, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start(1);
   await using restored = await UpCluster.start(1);
   await restored.client.put('config/colour', 'green');
   await restored.client.put('other', 'old');
   const [copy] = linesOf('docs/guides/backup-restore.md', 'Only some keys');
-  await using terminal = await Terminal.open(folder.path, {});
+  await using terminal = await Terminal.open(directory.path, {});
   await terminal.type(
     `${copy!.text.replace('http://127.0.0.1:2579', restored.endpoints[0]!).replace('http://127.0.0.1:2379', cluster.endpoints[0]!)} &`,
   );
@@ -49,14 +49,14 @@ test('some keys come back out of a backup', { timeout: 180_000, skip: skipWithou
 });
 
 test('who has written a key is told by the cluster, and by the archive', { timeout: 180_000 }, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start(1);
-  await using follower = start(['backup', 'follow', '--to', `${folder.path}/backups`], { env: cluster.env });
+  await using follower = start(['backup', 'follow', '--to', `${directory.path}/backups`], { env: cluster.env });
   await follower.printed('is there');
   await cluster.client.put('config/colour', 'red');
   await cluster.client.delete('config/colour');
   await cluster.client.put('config/colour', 'green');
-  const shell = shellIn(folder.path);
+  const shell = shellIn(directory.path);
   await shell.run(`export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}`);
   const lines = linesOf('docs/guides/backup-restore.md', 'Who has written it');
   assert.equal(lines.length, 2);

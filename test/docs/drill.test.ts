@@ -1,14 +1,14 @@
 /** Types the drill of docs/guides/failure-drills.md on members of this machine. */
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
-import { temporaryFolder } from '../cli/testing/folder.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { assertPrints, linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 
 test('a drill passes as the page says', { timeout: 180_000 }, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start();
-  const shell = shellIn(folder.path);
+  const shell = shellIn(directory.path);
   await shell.run(`export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}`);
   for (const line of linesOf('docs/guides/failure-drills.md', 'Members of your own'))
     assertPrints(line, await shell.run(line.text));

@@ -7,8 +7,8 @@ import { parse } from 'yaml';
 import { parseConfig } from '../../node/config/parse-config.ts';
 import { aboutSetting, settingNames } from '../../node/config/settings.ts';
 import { UpCluster } from '../cli/testing/cluster.ts';
-import { temporaryFolder } from '../cli/testing/folder.ts';
 import { start } from '../cli/testing/program.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { skipWithoutEtcd } from '../etcd/beside-etcd/both-sides.ts';
 import { RealEtcd } from '../etcd/beside-etcd/real-etcd.ts';
 import { etcdctl, skipWithoutEtcdctl } from '../etcd/etcdctl.ts';
@@ -24,16 +24,16 @@ test('an etcd moves in by its snapshot', {
   timeout: 180_000,
   skip: skipWithoutEtcd || skipWithoutEtcdctl,
 }, async (t) => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const etcd = await RealEtcd.start();
   t.after(() => etcd.remove());
   await etcdctl(etcd.url, 'put', 'kept', 'safe');
   const port = await freePorts(2);
-  const shell = shellIn(folder.path);
+  const shell = shellIn(directory.path);
   const [save, restore, up] = linesOf(PAGE, 'Bring everything along').map(({ text }) => text);
   await shell.run(save!.replace('http://10.0.1.1:2379', etcd.url));
   await shell.run(`${restore} --members=1 --port=${port}`);
-  await using program = start(up!.replace(' moved', ` ${folder.path}/moved`).split(' ').slice(1));
+  await using program = start(up!.replace(' moved', ` ${directory.path}/moved`).split(' ').slice(1));
   await program.printed('The cluster is ready');
   assert.match(await etcdctl(`http://127.0.0.1:${port}`, 'get', 'kept', '--write-out=fields'), /"ModRevision" : 2\n/);
   if (!isOnPath('etcdutl')) return;
@@ -42,7 +42,7 @@ test('an etcd moves in by its snapshot', {
   assert.equal(back.pop(), 'etcd --data-dir back');
   for (const text of back) await shell.run(text);
   // The same, on ports of its own.
-  const again = await RealEtcd.start(['--name=default', `--data-dir=${folder.path}/back`]);
+  const again = await RealEtcd.start(['--name=default', `--data-dir=${directory.path}/back`]);
   t.after(() => again.remove());
   assert.match(await etcdctl(again.url, 'get', 'kept', '--write-out=fields'), /"ModRevision" : 2\n/);
 });
@@ -69,7 +69,7 @@ test('a cluster takes over from a running etcd', {
   timeout: 180_000,
   skip: skipWithoutEtcd || skipWithoutEtcdctl,
 }, async (t) => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start(1);
   const etcd = await RealEtcd.start();
   t.after(() => etcd.remove());
@@ -84,7 +84,7 @@ test('a cluster takes over from a running etcd', {
     await etcdctl(old, 'put', 'b', '1');
     await until('the next key', async () => ((await cluster.client.get('b')) === null ? null : true));
   }
-  await shellIn(folder.path).run(takeOver!);
+  await shellIn(directory.path).run(takeOver!);
   await cluster.client.put('b', '2');
   await assert.rejects(etcdctl(old, 'put', 'b', '3'), /corrupt/);
 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
-import { temporaryFolder } from '../cli/testing/folder.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { assertPrints, linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 
@@ -13,12 +13,12 @@ const before: readonly (readonly [example: string, puts: readonly string[]])[] =
 ];
 
 test('the examples of the HTTP API', { timeout: 180_000 }, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start();
   const first = Number(new URL(cluster.endpoints[0]!).port);
   const exchange = (text: string): string =>
     text.replace(/127\.0\.0\.1:(23\d\d)/g, (_, port) => `127.0.0.1:${first + Number(port) - 2379}`);
-  const shell = shellIn(folder.path);
+  const shell = shellIn(directory.path);
   let typed = 0;
   for (const { text, shown } of linesOf('docs/reference/http-api.md')) {
     for (const key of before.find(([example]) => text.startsWith(example))?.[1] ?? [])

@@ -32,7 +32,7 @@ export class Loopback {
 }
 
 /** A shell in this folder, which finds `quorate`. */
-export function shellIn(folder: string): Shell {
+export function shellIn(directory: string): Shell {
   const env = { ...process.env, PATH: `${root}/bin:${process.env['PATH']}` };
-  return new Shell({ cwd: folder, env, timeoutMs: 90_000, variables: path.join(folder, 'variables') });
+  return new Shell({ cwd: directory, env, timeoutMs: 90_000, variables: path.join(directory, 'variables') });
 }

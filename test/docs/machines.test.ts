@@ -7,8 +7,8 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { temporaryFolder } from '../cli/testing/folder.ts';
 import { type Program, run, start } from '../cli/testing/program.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { isOnPath } from '../etcd/on-path.ts';
 import { until } from '../processes/local-cluster.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';
@@ -21,9 +21,9 @@ const numbers = [1, 2, 3] as const;
 const example = (name: string): string => readFileSync(path.join(root, 'examples/machines', name), 'utf8');
 
 test('the three commands form a cluster', limits, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const loopback = await Loopback.reserve();
-  const shell = shellIn(folder.path);
+  const shell = shellIn(directory.path);
   await using members = new AsyncDisposableStack();
   for (const line of linesOf(PAGE, 'Three commands')) {
     const text = loopback.exchange(line.text);
@@ -31,7 +31,7 @@ test('the three commands form a cluster', limits, async () => {
     // A follower may have to catch up before all are healthy.
     if (text === 'quorate status') await until('all members to be healthy', () => shell.run(text).catch(() => null));
     else if (name === undefined) assertPrints(line, await shell.run(text));
-    else members.use(start(text.split(/ +/).slice(1), { env: { QUORATE_DATA_DIR: `${folder.path}/${name}` } }));
+    else members.use(start(text.split(/ +/).slice(1), { env: { QUORATE_DATA_DIR: `${directory.path}/${name}` } }));
   }
 });
 
@@ -39,12 +39,12 @@ test('with the certificates that the page makes, the unit starts members that sp
   ...limits,
   skip: isOnPath('openssl') ? false : 'openssl is not on PATH',
 }, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const loopback = await Loopback.reserve();
-  const shell = shellIn(folder.path);
+  const shell = shellIn(directory.path);
   const [, args] = /^ExecStart=\/usr\/bin\/env quorate (.*)$/m.exec(example('quorate.service')) ?? [];
   const startMember = (n: number): Program => {
-    const etc = `${folder.path}/m${n}`;
+    const etc = `${directory.path}/m${n}`;
     const settings = loopback.exchange(example('member.yaml'), n).replaceAll('/etc/quorate', etc);
     writeFileSync(`${etc}/member.yaml`, settings.replace('/var/lib/quorate', `${etc}/data`));
     return start(args!.replace('/etc/quorate', etc).split(' '), { env: { QUORATE_NAME: `m${n}` } });
@@ -62,7 +62,7 @@ test('with the certificates that the page makes, the unit starts members that sp
 });
 
 test('the services of the Compose file form a cluster', limits, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const loopback = await Loopback.reserve();
   const { services } = parse(example('compose.yaml'), { merge: true });
   assert.deepEqual(Object.keys(services), ['m1', 'm2', 'm3']);
@@ -70,7 +70,7 @@ test('the services of the Compose file form a cluster', limits, async () => {
   const endpoints: string[] = [];
   for (const n of numbers) {
     const { hostname, environment } = services[`m${n}`];
-    const env: Record<string, string> = { QUORATE_NAME: hostname, QUORATE_DATA_DIR: `${folder.path}/${hostname}` };
+    const env: Record<string, string> = { QUORATE_NAME: hostname, QUORATE_DATA_DIR: `${directory.path}/${hostname}` };
     for (const [name, value] of Object.entries<string>(environment)) env[name] = loopback.exchange(value, n);
     endpoints.push(env['QUORATE_ADVERTISE_CLIENT_URL']!);
     members.use(start(['node'], { env }));

@@ -4,8 +4,8 @@ import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { memberAlerts } from '../../monitoring/alerts/member-alerts.ts';
-import { temporaryFolder } from '../cli/testing/folder.ts';
 import { run, start } from '../cli/testing/program.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { Prometheus } from '../monitoring/prometheus.ts';
 import { withoutPrometheus } from '../monitoring/promtool.ts';
 import { until } from '../processes/local-cluster.ts';
@@ -16,14 +16,14 @@ test('Prometheus takes the example, knows members by their labels, and has their
   skip: withoutPrometheus,
   timeout: 180_000,
 }, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const loopback = await Loopback.reserve();
   const address = (port: number): string => loopback.exchange(`10.0.0.1:${port}`);
-  for (const name of ['examples', 'charts']) symlinkSync(path.join(root, name), path.join(folder.path, name));
+  for (const name of ['examples', 'charts']) symlinkSync(path.join(root, name), path.join(directory.path, name));
   await using _member = start([
     'node',
     '--name=m1',
-    `--data-dir=${folder.path}/data`,
+    `--data-dir=${directory.path}/data`,
     `--listen-client=${address(2379)}`,
     `--listen-peer=${address(2380)}`,
     `--listen-health=${address(2381)}`,
@@ -32,8 +32,8 @@ test('Prometheus takes the example, knows members by their labels, and has their
   const formed = await run(['put', 'a', '1', '--timeout=60s', `--endpoints=http://${address(2379)}`]);
   assert.equal(formed.code, 0, formed.stderr);
 
-  const shell = shellIn(folder.path);
-  const config = path.join(folder.path, 'prometheus.yaml');
+  const shell = shellIn(directory.path);
+  const config = path.join(directory.path, 'prometheus.yaml');
   const lines = linesOf('docs/guides/monitoring.md');
   assert.equal(lines.at(-1)!.text, 'prometheus --config.file=prometheus.yaml');
   for (const line of lines.slice(0, -1)) {

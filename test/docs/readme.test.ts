@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { temporaryFolder } from '../cli/testing/folder.ts';
 import { start } from '../cli/testing/program.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../free-ports.ts';
 import { until } from '../processes/local-cluster.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';
@@ -21,7 +21,7 @@ test('five minutes', {
   timeout: 600_000,
   skip: process.platform === 'linux' ? false : 'platform: the terminal is one of Linux',
 }, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const first = await freePorts(PORTS);
   const portOf = (port: number): number => {
     const [begin, offset] = BLOCKS.findLast(([begin]) => begin <= port)!;
@@ -29,13 +29,13 @@ test('five minutes', {
   };
   const exchange = (text: string): string =>
     text.replace(/(127\.0\.0\.1:|--port )(\d+)/g, (_, before, port) => `${before}${portOf(Number(port))}`);
-  const data = `${folder.path}/.quorate`;
+  const data = `${directory.path}/.quorate`;
   await using cluster = start(['up', `--port=${first}`, `--data-dir=${data}`]);
   await cluster.printed('The cluster is ready');
 
   const endpoints = [2379, 2381, 2383].map((port) => exchange(`http://127.0.0.1:${port}`)).join(',');
   const env = { QUORATE_ENDPOINTS: endpoints, PATH: `${root}/bin:${process.env['PATH']}` };
-  await using terminal = await Terminal.open(folder.path, env);
+  await using terminal = await Terminal.open(directory.path, env);
   for (const line of linesOf('README.md', 'Five minutes')) {
     const text = exchange(line.text);
     if (text.startsWith('pkill ')) {

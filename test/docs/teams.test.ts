@@ -1,15 +1,15 @@
 /** Types the commands of docs/guides/multi-tenancy.md. */
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
-import { temporaryFolder } from '../cli/testing/folder.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { until } from '../processes/local-cluster.ts';
 import { assertPrints, linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 
 test('a team is limited, and told so', { timeout: 180_000 }, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start();
-  const shell = shellIn(folder.path);
+  const shell = shellIn(directory.path);
   await shell.run(`export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}`);
   const areCounted = () =>
     until('every member to know what there is', async () => {

@@ -4,8 +4,8 @@ import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
 import { gapLength } from '../../cli/drill/gaps.ts';
-import { temporaryFolder } from '../cli/testing/folder.ts';
 import { Program } from '../cli/testing/program.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { command, until } from './kubectl.ts';
 import { createCluster, isSettled, untilCluster, useNamespace, volumeClaim } from './raft-cluster.ts';
 
@@ -32,8 +32,8 @@ test('a drill passes, tells each fault with its gap, and leaves nothing behind',
   await untilCluster(cluster, 'a proved backup', (object) => object.status.backup?.lastProved !== undefined);
   await isSettled(cluster);
 
-  await using folder = await temporaryFolder();
-  const reportFile = path.join(folder.path, 'report.json');
+  await using directory = await temporaryDirectory();
+  const reportFile = path.join(directory.path, 'report.json');
   await using drill = new Program(MAIN, [...args, `--report-file=${reportFile}`]);
   // Ctrl-C comes once each fault was there: a time that is enough for them on a slow machine is minutes too long on others.
   await drill.printed('restart every member');

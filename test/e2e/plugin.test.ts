@@ -18,8 +18,8 @@ const planted = { key: 'key-planted-4711', value: 'value-planted-4712', variable
 test('kubectl quorate does what it says, and its report holds no secret', async (t) => {
   const cluster = await useNamespace(t);
   if (cluster === null) return;
-  const folder = mkdtempSync(path.join(os.tmpdir(), 'quorate-plugin-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-plugin-'));
+  t.after(() => rmSync(directory, { recursive: true }));
   await createCluster(cluster, {
     replicas: 3,
     tls: { client: { mode: 'OperatorManaged', clientCertificates: 'Required' } },
@@ -55,11 +55,11 @@ test('kubectl quorate does what it says, and its report holds no secret', async 
   assert.match(logs, /^\S+ \S+ {2}db-0 +INFO +serving /m);
   assert.match(logs, /quorate-operator\S* +INFO +act .*kind=Bootstrap/);
 
-  const backup = path.join(folder, 'db.snapshot');
+  const backup = path.join(directory, 'db.snapshot');
   await quorate('snapshot', 'save', backup);
   assert.ok((await verifySnapshot(backup)).rowCount > 0);
 
-  const report = path.join(folder, 'report.tar.gz');
+  const report = path.join(directory, 'report.tar.gz');
   await quorate('report', '--file', report);
   const content = gunzipSync(readFileSync(report)).toString('latin1');
   for (const part of ['members/db-2/metrics.txt', 'members/db-0/status.json', 'operator/', 'plan.txt', 'Bootstrap'])

@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import type { Release } from '../../tools/release/releases.ts';
-import { cacheFolder } from '../cache-folder.ts';
+import { cacheDirectory } from '../cache-directory.ts';
 import { releasedTree } from '../upgrade/released-tree.ts';
 import type { Environment } from './environment.ts';
 import { command } from './kubectl.ts';
@@ -20,7 +20,7 @@ export async function releasedImage(
   const uid = ['get', 'namespace', 'kube-system', '--output', 'jsonpath={.metadata.uid}'];
   const cluster = await command('kubectl', ['--context', context, ...uid]);
   // A note that says which cluster has the image: a new one under the same name has none.
-  const note = path.join(cacheFolder, `image-${release.commit}`);
+  const note = path.join(cacheDirectory, `image-${release.commit}`);
   if (existsSync(note) && readFileSync(note, 'utf8') === cluster) return image;
   await command(buildImage, [tree, image]);
   writeFileSync(note, cluster);

@@ -62,11 +62,11 @@ function valuesOf(image: string): string {
 
 /** A shell whose kubeconfig is a copy, which may be changed. */
 async function openShell(t: TestContext, { context, image }: Environment): Promise<Shell> {
-  const folder = mkdtempSync(path.join(tmpdir(), 'quorate-tour-'));
-  const kubeconfig = path.join(folder, 'kubeconfig');
+  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-tour-'));
+  const kubeconfig = path.join(directory, 'kubeconfig');
   writeFileSync(kubeconfig, await command('kubectl', ['--context', context, 'config', 'view', '--raw', '--minify']));
   const env = { ...process.env, KUBECONFIG: kubeconfig };
-  const shell = new Shell({ cwd: root, env, timeoutMs: LINE_TIMEOUT_MS, variables: path.join(folder, 'variables') });
+  const shell = new Shell({ cwd: root, env, timeoutMs: LINE_TIMEOUT_MS, variables: path.join(directory, 'variables') });
   const clear = `kubectl --context ${context} delete namespace ${NAMESPACE} --ignore-not-found`;
   await shell.run(clear);
   // Writers that other tests have left over are removed: a drain refuses where a pod has no controller.
@@ -78,7 +78,7 @@ async function openShell(t: TestContext, { context, image }: Environment): Promi
     // The operator is installed again, because the tour takes it away.
     await installOperator(context, image);
     await shell.run(clear);
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
   return shell;
 }

@@ -17,7 +17,7 @@ export type TrafficOptions = {
 /** A selector for `kubectl drain --pod-selector=` that leaves the traffic's own pods where they are. */
 export const notTraffic = 'app!=traffic';
 
-const TOKEN_FOLDER = '/token';
+const TOKEN_DIRECTORY = '/token';
 
 export class Traffic {
   readonly #kubectl: Kubectl;
@@ -47,11 +47,11 @@ export class Traffic {
             // More writers keep a processor busy that members, and the tests beside these, need.
             '--writers=2',
             `--endpoints=${endpoints.join()}`,
-            options.user === undefined ? `--token-file=${TOKEN_FOLDER}/token` : `--user=${options.user}`,
+            options.user === undefined ? `--token-file=${TOKEN_DIRECTORY}/token` : `--user=${options.user}`,
           ],
           // The writers get more processor time than members, so that a pause which they measure is the cluster's and not their own.
           resources: { requests: { cpu: '500m', memory: '64Mi' } },
-          volumeMounts: [{ name: 'token', mountPath: TOKEN_FOLDER }],
+          volumeMounts: [{ name: 'token', mountPath: TOKEN_DIRECTORY }],
         },
         {
           ...(options.node === undefined ? {} : { nodeName: options.node }),

@@ -15,14 +15,14 @@ import { isOnPath } from './on-path.ts';
 const SOURCE = fileURLToPath(new URL('clientv3', import.meta.url));
 const skip = !isOnPath('go') && 'platform: go is not on PATH';
 
-let folder: string;
+let directory: string;
 let program: string;
 let cluster: LocalCluster;
 
 before(async () => {
   if (skip) return;
-  folder = await mkdtemp(join(tmpdir(), 'quorate-clientv3-'));
-  program = join(folder, 'clientv3');
+  directory = await mkdtemp(join(tmpdir(), 'quorate-clientv3-'));
+  program = join(directory, 'clientv3');
   await promisify(execFile)('go', ['build', '-o', program, '.'], { cwd: SOURCE });
   cluster = await LocalCluster.form(3);
 });
@@ -30,7 +30,7 @@ before(async () => {
 after(async () => {
   if (skip) return;
   await cluster.remove();
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
 /**

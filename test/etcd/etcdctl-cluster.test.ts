@@ -89,14 +89,22 @@ test('move-leader, from the leader alone and to a voter', { skip }, async () => 
 
 test('what snapshot save has fetched, quorate snapshot restores', { skip }, async () => {
   await etcdctl(endpoint, 'put', 'kept', 'value');
-  const file = join(cluster.folder, 'backup.db');
+  const file = join(cluster.directory, 'backup.db');
   assert.match(await etcdctl(endpoint, 'snapshot', 'save', file), /Snapshot saved at/);
   const { stdout } = await promisify(execFile)(process.execPath, [CLI, 'snapshot', 'status', file, '--json']);
   const { revision, cluster_id } = JSON.parse(stdout) as { revision: number; cluster_id: string | null };
   assert.ok(revision > 1, stdout);
   assert.equal(cluster_id, null);
-  const folder = join(cluster.folder, 'restored');
-  await promisify(execFile)(process.execPath, [CLI, 'snapshot', 'restore', file, '--data-dir', folder, '--members=1']);
+  const directory = join(cluster.directory, 'restored');
+  await promisify(execFile)(process.execPath, [
+    CLI,
+    'snapshot',
+    'restore',
+    file,
+    '--data-dir',
+    directory,
+    '--members=1',
+  ]);
 });
 
 test('lock runs a command, elect tells of the winner', { skip }, async () => {

@@ -13,13 +13,13 @@ import { RealEtcd } from './beside-etcd/real-etcd.ts';
 import { Side } from './beside-etcd/side.ts';
 import { etcdctl, skipWithoutEtcdctl } from './etcdctl.ts';
 
-let folder: string;
+let directory: string;
 
 before(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'quorate-jwt-'));
+  directory = await mkdtemp(join(tmpdir(), 'quorate-jwt-'));
 });
 
-after(() => rm(folder, { recursive: true }));
+after(() => rm(directory, { recursive: true }));
 
 /** The value of `--auth-token`, with the keys in files. */
 async function withKeys(
@@ -27,9 +27,9 @@ async function withKeys(
   { privateKey, publicKey }: { privateKey: KeyObject; publicKey: KeyObject },
 ): Promise<string> {
   const pem = { type: 'pkcs8', format: 'pem' } as const;
-  await writeFile(join(folder, `${method}.key`), privateKey.export(pem));
-  await writeFile(join(folder, `${method}.pub`), publicKey.export({ ...pem, type: 'spki' }));
-  return `jwt,sign-method=${method},priv-key=${folder}/${method}.key,pub-key=${folder}/${method}.pub,ttl=10m`;
+  await writeFile(join(directory, `${method}.key`), privateKey.export(pem));
+  await writeFile(join(directory, `${method}.pub`), publicKey.export({ ...pem, type: 'spki' }));
+  return `jwt,sign-method=${method},priv-key=${directory}/${method}.key,pub-key=${directory}/${method}.pub,ttl=10m`;
 }
 
 test('etcdctl with users, on every member', { skip: skipWithoutEtcdctl }, async () => {
@@ -67,12 +67,12 @@ test('etcdctl with users, on every member', { skip: skipWithoutEtcdctl }, async 
 });
 
 test("etcd takes our tokens, and we take etcd's", { skip: skipWithoutEtcd }, async () => {
-  await writeFile(join(folder, 'secret'), randomBytes(32));
+  await writeFile(join(directory, 'secret'), randomBytes(32));
   const kinds = [
     await withKeys('PS256', generateKeyPairSync('rsa', { modulusLength: 2048 })),
     await withKeys('ES256', generateKeyPairSync('ec', { namedCurve: 'P-256' })),
     await withKeys('EdDSA', generateKeyPairSync('ed25519')),
-    `jwt,sign-method=HS256,priv-key=${folder}/secret`,
+    `jwt,sign-method=HS256,priv-key=${directory}/secret`,
   ];
   for (const kind of kinds) {
     const flags = [`--auth-token=${kind}`];

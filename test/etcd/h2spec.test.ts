@@ -26,18 +26,18 @@ const skip = !isOnPath('go') && 'platform: go is not on PATH';
 const PLAIN_SECTIONS = ['generic', 'http2/3.5/1', 'http2/4', 'http2/5', 'http2/6', 'http2/7', 'http2/8', 'hpack'];
 const ALL_TESTS = 146;
 
-let folder: string;
+let directory: string;
 let program: string;
 
 before(async () => {
   if (skip) return;
-  folder = await mkdtemp(join(tmpdir(), 'quorate-h2spec-'));
-  program = join(folder, 'h2spec');
+  directory = await mkdtemp(join(tmpdir(), 'quorate-h2spec-'));
+  program = join(directory, 'h2spec');
   const args = ['build', '-o', program, 'github.com/summerwind/h2spec/cmd/h2spec'];
   await promisify(execFile)('go', args, { cwd: SOURCE });
 });
 
-after(() => (skip ? undefined : rm(folder, { recursive: true, force: true })));
+after(() => (skip ? undefined : rm(directory, { recursive: true, force: true })));
 
 async function assertPasses(port: number, tests: number, ...args: string[]): Promise<void> {
   // Some tests go wrong in the middle of a body, and the gateway answers nothing before its end.
@@ -61,7 +61,7 @@ test('h2spec over TLS', { skip }, async (t) => {
   await using _member = start([
     'node',
     '--name=m1',
-    `--data-dir=${folder}/m1`,
+    `--data-dir=${directory}/m1`,
     `--listen-client=127.0.0.1:${port}`,
     `--listen-peer=127.0.0.1:${port + 1}`,
     '--bootstrap-expect=1',

@@ -4,8 +4,8 @@ import { networkInterfaces } from 'node:os';
 import { test } from 'node:test';
 import { createClient } from '../../client/client.ts';
 import { GrpcClient } from '../../node/etcd/testing/grpc-client.ts';
-import { temporaryFolder } from '../cli/testing/folder.ts';
 import { type Program, run, start } from '../cli/testing/program.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../free-ports.ts';
 import { until } from '../processes/local-cluster.ts';
 
@@ -13,14 +13,14 @@ const hasIPv6 = networkInterfaces()['lo']?.some(({ family }) => family === 'IPv6
 const skip = !hasIPv6 && 'platform: this machine has no IPv6';
 
 test('forming, joining, the command line, HTTP and gRPC by IPv6 alone', { skip, timeout: 120_000 }, async (t) => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const port = await freePorts(6);
   const endpoints = [0, 2, 4].map((offset) => `http://[::1]:${port + offset}`);
   const launch = (at: number, formation: string): Program =>
     start([
       'node',
       `--name=m${at + 1}`,
-      `--data-dir=${folder.path}/m${at + 1}`,
+      `--data-dir=${directory.path}/m${at + 1}`,
       `--listen-client=[::1]:${port + 2 * at}`,
       `--listen-peer=[::1]:${port + 2 * at + 1}`,
       formation,

@@ -20,27 +20,27 @@ const OBJECTS = 1000;
 const PARTS = Array.from({ length: 8 }, (_, part) => part);
 const TOKEN = 'administrator';
 
-let folder: string;
+let directory: string;
 let cluster: LocalCluster;
 let server: ChildProcess;
 let connection: readonly string[];
 
 before(async () => {
   if (skip) return;
-  folder = await mkdtemp(join(tmpdir(), 'quorate-kube-'));
+  directory = await mkdtemp(join(tmpdir(), 'quorate-kube-'));
   cluster = await LocalCluster.form(3);
   const port = await freePorts(1);
   const { privateKey } = generateKeyPairSync('rsa', { modulusLength: 2048 });
-  const key = join(folder, 'service-accounts.key');
+  const key = join(directory, 'service-accounts.key');
   await writeFile(key, privateKey.export({ type: 'pkcs1', format: 'pem' }), { mode: 0o600 });
-  const tokens = join(folder, 'tokens.csv');
+  const tokens = join(directory, 'tokens.csv');
   await writeFile(tokens, `${TOKEN},admin,admin,system:masters\n`, { mode: 0o600 });
   const flags = [
     `--etcd-servers=${cluster.members.map(({ url }) => url).join(',')}`,
     '--bind-address=127.0.0.1',
     '--advertise-address=192.0.2.1',
     `--secure-port=${port}`,
-    `--cert-dir=${join(folder, 'certificates')}`,
+    `--cert-dir=${join(directory, 'certificates')}`,
     '--service-cluster-ip-range=10.96.0.0/16',
     '--service-account-issuer=https://kubernetes.default.svc',
     `--service-account-key-file=${key}`,
@@ -69,7 +69,7 @@ after(async () => {
   if (skip) return;
   await endProcess(server);
   await cluster.remove();
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
 async function kubectl(...args: string[]): Promise<string> {
@@ -111,7 +111,7 @@ async function writeManifest(part: number): Promise<string> {
     metadata: { name: `thing-${n}`, labels: { set: 'thousand', part: String(part) } },
     data: { n: String(n) },
   }));
-  const file = join(folder, `things-${part}.json`);
+  const file = join(directory, `things-${part}.json`);
   await writeFile(file, JSON.stringify({ apiVersion: 'v1', kind: 'List', items }));
   return file;
 }

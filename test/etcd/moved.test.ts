@@ -7,8 +7,8 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import fc from 'fast-check';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
-import { temporaryFolder } from '../cli/testing/folder.ts';
 import { run, start } from '../cli/testing/program.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../free-ports.ts';
 import { seed, skipWithoutEtcd } from './beside-etcd/both-sides.ts';
 import { RealEtcd } from './beside-etcd/real-etcd.ts';
@@ -24,7 +24,7 @@ const REQUESTS = 600;
 const REVISIONS = 25;
 
 test('a cluster goes on where an etcd has ended, and an etcd where the cluster has', { skip }, async () => {
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   await using ends = new AsyncDisposableStack();
   const etcd = await RealEtcd.start(['--bcrypt-cost=4']);
   ends.defer(() => etcd.remove());
@@ -40,9 +40,9 @@ test('a cluster goes on where an etcd has ended, and an etcd where the cluster h
   const newest = await revisionOf(theirs);
   assert.ok(newest - compacted > 50n, `${newest} revisions, compacted at ${compacted}`);
 
-  const file = join(folder.path, 'etcd.snapshot');
+  const file = join(directory.path, 'etcd.snapshot');
   await etcdctl(etcd.url, 'snapshot', 'save', file);
-  const [data, port] = [join(folder.path, 'moved'), await freePorts(2)];
+  const [data, port] = [join(directory.path, 'moved'), await freePorts(2)];
   const restore = ['snapshot', 'restore', file, `--data-dir=${data}`, '--members=1', `--port=${port}`, '--go-on'];
   const restored = await run(restore);
   assert.equal(restored.code, 0, restored.stderr);
@@ -52,12 +52,12 @@ test('a cluster goes on where an etcd has ended, and an etcd where the cluster h
   const url = `http://127.0.0.1:${port}`;
   const ours = await Side.connect(url);
   await ours.raw('Auth/UserAdd', 'AuthUserAddRequest', { name: 'later', password: 'set here' });
-  const out = join(folder.path, 'ours.snapshot');
+  const out = join(directory.path, 'ours.snapshot');
   await etcdctl(url, 'snapshot', 'save', out);
   assert.deepEqual(await hashOf(out), await hashOf(file));
   const [before, after] = [await etcdutl('snapshot', 'status', file), await etcdutl('snapshot', 'status', out)];
   assert.deepEqual([after['revision'], after['totalKey']], [before['revision'], before['totalKey']]);
-  const back = join(folder.path, 'back');
+  const back = join(directory.path, 'back');
   const peer = ['--name=etcd', '--initial-cluster=etcd=http://localhost:2380'];
   await etcdutl('snapshot', 'restore', out, `--data-dir=${back}`, ...peer);
   const another = await RealEtcd.start([`--data-dir=${back}`]);

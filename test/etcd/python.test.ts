@@ -15,10 +15,10 @@ const hasPython = spawnSync('python3', ['-c', 'import venv, ensurepip']).status 
 const skip = !hasPython && 'platform: there is no python3 with venv and pip';
 
 test('keys, leases, locks, watches, members, a snapshot, and the loss of the leader', { skip }, async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-aetcd-'));
-  t.after(() => rm(folder, { recursive: true, force: true }));
-  const python = join(folder, 'bin/python');
-  await promisify(execFile)('python3', ['-m', 'venv', folder]);
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-aetcd-'));
+  t.after(() => rm(directory, { recursive: true, force: true }));
+  const python = join(directory, 'bin/python');
+  await promisify(execFile)('python3', ['-m', 'venv', directory]);
   const requirements = join(SOURCE, 'requirements.txt');
   await promisify(execFile)(python, ['-m', 'pip', 'install', '--quiet', '--requirement', requirements]);
 

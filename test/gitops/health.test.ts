@@ -25,22 +25,22 @@ const skip = !isOnPath('go') && 'platform: go is not on PATH';
 
 type Verdict = { readonly kstatus: string; readonly argo: string; readonly argoMessage: string };
 
-let folder: string;
+let directory: string;
 let program: string;
 let script: string;
 
 before(async () => {
   if (skip) return;
-  folder = await mkdtemp(join(tmpdir(), 'quorate-gitops-'));
-  program = join(folder, 'health');
-  script = join(folder, 'health.lua');
+  directory = await mkdtemp(join(tmpdir(), 'quorate-gitops-'));
+  program = join(directory, 'health');
+  script = join(directory, 'health.lua');
   const { data } = parse(await readFile(EXAMPLE, 'utf8')) as { data: Record<string, string> };
   await writeFile(script, data['resource.customizations.health.quorate.dev_RaftCluster'] ?? '');
   await promisify(execFile)('go', ['build', '-o', program, '.'], { cwd: SOURCE });
 });
 
 after(async () => {
-  if (!skip) await rm(folder, { recursive: true, force: true });
+  if (!skip) await rm(directory, { recursive: true, force: true });
 });
 
 function verdictOn(object: object): Verdict {

@@ -22,8 +22,8 @@ const facts: ImageFacts = {
   createdAt: new Date('2026-01-02T03:04:05Z'),
 };
 
-const folder = mkdtempSync(path.join(os.tmpdir(), 'quorate-image-test-'));
-const layout = path.join(folder, 'layout');
+const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-image-test-'));
+const layout = path.join(directory, 'layout');
 let parts: ImageParts;
 
 const skip = reasonToSkip();
@@ -35,15 +35,15 @@ function reasonToSkip(): string | false {
 
 describe('the image', { skip }, () => {
   before(async () => {
-    parts = fetchImageParts(path.join(folder, 'parts'), []);
+    parts = fetchImageParts(path.join(directory, 'parts'), []);
     await make(parts, layout);
     for (const platform of platforms) unpack(platform);
   });
-  after(() => rmSync(folder, { recursive: true }));
+  after(() => rmSync(directory, { recursive: true }));
 
   test('made twice has the same bytes', async () => {
     // The second image has one platform: that says as much as both, in half the time.
-    const again = path.join(folder, 'again');
+    const again = path.join(directory, 'again');
     await make({ ...parts, platforms: parts.platforms.slice(0, 1) }, again);
     const blobs = readdirSync(path.join(again, 'blobs/sha256'));
     const before = readdirSync(path.join(layout, 'blobs/sha256'));
@@ -54,7 +54,7 @@ describe('the image', { skip }, () => {
 
   for (const platform of platforms) {
     test(`for ${platform.npm} has programs of that platform alone, and every library that they need`, () => {
-      const root = path.join(folder, platform.npm);
+      const root = path.join(directory, platform.npm);
       const programs = readdirSync(root, { recursive: true, encoding: 'utf8' }).filter((file) => isProgram(root, file));
       const binding = `app/node_modules/rocksdb-native/prebuilds/linux-${platform.npm}/rocksdb-native.node`;
       for (const name of ['usr/local/bin/node', 'usr/local/bin/tini', platform.loader, binding]) {
@@ -69,9 +69,9 @@ describe('the image', { skip }, () => {
       );
       for (const name of new Set(files.flatMap(linkedLibraries))) {
         // The folders in which the loader looks without being told.
-        const folders = [`lib/${platform.triplet}`, 'lib', 'lib64'];
+        const directories = [`lib/${platform.triplet}`, 'lib', 'lib64'];
         assert.ok(
-          folders.some((one) => existsSync(path.join(root, one, name))),
+          directories.some((one) => existsSync(path.join(root, one, name))),
           name,
         );
       }
@@ -80,7 +80,7 @@ describe('the image', { skip }, () => {
 
   test('runs the program and its RocksDB with nothing but what is in it', () => {
     const { npm, loader, triplet } = platforms.find((one) => one.npm === process.arch)!;
-    const root = path.join(folder, npm);
+    const root = path.join(directory, npm);
     const run = (...args: readonly string[]): string => {
       const loaded = ['--inhibit-cache', '--library-path', `${root}/lib/${triplet}`, `${root}/usr/local/bin/node`];
       const options = { cwd: path.join(root, 'app'), encoding: 'utf8', env: {} } as const;
@@ -127,7 +127,7 @@ function indexOf(unpacked: string) {
 
 /** Follows the archive from its index to the layers, as a container runtime does. */
 function unpack({ npm, debian }: Platform): void {
-  const root = path.join(folder, npm);
+  const root = path.join(directory, npm);
   mkdirSync(root);
   const blob = (digest: string): string => path.join(layout, 'blobs', digest.replace(':', '/'));
   const json = (digest: string) => JSON.parse(readFileSync(blob(digest), 'utf8'));

@@ -69,7 +69,7 @@ test('an API server that is busy is asked again', async () => {
 });
 
 test('plan: a misspelt field is refused, as kubectl would', async () => {
-  const file = join(one.folder, 'misspelt.json');
+  const file = join(one.directory, 'misspelt.json');
   await writeFile(file, JSON.stringify({ kind: 'RaftCluster', metadata: { name: 'db' }, spec: { replica: 3 } }));
   const { code, stderr } = await kubectl('plan', '-f', file);
   assert.equal(code, 1);
@@ -107,7 +107,7 @@ test('logs: readable, by time', async () => {
 });
 
 test('snapshot save: whole in a file or on standard output, and never over another file', async () => {
-  const file = join(one.folder, 'db.snapshot');
+  const file = join(one.directory, 'db.snapshot');
   const saved = await kubectl('snapshot', 'save', file);
   assert.equal(saved.code, 0, saved.stderr);
   const { rowCount } = await verifySnapshot(file);
@@ -121,12 +121,12 @@ test('snapshot save: whole in a file or on standard output, and never over anoth
 
 test('snapshot save without the token leaves no file', async () => {
   one.api.forbidden.add('get secrets');
-  const file = join(one.folder, 'none.snapshot');
+  const file = join(one.directory, 'none.snapshot');
   const { code, stderr } = await kubectl('snapshot', 'save', file);
   assert.equal(code, 1);
   assert.match(stderr, /cannot get resource "secrets"/);
   assert.deepEqual(
-    readdirSync(one.folder).filter((name) => name.startsWith('none.')),
+    readdirSync(one.directory).filter((name) => name.startsWith('none.')),
     [],
   );
 });
@@ -148,7 +148,7 @@ test('drill: refused where a fault would be an outage, and nothing is done', asy
 
 test('report: one file with all but secrets, whatever cannot be read', async () => {
   one.api.forbidden.add('list events');
-  const file = join(one.folder, 'report.tar.gz');
+  const file = join(one.directory, 'report.tar.gz');
   const { code, stderr } = await kubectl('report', '--file', file);
   assert.equal(code, 0, stderr);
   assert.match(stderr, /not in it: objects\/events.json: .*cannot list resource "events"/);

@@ -37,15 +37,15 @@ export type OneMember = AsyncDisposable & {
   readonly kubeconfig: string;
   /** Who holds the operator's Lease; an operator that stops leaves it empty. */
   readonly lease: { holderIdentity: string; readonly renewTime: string };
-  readonly folder: string;
+  readonly directory: string;
   readonly client: Client;
 };
 
 export async function startOneMember(): Promise<OneMember> {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-kubectl-'));
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-kubectl-'));
   const file = async (name: string, content: string): Promise<string> => {
-    await writeFile(join(folder, name), content);
-    return join(folder, name);
+    await writeFile(join(directory, name), content);
+    return join(directory, name);
   };
   const validity = { nowMs: Date.now(), lifetimeMs: HOUR_MS };
   const authority = await issueAuthority('test', validity);
@@ -55,7 +55,7 @@ export async function startOneMember(): Promise<OneMember> {
   const member = start([
     'node',
     `--name=${POD}`,
-    `--data-dir=${join(folder, 'data')}`,
+    `--data-dir=${join(directory, 'data')}`,
     `--listen-client=127.0.0.1:${client}`,
     `--listen-peer=127.0.0.1:${peer}`,
     `--listen-health=127.0.0.1:${health}`,
@@ -114,12 +114,12 @@ export async function startOneMember(): Promise<OneMember> {
     api,
     kubeconfig,
     lease,
-    folder,
+    directory,
     client: direct,
     [Symbol.asyncDispose]: async () => {
       await api.close();
       await member[Symbol.asyncDispose]();
-      await rm(folder, { recursive: true, force: true });
+      await rm(directory, { recursive: true, force: true });
     },
   };
 }

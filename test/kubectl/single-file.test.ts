@@ -14,19 +14,19 @@ import { startTrustedServer } from './trusted-server.ts';
 const version = JSON.parse(readFileSync(new URL('../../package.json', import.meta.url), 'utf8')).version as string;
 
 test('the single file runs where no program is on PATH, not even Node, and is the same each time', async (t) => {
-  const folder = mkdtempSync(path.join(os.tmpdir(), 'quorate-single-file-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-single-file-'));
+  t.after(() => rmSync(directory, { recursive: true }));
   const made = await bundle();
   assert.equal((await bundle()).code, made.code);
-  assert.ok(!made.code.includes(folder) && !made.code.includes(path.resolve('.')), 'it tells where it was built');
+  assert.ok(!made.code.includes(directory) && !made.code.includes(path.resolve('.')), 'it tells where it was built');
   assert.match(made.licences, /^undici [\d.]+: MIT$/m);
   const programs = ['one', 'two'].map((name) => {
-    mkdirSync(path.join(folder, name));
-    return singleFile(made, process.execPath, path.join(folder, name));
+    mkdirSync(path.join(directory, name));
+    return singleFile(made, process.execPath, path.join(directory, name));
   });
   const [first, second] = programs.map((program) => readFileSync(program));
   assert.ok(first!.equals(second!));
-  const empty = { cwd: folder, env: { PATH: '' }, encoding: 'utf8' } as const;
+  const empty = { cwd: directory, env: { PATH: '' }, encoding: 'utf8' } as const;
   assert.equal(execFileSync(programs[0]!, ['--version'], empty), `${version}\n`);
   assert.match(execFileSync(programs[0]!, ['plan', '--help'], empty), /kubectl quorate plan db --replicas=5/);
 

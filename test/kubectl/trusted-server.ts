@@ -4,7 +4,7 @@ import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { issueAuthority, issueCertificate } from '../../operator/certificates/issue.ts';
-import { temporaryFolder } from '../cli/testing/folder.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 
 export type TrustedServer = AsyncDisposable & {
   readonly url: string;
@@ -14,7 +14,7 @@ export type TrustedServer = AsyncDisposable & {
 };
 
 export async function startTrustedServer(): Promise<TrustedServer> {
-  const folder = await temporaryFolder();
+  const directory = await temporaryDirectory();
   const validity = { nowMs: Date.now(), lifetimeMs: 3_600_000 };
   const authority = await issueAuthority('company', validity);
   const { certificatePem: cert, keyPem: key } = await issueCertificate(authority, ['localhost'], validity);
@@ -25,7 +25,7 @@ export async function startTrustedServer(): Promise<TrustedServer> {
   );
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const url = `https://localhost:${(server.address() as AddressInfo).port}`;
-  const [ca, kubeconfig] = [join(folder.path, 'ca.pem'), join(folder.path, 'kubeconfig')];
+  const [ca, kubeconfig] = [join(directory.path, 'ca.pem'), join(directory.path, 'kubeconfig')];
   await writeFile(ca, authority.certificatePem);
   const context = { name: 'company', context: { cluster: 'company' } };
   const cluster = { name: 'company', cluster: { server: url } };
@@ -40,7 +40,7 @@ export async function startTrustedServer(): Promise<TrustedServer> {
     [Symbol.asyncDispose]: async () => {
       server.closeAllConnections();
       await new Promise((resolve) => server.close(resolve));
-      await folder[Symbol.asyncDispose]();
+      await directory[Symbol.asyncDispose]();
     },
   };
 }

@@ -16,8 +16,8 @@ import { withoutPrometheus } from './promtool.ts';
 
 const alerts: readonly Alert[] = [...memberAlerts, ...operatorAlerts];
 const cases: readonly AlertCase[] = [...memberAlertCases, ...operatorAlertCases];
-const folder = mkdtempSync(path.join(tmpdir(), 'quorate-alerts-'));
-after(() => rmSync(folder, { recursive: true }));
+const directory = mkdtempSync(path.join(tmpdir(), 'quorate-alerts-'));
+after(() => rmSync(directory, { recursive: true }));
 
 test('every alert has one case', () => {
   assert.deepEqual(cases.map(({ alert }) => alert).sort(), alerts.map(({ name }) => name).sort());
@@ -27,7 +27,7 @@ describe('fires, and is quiet', { skip: withoutPrometheus }, () => {
   for (const example of cases) {
     test(example.alert, () => {
       const alert = alerts.find(({ name }) => name === example.alert)!;
-      const rules = path.join(folder, `${alert.name}.yaml`);
+      const rules = path.join(directory, `${alert.name}.yaml`);
       writeFileSync(rules, stringify({ groups: [ruleGroup(alert)] }));
       assert.equal(promtool('test', writeTests(rules, alert, example)), '');
     });
@@ -78,7 +78,7 @@ function writeTests(rules: string, alert: Alert, example: AlertCase): string {
       },
     ],
   });
-  const file = path.join(folder, `${alert.name}.test.yaml`);
+  const file = path.join(directory, `${alert.name}.test.yaml`);
   writeFileSync(
     file,
     stringify({

@@ -15,12 +15,12 @@ import { Prometheus, type Target } from './prometheus.ts';
 import { withoutPrometheus } from './promtool.ts';
 
 describe('the dashboard of members', { skip: withoutPrometheus }, () => {
-  const folder = mkdtempSync(path.join(tmpdir(), 'quorate-certificates-'));
+  const directory = mkdtempSync(path.join(tmpdir(), 'quorate-certificates-'));
   let cluster: LocalCluster | undefined;
   let prometheus: Prometheus | undefined;
 
   before(async () => {
-    cluster = await LocalCluster.form(3, ['--request-timeout=1s', ...(await peerTls(folder))]);
+    cluster = await LocalCluster.form(3, ['--request-timeout=1s', ...(await peerTls(directory))]);
     // From when it has joined, this member refuses growth, for the whole cluster.
     const newcomer = await cluster.add(['--min-free-space=1TiB', '--resume-free-space=1TiB']);
     prometheus = await Prometheus.start(cluster.members.map(targetOf));
@@ -30,7 +30,7 @@ describe('the dashboard of members', { skip: withoutPrometheus }, () => {
   after(async () => {
     await prometheus?.stop();
     await cluster?.remove();
-    rmSync(folder, { recursive: true });
+    rmSync(directory, { recursive: true });
   });
 
   const queries = panelQueries('members', '1m');
@@ -92,11 +92,11 @@ function targetOf({ url, name }: Member): Target {
   return { address: new URL(url).host, labels: { namespace: 'shop', quorate_dev_cluster: 'db', pod: name } };
 }
 
-async function peerTls(folder: string): Promise<readonly string[]> {
+async function peerTls(directory: string): Promise<readonly string[]> {
   const files = {
-    keyPath: path.join(folder, 'key'),
-    certPath: path.join(folder, 'cert'),
-    caPath: path.join(folder, 'ca'),
+    keyPath: path.join(directory, 'key'),
+    certPath: path.join(directory, 'cert'),
+    caPath: path.join(directory, 'ca'),
     allowedNames: null,
   };
   await issue(await makeAuthority('test'), files, ['127.0.0.1']);

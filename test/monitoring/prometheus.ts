@@ -15,12 +15,12 @@ export type Sample = { readonly metric: Readonly<Record<string, string>>; readon
 
 export class Prometheus {
   readonly #url: string;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #process: ChildProcess;
 
   /** @param honorLabels has the meaning that it has in the chart's PodMonitor */
   static async start(targets: readonly Target[], honorLabels = false): Promise<Prometheus> {
-    const folder = await makeFolder();
+    const directory = await makeDirectory();
     const config = {
       global: { scrape_interval: '1s', scrape_timeout: '1s' },
       scrape_configs: [
@@ -31,30 +31,30 @@ export class Prometheus {
         },
       ],
     };
-    const file = path.join(folder, 'prometheus.yaml');
+    const file = path.join(directory, 'prometheus.yaml');
     await writeFile(file, stringify(config));
-    return Prometheus.startWith(file, folder);
+    return Prometheus.startWith(file, directory);
   }
 
-  /** @param folder for its data; removed when it is stopped */
-  static async startWith(configFile: string, folder?: string): Promise<Prometheus> {
-    const dataFolder = folder ?? (await makeFolder());
+  /** @param directory for its data; removed when it is stopped */
+  static async startWith(configFile: string, directory?: string): Promise<Prometheus> {
+    const dataDirectory = directory ?? (await makeDirectory());
     const port = await freePorts(1);
     const args = [
       `--config.file=${configFile}`,
-      `--storage.tsdb.path=${dataFolder}/data`,
+      `--storage.tsdb.path=${dataDirectory}/data`,
       `--web.listen-address=127.0.0.1:${port}`,
       '--log.level=error',
     ];
     const child = spawn('prometheus', args, { stdio: ['ignore', 'ignore', 'inherit'] });
-    const prometheus = new Prometheus(`http://127.0.0.1:${port}`, dataFolder, child);
+    const prometheus = new Prometheus(`http://127.0.0.1:${port}`, dataDirectory, child);
     await until('Prometheus', () => prometheus.#isReady());
     return prometheus;
   }
 
-  private constructor(url: string, folder: string, child: ChildProcess) {
+  private constructor(url: string, directory: string, child: ChildProcess) {
     this.#url = url;
-    this.#folder = folder;
+    this.#directory = directory;
     this.#process = child;
   }
 
@@ -68,7 +68,7 @@ export class Prometheus {
 
   async stop(): Promise<void> {
     await endProcess(this.#process);
-    await rm(this.#folder, { recursive: true, force: true });
+    await rm(this.#directory, { recursive: true, force: true });
   }
 
   async #isReady(): Promise<true | null> {
@@ -81,6 +81,6 @@ export class Prometheus {
   }
 }
 
-function makeFolder(): Promise<string> {
+function makeDirectory(): Promise<string> {
   return mkdtemp(path.join(tmpdir(), 'quorate-prometheus-'));
 }

@@ -8,10 +8,10 @@ import { promisify } from 'node:util';
 const runFile = promisify(execFile);
 
 export class Project implements AsyncDisposable {
-  readonly folder: string;
+  readonly directory: string;
 
-  private constructor(folder: string) {
-    this.folder = folder;
+  private constructor(directory: string) {
+    this.directory = directory;
   }
 
   static async create(): Promise<Project> {
@@ -21,7 +21,7 @@ export class Project implements AsyncDisposable {
   }
 
   path(name: string): string {
-    return path.join(this.folder, name);
+    return path.join(this.directory, name);
   }
 
   write(name: string, content: string): Promise<void> {
@@ -35,11 +35,11 @@ export class Project implements AsyncDisposable {
 
   /** Runs a command and returns what it printed. @throws {Error} with what it wrote as an error, when it fails */
   async run(command: string, args: readonly string[], env: Readonly<Record<string, string>> = {}): Promise<string> {
-    const { stdout } = await runFile(command, [...args], { cwd: this.folder, env: { ...process.env, ...env } });
+    const { stdout } = await runFile(command, [...args], { cwd: this.directory, env: { ...process.env, ...env } });
     return stdout;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await rm(this.folder, { recursive: true, force: true, maxRetries: 3 });
+    await rm(this.directory, { recursive: true, force: true, maxRetries: 3 });
   }
 }

@@ -79,9 +79,9 @@ describe('the npm packages', {
   }
 
   test('tools that cannot require() a module are given the client as CommonJS', async () => {
-    for (const folder of ['quorate/dist/client/commonjs', 'quorate-client/commonjs']) {
+    for (const directory of ['quorate/dist/client/commonjs', 'quorate-client/commonjs']) {
       const program = `
-        const { createClient } = require('./node_modules/${folder}/index.js');
+        const { createClient } = require('./node_modules/${directory}/index.js');
         createClient({ endpoints: [process.env.ENDPOINT] }).count().then((count) => console.log(count > 0));`;
       const args = ['--no-experimental-require-module', '--input-type=commonjs', '--eval', program];
       assert.equal((await project.run(oldestNode, args, { ENDPOINT: endpoint })).trim(), 'true');
@@ -209,10 +209,10 @@ function filesOf(tarball: string): string[] {
 }
 
 /** Copies the files that git knows, as they are in the work tree, without those that no package is made of. */
-function copyCheckout(folder: string): void {
+function copyCheckout(directory: string): void {
   const args = ['-c', 'safe.directory=*', 'ls-files', '-z', '--cached', '--others', '--exclude-standard'];
   const names = execFileSync('git', args, { cwd: root, encoding: 'utf8' }).split('\0').slice(0, -1);
   for (const name of names.filter((file) => !/^(?:test|bench|docs)\//.test(file))) {
-    cpSync(path.join(root, name), path.join(folder, name));
+    cpSync(path.join(root, name), path.join(directory, name));
   }
 }

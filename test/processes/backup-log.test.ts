@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Catalog } from '../../backup/catalog/catalog.ts';
 import type { BackupRecord } from '../../backup/catalog/record.ts';
-import { FolderDestination } from '../../backup/destination/folder.ts';
+import { DirectoryDestination } from '../../backup/destination/directory.ts';
 import { ArchivedLog } from '../../backup/log/archived-log.ts';
 import { followLog } from '../../backup/log/follow.ts';
 import { restore } from '../../backup/log/restore.ts';
@@ -21,16 +21,16 @@ test('the archive leads from a backup to each revision after it, with the keys t
   t.after(() => cluster.remove());
   const followed = await cluster.leader();
   const client = cluster.client([followed, ...cluster.members.filter((member) => member !== followed)]);
-  const destination = new FolderDestination(join(cluster.folder, 'archive'));
-  const newFolder = async (name: string): Promise<string> => {
-    const folder = join(cluster.folder, name);
-    await mkdir(folder);
-    return folder;
+  const destination = new DirectoryDestination(join(cluster.directory, 'archive'));
+  const newDirectory = async (name: string): Promise<string> => {
+    const directory = join(cluster.directory, name);
+    await mkdir(directory);
+    return directory;
   };
   let backups = 0;
   const take = async (): Promise<BackupRecord> => {
-    const scratchFolder = await newFolder(`backup-${++backups}`);
-    return takeBackup({ client, destination, keys: [], scratchFolder, onStep: () => {} });
+    const scratchDirectory = await newDirectory(`backup-${++backups}`);
+    return takeBackup({ client, destination, keys: [], scratchDirectory, onStep: () => {} });
   };
   const ending = new AbortController();
   t.after(() => ending.abort());
@@ -57,10 +57,10 @@ test('the archive leads from a backup to each revision after it, with the keys t
 
   /** Checks that it is the state that members had, and resolves with its revision. */
   const restoreTo = async (to: number | Date): Promise<number> => {
-    const folder = await newFolder(`restore-${Number(to)}`);
-    const file = join(folder, 'restored.snapshot');
-    const restored = await restore({ catalog, records: [record], to, scratchFolder: folder, file });
-    const { keysHash, snapshot } = await readBack(chunksOf(file), join(folder, 'read'));
+    const directory = await newDirectory(`restore-${Number(to)}`);
+    const file = join(directory, 'restored.snapshot');
+    const restored = await restore({ catalog, records: [record], to, scratchDirectory: directory, file });
+    const { keysHash, snapshot } = await readBack(chunksOf(file), join(directory, 'read'));
     assert.equal(keysHash, await client.keysHash(restored.revision), `revision ${restored.revision}`);
     assert.ok(snapshot.header.revision >= revision, 'no revision that the cluster has reached is given again');
     assert.ok(restored.isTarget);

@@ -13,16 +13,20 @@ import { endProcess } from './end-process.ts';
 const CLI = join(import.meta.dirname, '../../cli/main.ts');
 
 test('a member that is killed has left what it compiled for its next start', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-'));
-  t.after(() => rm(folder, { recursive: true }));
-  const cache = join(folder, 'cache');
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const cache = join(directory, 'cache');
   const port = await freePorts(2);
   const settings = [`--listen-client=127.0.0.1:${port}`, `--listen-peer=127.0.0.1:${port + 1}`];
   // With the flags of a member the process does not begin anew, which would give it the cache of the tree.
-  const member = spawn(process.execPath, [...memberNodeFlags, CLI, 'node', `--data-dir=${folder}/data`, ...settings], {
-    env: { ...process.env, NODE_COMPILE_CACHE: cache },
-    stdio: ['ignore', 'ignore', 'pipe'],
-  });
+  const member = spawn(
+    process.execPath,
+    [...memberNodeFlags, CLI, 'node', `--data-dir=${directory}/data`, ...settings],
+    {
+      env: { ...process.env, NODE_COMPILE_CACHE: cache },
+      stdio: ['ignore', 'ignore', 'pipe'],
+    },
+  );
   for await (const line of createInterface({ input: member.stderr })) if (line.includes('"event":"serving"')) break;
   assert.equal(member.exitCode, null);
   await endProcess(member);

@@ -69,8 +69,8 @@ async function alarms(member: Member, request: object): Promise<readonly Alarm[]
 
 /** Changes the row that reads are answered from. */
 async function changeValue(member: Member, key: string): Promise<void> {
-  const folder = (await readdir(member.folder)).find((name) => name.startsWith('state'));
-  const engine = await openRocksDbEngine(join(member.folder, folder!));
+  const directory = (await readdir(member.directory)).find((name) => name.startsWith('state'));
+  const engine = await openRocksDbEngine(join(member.directory, directory!));
   const row = await engine.get(currentKey(Buffer.from(key)));
   row![row!.length - 1]! ^= 1;
   await engine.write([{ kind: 'Put', key: currentKey(Buffer.from(key)), value: row! }]);

@@ -22,7 +22,7 @@ async function assertNothingIsLeft(): Promise<void> {
 }
 
 test('the leader dies: told, proved, and nothing is left behind', async () => {
-  const file = `${cluster.folder}/report.json`;
+  const file = `${cluster.directory}/report.json`;
   await using program = start(['drill', endpoints(), `--report-file=${file}`]);
   await program.printed('4 writers and as many readers on m1, m2, m3');
   const second = await run(['drill', endpoints(), '--for=1s']);
@@ -76,7 +76,7 @@ for (const { lie, found } of lies) {
   test(`members that break their word: ${lie}`, async () => {
     await using relay = await LyingRelay.start(cluster.members[0]!.url, lie, '/v1/kv/quorate-drill');
     // It ends by itself, at the first thing that it finds.
-    const args = ['drill', `--endpoints=${relay.url}`, '--writers=1', `--report-file=${cluster.folder}/${lie}.json`];
+    const args = ['drill', `--endpoints=${relay.url}`, '--writers=1', `--report-file=${cluster.directory}/${lie}.json`];
     const { code, stdout, stderr } = await run(args);
     assert.deepEqual([code, stderr], [1, ''], stdout);
     assert.match(stdout, found);

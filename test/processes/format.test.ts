@@ -50,7 +50,7 @@ test('the format rises when the last member speaks it; until then the old build 
     assert.equal((await client.get('upgraded'))?.value, first.name);
 
     // The old build saves and checks a backup of such a cluster, and says at once that it cannot begin with one.
-    const [backup, restored] = [join(cluster.folder, 'backup'), join(cluster.folder, 'restored')];
+    const [backup, restored] = [join(cluster.directory, 'backup'), join(cluster.directory, 'restored')];
     const saved = await run(['snapshot', 'save', backup, `--endpoints=${first.url}`]);
     assert.equal(saved.code, 0, saved.stderr);
     const { code, stderr } = await run(['snapshot', 'restore', backup, `--data-dir=${restored}`]);

@@ -19,14 +19,14 @@ const PAUSE_PER_QUESTION = 10;
 export type Member = {
   readonly name: string;
   readonly url: string;
-  readonly folder: string;
+  readonly directory: string;
   readonly port: number;
   readonly args: readonly string[];
   process: ChildProcess;
 };
 
 export class LocalCluster {
-  readonly folder: string;
+  readonly directory: string;
   readonly members: Member[] = [];
   readonly #flags: readonly string[];
 
@@ -45,21 +45,21 @@ export class LocalCluster {
     return cluster;
   }
 
-  private constructor(folder: string, flags: readonly string[]) {
-    this.folder = folder;
+  private constructor(directory: string, flags: readonly string[]) {
+    this.directory = directory;
     this.#flags = flags;
   }
 
   /** Starts one more process, with an empty folder. */
-  async add(flags: readonly string[] = [], folder?: string, program: string = CLI): Promise<Member> {
+  async add(flags: readonly string[] = [], directory?: string, program: string = CLI): Promise<Member> {
     const name = `m${this.members.length + 1}`;
     const client = await freePorts(2);
     const peer = client + 1;
-    const dataFolder = folder ?? join(this.folder, name);
+    const dataDirectory = directory ?? join(this.directory, name);
     const args = [
       'node',
       `--name=${name}`,
-      `--data-dir=${dataFolder}`,
+      `--data-dir=${dataDirectory}`,
       `--listen-client=127.0.0.1:${client}`,
       `--listen-peer=127.0.0.1:${peer}`,
       '--log-level=error',
@@ -69,7 +69,7 @@ export class LocalCluster {
     const member = {
       name,
       url: `http://127.0.0.1:${client}`,
-      folder: dataFolder,
+      directory: dataDirectory,
       port: client,
       args,
       process: start(program, args),
@@ -142,7 +142,7 @@ export class LocalCluster {
 
   async remove(): Promise<void> {
     await Promise.all(this.members.map((member) => endProcess(member.process)));
-    await rm(this.folder, { recursive: true, force: true });
+    await rm(this.directory, { recursive: true, force: true });
   }
 }
 

@@ -5,7 +5,7 @@ import { appendFile, mkdir, open, readdir, readFile, rm, stat, statfs } from 'no
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { joinCluster } from '../../client/index.ts';
-import { readFolderRecord } from '../../node/storage/folder-record.ts';
+import { readDirectoryRecord } from '../../node/storage/directory-record.ts';
 import { systemDisk } from '../../node/storage/system-disk.ts';
 import { Load } from './load.ts';
 import { LocalCluster, type Member, until } from './local-cluster.ts';
@@ -18,7 +18,7 @@ test('a member that lost its data does not act under its old id, and takes its p
     const victim = cluster.members.find((member) => member !== leader)!;
     const before = await cluster.answerOf(victim);
     await cluster.kill(victim);
-    await rm(victim.folder, { recursive: true });
+    await rm(victim.directory, { recursive: true });
     cluster.restart(victim);
     await load.lightUntil(cluster.answerOf(victim));
     const wiped = await until('the wiped member', () => cluster.statusOf(victim));
@@ -43,9 +43,9 @@ test('a member that lost its data does not act under its old id, and takes its p
 });
 
 /** RocksDB draws an id for each database that it makes, and keeps it among the files that make up the state. */
-async function databaseIdOf({ folder }: Member): Promise<string> {
-  const { current } = (await readFolderRecord(systemDisk, folder))!;
-  return readFile(join(folder, current!.folder, 'IDENTITY'), 'latin1');
+async function databaseIdOf({ directory }: Member): Promise<string> {
+  const { current } = (await readDirectoryRecord(systemDisk, directory))!;
+  return readFile(join(directory, current!.folder, 'IDENTITY'), 'latin1');
 }
 
 test('a follower that is too far behind for the log gets a snapshot', async () => {
@@ -102,7 +102,7 @@ test('a member whose log is damaged parks as Damaged and serves nothing; the oth
 test('on a full disk growth is refused with 507 while deletes work, and accepted again when there is space', async (t) => {
   if (process.getuid?.() !== 0) return t.skip('needs root, to mount a small file system');
   const cluster = await LocalCluster.form(1, ['--min-free-space=64MiB', '--resume-free-space=96MiB']);
-  const small = join(cluster.folder, 'small');
+  const small = join(cluster.directory, 'small');
   await mkdir(small);
   execFileSync('mount', ['-t', 'tmpfs', '-o', 'size=160M', 'tmpfs', small]);
   let member: Member | null = null;
@@ -129,22 +129,22 @@ test('on a full disk growth is refused with 507 while deletes work, and accepted
   }
 });
 
-const ballastIn = (folder: string): string => join(folder, 'ballast');
+const ballastIn = (directory: string): string => join(directory, 'ballast');
 
 /** Fills the disk piece by piece: the member writes there too, and would meet a file system without any space. */
-async function fillUpTo(folder: string, freeBytes: number): Promise<void> {
+async function fillUpTo(directory: string, freeBytes: number): Promise<void> {
   const piece = Buffer.alloc(1024 * 1024);
   for (;;) {
-    const { bsize, bavail } = await statfs(folder);
+    const { bsize, bavail } = await statfs(directory);
     if (bsize * bavail <= freeBytes) return;
-    await appendFile(ballastIn(folder), piece);
+    await appendFile(ballastIn(directory), piece);
   }
 }
 
 async function flipByteInLog(member: Member): Promise<void> {
-  const folder = join(member.folder, 'log');
-  const files = (await readdir(folder)).sort();
-  const path = join(folder, files[0]!);
+  const directory = join(member.directory, 'log');
+  const files = (await readdir(directory)).sort();
+  const path = join(directory, files[0]!);
   const file = await open(path, 'r+');
   try {
     // The damage is in the middle of what was written early: far from the tail, where a crash could have left anything.

@@ -61,7 +61,7 @@ test('founders that fetch one snapshot begin with the same state, and other cont
     assert.equal(page.count, 50);
     assert.equal(page.items.find(({ value }) => value === 'value 49')?.mod_revision, expected?.modRevision);
     assert.deepEqual(
-      (await readdir(member.folder)).filter((name) => name.includes('restore')),
+      (await readdir(member.directory)).filter((name) => name.includes('restore')),
       [],
       'the download is not kept',
     );

@@ -22,9 +22,9 @@ const facts: ImageFacts = {
 const reference = `${facts.repository}:${facts.version}`;
 const image = { digest: `sha256:${'ab'.repeat(32)}`, nodeVersion: '26.1.2' } as const;
 
-const folder = mkdtempSync(path.join(os.tmpdir(), 'quorate-release-test-'));
-const release = path.join(folder, 'release');
-const again = path.join(folder, 'again');
+const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-release-test-'));
+const release = path.join(directory, 'release');
+const again = path.join(directory, 'again');
 
 const skip = reasonToSkip();
 
@@ -37,7 +37,7 @@ function reasonToSkip(): string | false {
 
 describe('a release', { skip }, () => {
   before(async () => {
-    const modules = path.join(folder, 'node_modules');
+    const modules = path.join(directory, 'node_modules');
     mkdirSync(modules);
     const packages = {
       'node_modules/@kubernetes/client-node': { version: '2.0.1', license: 'Apache-2.0', integrity: 'sha512-q80=' },
@@ -47,11 +47,11 @@ describe('a release', { skip }, () => {
     writeFileSync(path.join(modules, '.package-lock.json'), JSON.stringify({ packages }));
     for (const made of [release, again]) {
       mkdirSync(made);
-      await writeReleaseFiles(made, path.join(folder, `work-${path.basename(made)}`), { ...image, modules }, facts);
+      await writeReleaseFiles(made, path.join(directory, `work-${path.basename(made)}`), { ...image, modules }, facts);
     }
     writeChecksums(release);
   });
-  after(() => rmSync(folder, { recursive: true }));
+  after(() => rmSync(directory, { recursive: true }));
 
   test('made twice has the same bytes', () => {
     const names = readdirSync(again);
@@ -99,10 +99,10 @@ describe('a release', { skip }, () => {
 
   test('is verified with sha256sum and ssh-keygen', () => {
     runCommand('sha256sum', ['--check', '--strict', 'SHA256SUMS'], { cwd: release });
-    const key = path.join(folder, 'key');
+    const key = path.join(directory, 'key');
     runCommand('ssh-keygen', ['-q', '-t', 'ed25519', '-N', '', '-f', key]);
     signChecksums(release, key);
-    const signers = path.join(folder, 'signers');
+    const signers = path.join(directory, 'signers');
     writeFileSync(signers, `releases@quorate ${readFileSync(`${key}.pub`, 'utf8')}`);
     const signature = path.join(release, 'SHA256SUMS.sig');
     const verify = ['-Y', 'verify', '-f', signers, '-I', 'releases@quorate', '-n', 'file', '-s', signature];

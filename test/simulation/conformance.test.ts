@@ -30,8 +30,8 @@ function machine(): Machine {
 
 diskConformance('the simulated disk', async () => {
   const { disk, life, dispose } = machine();
-  disk.folderAt('/place');
-  return { disk: disk.mount(life), folder: '/place', dispose };
+  disk.directoryAt('/place');
+  return { disk: disk.mount(life), directory: '/place', dispose };
 });
 
 engineConformance({

@@ -55,7 +55,7 @@ const EXERCISED = [
   'crash at remove',
   'crash at rename',
   'crash at sync',
-  'crash at syncFolder',
+  'crash at syncDirectory',
   'crashAll',
   'depose',
   'diskFull',

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { cacheFolder } from '../cache-folder.ts';
+import { cacheDirectory } from '../cache-directory.ts';
 
 const SUITE = 'bookworm';
 /** The packages that the README asks for. Debian's own Node is an old one. */
@@ -36,18 +36,18 @@ export function missingForBareRoot(): string | null {
 }
 
 export class BareRoot {
-  readonly #folder: string;
+  readonly #directory: string;
 
   static create(): BareRoot {
     const tarball = cachedTarball();
-    const folder = mkdtempSync(path.join(os.tmpdir(), 'quorate-bare-'));
-    const root = new BareRoot(folder);
-    root.#asRoot('chmod 755 "$1" && tar -x -C "$1" -f "$2" --exclude="./dev/*"', [folder, tarball]);
+    const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-bare-'));
+    const root = new BareRoot(directory);
+    root.#asRoot('chmod 755 "$1" && tar -x -C "$1" -f "$2" --exclude="./dev/*"', [directory, tarball]);
     return root;
   }
 
-  private constructor(folder: string) {
-    this.#folder = folder;
+  private constructor(directory: string) {
+    this.#directory = directory;
   }
 
   /** Copies the tracked files of a work tree to a folder of the user's home. */
@@ -57,7 +57,7 @@ export class BareRoot {
       comm -z -23 <(git -c safe.directory='*' ls-files -z | sort -z) <(git -c safe.directory='*' ls-files -z --deleted | sort -z) |
       tar -c --null -T - | tar -x --no-same-owner -C "$1${HOME}/$3" &&
       chroot "$1" chown -R newcomer:newcomer "${HOME}/$3"`,
-      [this.#folder, tree, name],
+      [this.#directory, tree, name],
     );
   }
 
@@ -65,7 +65,7 @@ export class BareRoot {
   copyFile(file: string, name: string): void {
     this.#asRoot(
       `chroot --userspec=newcomer:newcomer "$1" bash -c 'mkdir -p "$(dirname "$0")" && cat > "$0"' "${HOME}/$3" < "$2"`,
-      [this.#folder, file, name],
+      [this.#directory, file, name],
     );
   }
 
@@ -78,14 +78,14 @@ export class BareRoot {
     try {
       writeFileSync(path.join(staging, 'npmrc'), npmrc);
       this.#asRoot(`cp "$2" "$1${HOME}/.npmrc" && chroot "$1" chown newcomer "${HOME}/.npmrc"`, [
-        this.#folder,
+        this.#directory,
         path.join(staging, 'npmrc'),
       ]);
     } finally {
       rmSync(staging, { recursive: true });
     }
     for (const file of files.filter((name) => name.startsWith('/') && existsSync(name))) {
-      this.#asRoot('mkdir -p "$1$(dirname "$2")" && cp -L "$2" "$1$2"', [this.#folder, file]);
+      this.#asRoot('mkdir -p "$1$(dirname "$2")" && cp -L "$2" "$1$2"', [this.#directory, file]);
     }
   }
 
@@ -105,7 +105,7 @@ export class BareRoot {
         '--fork',
         '--kill-child',
         ...(network === 'host' ? [] : ['--net']),
-        ...['bash', '-euc', enter, 'bash', this.#folder, network, `exec 2>&1; ${script}`],
+        ...['bash', '-euc', enter, 'bash', this.#directory, network, `exec 2>&1; ${script}`],
         ...environment(),
       ],
       { encoding: 'utf8', timeout: timeoutMs, killSignal: 'SIGKILL', maxBuffer: 64 * 1024 * 1024 },
@@ -115,11 +115,11 @@ export class BareRoot {
 
   /** Runs a script as root, for what only root may change. `$1` is the folder of the bare root. */
   change(script: string): void {
-    this.#asRoot(script, [this.#folder]);
+    this.#asRoot(script, [this.#directory]);
   }
 
   remove(): void {
-    this.#asRoot('rm -rf "$1"', [this.#folder]);
+    this.#asRoot('rm -rf "$1"', [this.#directory]);
   }
 
   #asRoot(script: string, args: readonly string[]): void {
@@ -167,9 +167,9 @@ function cachedTarball(): string {
     .update(JSON.stringify([SUITE, options]))
     .digest('hex')
     .slice(0, 12);
-  const tarball = path.join(cacheFolder, `${SUITE}-${digest}.tar`);
+  const tarball = path.join(cacheDirectory, `${SUITE}-${digest}.tar`);
   if (existsSync(tarball)) return tarball;
-  mkdirSync(cacheFolder, { recursive: true });
+  mkdirSync(cacheDirectory, { recursive: true });
   const building = `${tarball}.${process.pid}.tar`;
   try {
     expectSuccess(spawnSync('mmdebstrap', [...options, SUITE, building], text));

@@ -98,14 +98,14 @@ test('the launcher can be parsed by a Node of ten years ago', () => {
 });
 
 test('a package that npm made of a git URL without running scripts gets one line with the command that mends it', async () => {
-  const folder = await mkdtemp(path.join(os.tmpdir(), 'quorate-launch-'));
+  const directory = await mkdtemp(path.join(os.tmpdir(), 'quorate-launch-'));
   try {
-    await cp(path.join(root, 'bin'), path.join(folder, 'bin'), { recursive: true });
-    const run = spawnSync(process.execPath, [path.join(folder, 'bin/quorate.cjs'), 'up'], { encoding: 'utf8' });
+    await cp(path.join(root, 'bin'), path.join(directory, 'bin'), { recursive: true });
+    const run = spawnSync(process.execPath, [path.join(directory, 'bin/quorate.cjs'), 'up'], { encoding: 'utf8' });
     assert.match(run.stderr, /^quorate: npm was told to run no scripts, .*--ignore-scripts=false GIT-URL\n$/);
     assert.equal(run.status, 1);
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 });
 
@@ -119,13 +119,13 @@ const needsOtherNode = {
 };
 
 async function withProgram(source: string, body: (file: string) => Promise<void>): Promise<void> {
-  const folder = await mkdtemp(path.join(os.tmpdir(), 'quorate-launch-'));
+  const directory = await mkdtemp(path.join(os.tmpdir(), 'quorate-launch-'));
   try {
-    const file = path.join(folder, 'program.ts');
+    const file = path.join(directory, 'program.ts');
     await writeFile(file, source);
     await body(file);
   } finally {
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   }
 }
 

@@ -52,8 +52,8 @@ test('keys come first, in folders and in pages, and stay text', inBrowser, async
 
 test('a page ends after some folders, and reads no more of them than it shows', inBrowser, async (t) => {
   const api = await startTestApi(t);
-  for (let folder = 10; folder < 40; folder++) {
-    const then = Array.from({ length: 60 }, (_, at) => ({ put: { key: `${folder}/${at}`, value: 'x' } }));
+  for (let directory = 10; directory < 40; directory++) {
+    const then = Array.from({ length: 60 }, (_, at) => ({ put: { key: `${directory}/${at}`, value: 'x' } }));
     await api.post('/v1/txn', { then });
   }
   const page = await openPage(t, api.url);

@@ -18,9 +18,9 @@ type ReleasedSettings = { settingNames: readonly string[]; aboutSetting(name: st
 
 for (const release of releases) {
   test(`a member of ${release.version} takes the flags and variables of any pod`, { skip }, async () => {
-    const folder = pathToFileURL(join(await releasedTree(release), 'node/config/'));
-    const { parseConfig } = (await import(new URL('parse-config.ts', folder).href)) as ReleasedConfig;
-    const { settingNames, aboutSetting } = (await import(new URL('settings.ts', folder).href)) as ReleasedSettings;
+    const directory = pathToFileURL(join(await releasedTree(release), 'node/config/'));
+    const { parseConfig } = (await import(new URL('parse-config.ts', directory).href)) as ReleasedConfig;
+    const { settingNames, aboutSetting } = (await import(new URL('settings.ts', directory).href)) as ReleasedSettings;
     const known = settingNames.map((name) => aboutSetting(name).flag);
     fc.assert(
       fc.property(anySpec, (spec) => {

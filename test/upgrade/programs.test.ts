@@ -11,7 +11,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { releases } from '../../tools/release/releases.ts';
-import { temporaryFolder } from '../cli/testing/folder.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { programOf, releasedTree, withoutHistory as skip } from './released-tree.ts';
 
 const PRESENT = programOf(fileURLToPath(new URL('../..', import.meta.url)));
@@ -21,15 +21,15 @@ const TESTS = ['client', 'commands', 'examples', 'security'].map((name) => `test
 for (const release of releases) {
   test(`client, examples and commands of ${release.version} work with members of this version`, { skip }, async (t) => {
     const tree = await releasedTree(release);
-    await using folder = await temporaryFolder();
-    for (const path of SOURCES) await cp(join(tree, path), join(folder.path, path), { recursive: true });
-    await symlink(join(tree, 'node_modules'), join(folder.path, 'node_modules'));
-    await runPresentMembers(folder.path);
+    await using directory = await temporaryDirectory();
+    for (const path of SOURCES) await cp(join(tree, path), join(directory.path, path), { recursive: true });
+    await symlink(join(tree, 'node_modules'), join(directory.path, 'node_modules'));
+    await runPresentMembers(directory.path);
 
     // The files run one by one: their commands are given seconds, and other tests run beside this one.
     for (const file of TESTS) {
       await t.test(file, async () => {
-        const { code, output } = await runTest(folder.path, file);
+        const { code, output } = await runTest(directory.path, file);
         assert.equal(code, 0, output);
         assert.match(output, /^# pass [1-9]|^ℹ pass [1-9]/m);
       });

@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { type Release, releases } from '../../tools/release/releases.ts';
-import { cacheFolder } from '../cache-folder.ts';
+import { cacheDirectory } from '../cache-directory.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 
@@ -30,11 +30,11 @@ export const withoutHistory: string | false = reasonToSkip();
 
 /** The root of the release's tree. */
 export async function releasedTree({ commit }: Release): Promise<string> {
-  mkdirSync(cacheFolder, { recursive: true });
-  const folder = join(cacheFolder, `release-${commit}`);
-  const make = ['bash', '-euo', 'pipefail', '-c', MAKE, 'bash', commit, folder];
-  await promisify(execFile)('flock', [`${folder}.lock`, ...make], { cwd: ROOT });
-  return folder;
+  mkdirSync(cacheDirectory, { recursive: true });
+  const directory = join(cacheDirectory, `release-${commit}`);
+  const make = ['bash', '-euo', 'pipefail', '-c', MAKE, 'bash', commit, directory];
+  await promisify(execFile)('flock', [`${directory}.lock`, ...make], { cwd: ROOT });
+  return directory;
 }
 
 /** The command `quorate` of a tree, a file for any Node. */

@@ -30,9 +30,11 @@ const PATHS = ['data', 'data/here', '/var/lib/quorate', '/with a space/tls.crt']
 
 for (const release of releases) {
   test(`settings of ${release.version} are taken, and mean the same`, { skip }, async () => {
-    const folder = pathToFileURL(join(await releasedTree(release), 'node/config/'));
-    const { parseConfig: released } = (await import(new URL('parse-config.ts', folder).href)) as { parseConfig: Parse };
-    const { settingNames, aboutSetting } = (await import(new URL('settings.ts', folder).href)) as ReleasedSettings;
+    const directory = pathToFileURL(join(await releasedTree(release), 'node/config/'));
+    const { parseConfig: released } = (await import(new URL('parse-config.ts', directory).href)) as {
+      parseConfig: Parse;
+    };
+    const { settingNames, aboutSetting } = (await import(new URL('settings.ts', directory).href)) as ReleasedSettings;
     let taken = 0;
     for (const { flag, placeholder } of settingNames.map((name) => aboutSetting(name))) {
       for (const value of placeholder === 'FOLDER' || placeholder === 'FILE' ? PATHS : VALUES) {

@@ -6,8 +6,8 @@ import { pathToFileURL } from 'node:url';
 import { createClient } from '../../client/index.ts';
 import { FORMAT } from '../../node/store/formats.ts';
 import { releases } from '../../tools/release/releases.ts';
-import { temporaryFolder } from '../cli/testing/folder.ts';
 import { Program, run, start } from '../cli/testing/program.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../free-ports.ts';
 import { buildOfFormat, formatsFile } from '../processes/build-of-format.ts';
 import { LocalCluster, type Member, until } from '../processes/local-cluster.ts';
@@ -19,8 +19,8 @@ for (const release of releases) {
     const tree = await releasedTree(release);
     for (const format of await formatsOf(tree)) {
       await using build = await buildOfFormat(tree, format);
-      await using folder = await temporaryFolder();
-      const backup = join(folder.path, 'backup');
+      await using directory = await temporaryDirectory();
+      const backup = join(directory.path, 'backup');
       const cluster = await LocalCluster.form(1, [], build.program);
       try {
         const [member] = cluster.members as [Member];
@@ -37,7 +37,7 @@ for (const release of releases) {
         await until('the present format', async () =>
           (await cluster.answerOf(member)).cluster_format === FORMAT ? true : null,
         );
-        await assertRestores(backup, join(folder.path, 'restored'), kept);
+        await assertRestores(backup, join(directory.path, 'restored'), kept);
       } finally {
         await cluster.remove();
       }
@@ -52,12 +52,12 @@ async function formatsOf(tree: string): Promise<readonly number[]> {
   return Array.from({ length: newest - oldest + 1 }, (_, index) => oldest + index);
 }
 
-async function assertRestores(backup: string, dataFolder: string, kept: KeptData): Promise<void> {
+async function assertRestores(backup: string, dataDirectory: string, kept: KeptData): Promise<void> {
   const port = await freePorts(2);
-  const folder = `--data-dir=${dataFolder}`;
-  const restored = await run(['snapshot', 'restore', backup, folder, '--members=1', `--port=${port}`]);
+  const directory = `--data-dir=${dataDirectory}`;
+  const restored = await run(['snapshot', 'restore', backup, directory, '--members=1', `--port=${port}`]);
   assert.equal(restored.code, 0, restored.stderr);
-  await using cluster = start(['up', folder]);
+  await using cluster = start(['up', directory]);
   await cluster.printed('The cluster is ready');
   await assertNewestDataIsThere(createClient({ endpoints: [`http://127.0.0.1:${port}`] }), kept);
 }

@@ -11,8 +11,8 @@ import { fileURLToPath } from 'node:url';
 import { parseAllDocuments } from 'yaml';
 import { clientService, leaderService, podHost } from '../../operator/api/names.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
-import { temporaryFolder } from '../cli/testing/folder.ts';
 import { start } from '../cli/testing/program.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { isOnPath } from '../etcd/on-path.ts';
 import { freePorts } from '../free-ports.ts';
 import { until } from '../processes/local-cluster.ts';
@@ -31,18 +31,19 @@ test('a member with the certificate of the example is known by all its names', {
   const { name } = cluster!.metadata;
   const secret = (await issued(objects.filter(isTheirs)))[cluster!.spec.tls.client.secretName!]!;
 
-  await using folder = await temporaryFolder();
+  await using directory = await temporaryDirectory();
   const [ca, cert, key] = (['ca.crt', 'tls.crt', 'tls.key'] as const).map((entry) =>
     Buffer.from(secret[entry], 'base64'),
   );
-  for (const [file, content] of Object.entries({ ca, cert, key })) await writeFile(`${folder.path}/${file}`, content!);
+  for (const [file, content] of Object.entries({ ca, cert, key }))
+    await writeFile(`${directory.path}/${file}`, content!);
   const port = await freePorts(2);
   await using _member = start([
     'node',
-    `--data-dir=${folder.path}/data`,
+    `--data-dir=${directory.path}/data`,
     `--listen-client=127.0.0.1:${port}`,
     `--listen-peer=127.0.0.1:${port + 1}`,
-    ...['ca', 'cert', 'key'].map((file) => `--client-tls-${file}=${folder.path}/${file}`),
+    ...['ca', 'cert', 'key'].map((file) => `--client-tls-${file}=${directory.path}/${file}`),
     // The operator shows the same certificate.
     '--client-tls-require-client-cert',
   ]);

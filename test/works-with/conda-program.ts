@@ -7,7 +7,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
-import { cacheFolder } from '../cache-folder.ts';
+import { cacheDirectory } from '../cache-directory.ts';
 import { isOnPath } from '../etcd/on-path.ts';
 
 export type CondaProgram = {
@@ -26,11 +26,11 @@ export const skipWithoutConda: string | false =
 
 /** @returns the path of the program, whose content is the one that was tried */
 export async function installed({ package: name, version, program, sha256 }: CondaProgram): Promise<string> {
-  const folder = join(cacheFolder, `${name}-${version}`);
-  await mkdir(cacheFolder, { recursive: true });
-  const args = ['create', '--yes', '--quiet', '--prefix', folder, '--override-channels', '--channel', 'conda-forge'];
+  const directory = join(cacheDirectory, `${name}-${version}`);
+  await mkdir(cacheDirectory, { recursive: true });
+  const args = ['create', '--yes', '--quiet', '--prefix', directory, '--override-channels', '--channel', 'conda-forge'];
   await promisify(execFile)('micromamba', [...args, `${name}=${version}`]);
-  const path = join(folder, 'bin', program);
+  const path = join(directory, 'bin', program);
   const hash = createHash('sha256');
   await pipeline(createReadStream(path), hash);
   assert.equal(hash.digest('hex'), sha256, `${path} is another program than the one that was tried`);

@@ -31,7 +31,7 @@ test('CoreDNS answers with the records of the moment, also after the leader was 
   const port = await freePorts(1);
   const leader = await cluster.leader();
   const endpoints = [leader, ...cluster.members.filter((member) => member !== leader)].map(({ url }) => url);
-  const configuration = join(cluster.folder, 'Corefile');
+  const configuration = join(cluster.directory, 'Corefile');
   const corefile = `
     shop.test:${port} {
       bind ${ADDRESS}

@@ -33,7 +33,7 @@ test('two MinIO servers share their users, also after the store was away', { ski
 
   const start = (port: number): ChildProcess => {
     const env = {
-      HOME: cluster.folder,
+      HOME: cluster.directory,
       MINIO_ETCD_ENDPOINTS: member!.url,
       MINIO_ROOT_USER: ROOT.accessKeyId,
       MINIO_ROOT_PASSWORD: ROOT.secretAccessKey,
@@ -41,7 +41,7 @@ test('two MinIO servers share their users, also after the store was away', { ski
       // Otherwise the server asks on the internet for a newer version.
       MINIO_UPDATE: 'off',
     };
-    const args = ['server', `--address=127.0.0.1:${port}`, join(cluster.folder, `minio-${port}`)];
+    const args = ['server', `--address=127.0.0.1:${port}`, join(cluster.directory, `minio-${port}`)];
     const server = spawn(minio, args, { env, stdio: 'ignore' });
     t.after(() => endProcess(server));
     return server;
@@ -49,7 +49,7 @@ test('two MinIO servers share their users, also after the store was away', { ski
   const administrate = (port: number, ...args: string[]) => {
     const server = `http://${ROOT.accessKeyId}:${ROOT.secretAccessKey}@127.0.0.1:${port}`;
     return promisify(execFile)(mc, ['--quiet', 'admin', ...args], {
-      env: { HOME: cluster.folder, MC_HOST_minio: server },
+      env: { HOME: cluster.directory, MC_HOST_minio: server },
     });
   };
 

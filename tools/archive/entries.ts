@@ -16,15 +16,15 @@ export type ArchiveEntry = {
  * Every file below a folder. Of its permissions only the one to run it is kept: the others come from whoever unpacked
  * it.
  *
- * @param isWanted is given the path below `folder`; a folder that is not wanted is not looked into
+ * @param isWanted is given the path below `directory`; a folder that is not wanted is not looked into
  */
 export function filesBelow(
-  folder: string,
+  directory: string,
   prefix: string,
   isWanted: (path: string) => boolean = () => true,
 ): readonly ArchiveEntry[] {
-  return readdirSync(folder, { withFileTypes: true }).flatMap((found) => {
-    const copyOf = path.join(folder, found.name);
+  return readdirSync(directory, { withFileTypes: true }).flatMap((found) => {
+    const copyOf = path.join(directory, found.name);
     if (!isWanted(found.name)) return [];
     if (found.isDirectory()) {
       return filesBelow(copyOf, `${prefix}/${found.name}`, (below) => isWanted(`${found.name}/${below}`));
@@ -42,8 +42,8 @@ export function completed(entries: readonly ArchiveEntry[]): readonly ArchiveEnt
     byPath.set(entry.path, entry);
   }
   for (const entry of entries) {
-    for (let folder = path.posix.dirname(entry.path); folder !== '.'; folder = path.posix.dirname(folder)) {
-      if (!byPath.has(folder)) byPath.set(folder, { path: folder, content: 'Folder' });
+    for (let directory = path.posix.dirname(entry.path); directory !== '.'; directory = path.posix.dirname(directory)) {
+      if (!byPath.has(directory)) byPath.set(directory, { path: directory, content: 'Folder' });
     }
   }
   return [...byPath.values()].sort((a, b) => (a.path < b.path ? -1 : 1));

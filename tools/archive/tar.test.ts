@@ -11,29 +11,29 @@ import { tarOf } from './tar.ts';
 const modifiedAt = new Date('2026-01-02T03:04:05Z');
 
 test('the same files give the same archive, whatever their order, times and owners', async (t) => {
-  const folder = mkdtempSync(path.join(os.tmpdir(), 'quorate-tar-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  mkdirSync(path.join(folder, 'deep/deeper'), { recursive: true });
-  writeFileSync(path.join(folder, 'deep/deeper/program'), 'runs', { mode: 0o700 });
-  writeFileSync(path.join(folder, 'text'), 'ümlaut', { mode: 0o600 });
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-tar-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  mkdirSync(path.join(directory, 'deep/deeper'), { recursive: true });
+  writeFileSync(path.join(directory, 'deep/deeper/program'), 'runs', { mode: 0o700 });
+  writeFileSync(path.join(directory, 'text'), 'ümlaut', { mode: 0o600 });
   const entries: readonly ArchiveEntry[] = [
-    ...filesBelow(folder, 'app'),
+    ...filesBelow(directory, 'app'),
     { path: 'data', content: 'Folder', owner: 7 },
     { path: 'note', content: { text: 'short' } },
   ];
   const archive = await buffer(tarOf(entries, modifiedAt));
-  writeFileSync(path.join(folder, 'text'), 'ümlaut');
-  chmodSync(path.join(folder, 'text'), 0o664);
+  writeFileSync(path.join(directory, 'text'), 'ümlaut');
+  chmodSync(path.join(directory, 'text'), 0o664);
   assert.deepEqual(await buffer(tarOf([...entries].reverse(), modifiedAt)), archive);
 
-  writeFileSync(path.join(folder, 'archive.tar'), archive);
+  writeFileSync(path.join(directory, 'archive.tar'), archive);
   const list = runCommand('tar', [
     '--list',
     '--verbose',
     '--numeric-owner',
     '--utc',
     '--file',
-    `${folder}/archive.tar`,
+    `${directory}/archive.tar`,
   ]);
   assert.deepEqual(
     list

@@ -12,9 +12,9 @@ export type Descriptor = {
   readonly annotations?: Readonly<Record<string, string>>;
 };
 
-export function writeBlob(folder: string, mediaType: string, content: Buffer): Descriptor {
+export function writeBlob(directory: string, mediaType: string, content: Buffer): Descriptor {
   const hash = createHash('sha256').update(content).digest('hex');
-  writeFileSync(path.join(folder, hash), content);
+  writeFileSync(path.join(directory, hash), content);
   return { mediaType, digest: `sha256:${hash}`, size: content.length };
 }
 
@@ -23,6 +23,6 @@ export function blobPath({ digest }: Descriptor): string {
   return `blobs/${digest.replace(':', '/')}`;
 }
 
-export function writeJsonBlob(folder: string, mediaType: string, content: object): Descriptor {
-  return writeBlob(folder, mediaType, Buffer.from(JSON.stringify(content)));
+export function writeJsonBlob(directory: string, mediaType: string, content: object): Descriptor {
+  return writeBlob(directory, mediaType, Buffer.from(JSON.stringify(content)));
 }

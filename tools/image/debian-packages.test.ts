@@ -16,9 +16,10 @@ test('every platform has the same packages pinned', () => {
 const skip = isInstalled(APT_HELPER) ? false : 'platform: needs apt';
 
 test('a mirror that no longer has a package is named, with both ways out', { skip }, (t) => {
-  const folder = mkdtempSync(path.join(os.tmpdir(), 'quorate-debian-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const unpack = (): void => unpackDebianPackages(platforms[0]!, path.join(folder, 'root'), [`file:${folder}/mirror`]);
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-debian-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const unpack = (): void =>
+    unpackDebianPackages(platforms[0]!, path.join(directory, 'root'), [`file:${directory}/mirror`]);
   assert.throws(unpack, ({ message }: Error) => {
     assert.match(message, /^\S+ \S+ \((?:amd64|all)\) cannot be had from file:\S+\/mirror:$/m);
     assert.match(message, /npm run pin-debian/);

@@ -9,11 +9,11 @@ import type { Platform } from './platforms.ts';
 export const APT_HELPER = '/usr/lib/apt/apt-helper';
 
 /**
- * Unpacks a platform's packages below `folder`; none of their programs is run.
+ * Unpacks a platform's packages below `directory`; none of their programs is run.
  *
  * @param mirrors addresses to try, in this order; empty means those of this machine's apt
  */
-export function unpackDebianPackages(platform: Platform, folder: string, mirrors: readonly string[]): void {
+export function unpackDebianPackages(platform: Platform, directory: string, mirrors: readonly string[]): void {
   const pins = readPins();
   const sources = mirrors.length > 0 ? mirrors : configuredMirrors();
   if (sources.length === 0) {
@@ -21,11 +21,11 @@ export function unpackDebianPackages(platform: Platform, folder: string, mirrors
       `apt on this machine has no source of Debian ${SUITE}, which the image's libraries come from: name a mirror with --debian-mirror URL`,
     );
   }
-  mkdirSync(folder, { recursive: true });
+  mkdirSync(directory, { recursive: true });
   for (const wanted of packagesOf(platform, pins)) {
-    const file = `${folder}.${wanted.name}.deb`;
+    const file = `${directory}.${wanted.name}.deb`;
     download(wanted, file, sources, pins.asOf);
-    runCommand('dpkg-deb', ['--extract', file, folder]);
+    runCommand('dpkg-deb', ['--extract', file, directory]);
   }
 }
 

@@ -16,10 +16,10 @@ test('the Dockerfile is given every folder that the program imports from', () =>
     for (const { specifier } of importsOf(readFileSync(file, 'utf8')))
       if (/^\..*\.ts$/.test(specifier)) compiled.add(path.join(path.dirname(file), specifier));
   }
-  const folders = new Set([...compiled].map((file) => path.relative(root, file).split(path.sep)[0]!));
-  assert.ok(folders.has('follow'));
-  for (const folder of folders) {
-    assert.ok(linesOf('Dockerfile').includes(`COPY ${folder} ${folder}`), `Dockerfile: ${folder}`);
-    assert.ok(linesOf('.dockerignore').includes(`!${folder}`), `.dockerignore: ${folder}`);
+  const directories = new Set([...compiled].map((file) => path.relative(root, file).split(path.sep)[0]!));
+  assert.ok(directories.has('follow'));
+  for (const directory of directories) {
+    assert.ok(linesOf('Dockerfile').includes(`COPY ${directory} ${directory}`), `Dockerfile: ${directory}`);
+    assert.ok(linesOf('.dockerignore').includes(`!${directory}`), `.dockerignore: ${directory}`);
   }
 });

@@ -7,15 +7,15 @@ import { fetchNode, installModules, pinnedNodeVersion } from './npm-packages.ts'
 import { type Platform, platforms } from './platforms.ts';
 
 /**
- * @param folder is made, and filled
+ * @param directory is made, and filled
  * @param mirrors addresses of Debian's mirrors; empty means those of this machine's apt
  */
-export function fetchImageParts(folder: string, mirrors: readonly string[]): ImageParts {
-  const program = path.join(folder, 'program');
+export function fetchImageParts(directory: string, mirrors: readonly string[]): ImageParts {
+  const program = path.join(directory, 'program');
   compileProduct(program);
-  const modules = installModules(path.join(folder, 'modules'));
+  const modules = installModules(path.join(directory, 'modules'));
   const fetchOwn = (platform: Platform): ImageParts['platforms'][number] => {
-    const own = path.join(folder, platform.npm);
+    const own = path.join(directory, platform.npm);
     const debian = path.join(own, 'debian');
     unpackDebianPackages(platform, debian, mirrors);
     return { platform, debian, node: fetchNode(platform, own) };

@@ -15,13 +15,13 @@ export function linkedLibraries(program: string): readonly string[] {
  * @param folders where they are looked for, in this order
  * @throws {Error} when one lies in none of them
  */
-export function librariesOf(programs: readonly string[], folders: readonly string[]): ReadonlyMap<string, string> {
+export function librariesOf(programs: readonly string[], directories: readonly string[]): ReadonlyMap<string, string> {
   const found = new Map<string, string>();
   const waiting = [...programs];
   for (let program = waiting.pop(); program !== undefined; program = waiting.pop()) {
     for (const name of linkedLibraries(program)) {
       if (found.has(name)) continue;
-      const file = folders.map((folder) => path.join(folder, name)).find(existsSync);
+      const file = directories.map((directory) => path.join(directory, name)).find(existsSync);
       if (file === undefined) {
         throw new Error(
           `${program} is linked to ${name}, which no package of tools/image/debian-packages.json holds: name its package in tools/image/pin-debian-packages.ts, then run npm run pin-debian`,

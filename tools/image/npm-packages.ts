@@ -18,14 +18,14 @@ type Lock = { readonly packages: Readonly<Record<string, { readonly version: str
  *
  * @returns the folder `node_modules`
  */
-export function installModules(folder: string): string {
-  mkdirSync(folder, { recursive: true });
+export function installModules(directory: string): string {
+  mkdirSync(directory, { recursive: true });
   for (const name of ['package.json', 'package-lock.json', '.npmrc']) {
-    copyFileSync(path.join(root, name), path.join(folder, name));
+    copyFileSync(path.join(root, name), path.join(directory, name));
   }
   // For a processor that there is none of, npm leaves out the packages with Node: `fetchNode` brings those.
-  runCommand('npm', ['ci', '--ignore-scripts', '--omit=dev', '--cpu=none'], { cwd: folder });
-  return path.join(folder, 'node_modules');
+  runCommand('npm', ['ci', '--ignore-scripts', '--omit=dev', '--cpu=none'], { cwd: directory });
+  return path.join(directory, 'node_modules');
 }
 
 function pinned(name: string): { readonly version: string; readonly integrity: string } {
@@ -39,16 +39,16 @@ export function pinnedNodeVersion(): string {
 }
 
 /** @returns the path of the pinned Node for this platform */
-export function fetchNode({ npm }: Platform, folder: string): string {
+export function fetchNode({ npm }: Platform, directory: string): string {
   const name = `node-linux-${npm}`;
   const { version, integrity } = pinned(name);
-  mkdirSync(folder, { recursive: true });
-  runCommand('npm', ['pack', '--silent', '--pack-destination', folder, `${name}@${version}`]);
-  const file = path.join(folder, `${name}-${version}.tgz`);
+  mkdirSync(directory, { recursive: true });
+  runCommand('npm', ['pack', '--silent', '--pack-destination', directory, `${name}@${version}`]);
+  const file = path.join(directory, `${name}-${version}.tgz`);
   const found = `sha512-${createHash('sha512').update(readFileSync(file)).digest('base64')}`;
   if (found !== integrity) {
     throw new Error(`${name} ${version} from the npm registry is not what package-lock.json names: ${found}`);
   }
-  runCommand('tar', ['-xzf', file, '-C', folder, 'package/bin/node']);
-  return path.join(folder, 'package/bin/node');
+  runCommand('tar', ['-xzf', file, '-C', directory, 'package/bin/node']);
+  return path.join(directory, 'package/bin/node');
 }

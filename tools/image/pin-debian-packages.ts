@@ -14,7 +14,7 @@ import { platforms } from './platforms.ts';
 const ofEachPlatform = ['libatomic1', 'libc6', 'libgcc-s1', 'libstdc++6', 'tini'];
 const ofAllPlatforms = ['ca-certificates'];
 
-const folder = mkdtempSync(path.join(os.tmpdir(), 'quorate-apt-'));
+const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-apt-'));
 try {
   const mirrors = configuredMirrors();
   if (mirrors.length === 0) throw new Error(`apt on this machine has no source of Debian ${SUITE}`);
@@ -26,17 +26,17 @@ try {
   console.error((error as Error).message);
   process.exitCode = 1;
 } finally {
-  rmSync(folder, { recursive: true });
+  rmSync(directory, { recursive: true });
 }
 
 function newestUris(): string {
-  mkdirSync(path.join(folder, 'lists/partial'), { recursive: true });
-  mkdirSync(path.join(folder, 'cache/archives/partial'), { recursive: true });
-  writeFileSync(path.join(folder, 'status'), '');
+  mkdirSync(path.join(directory, 'lists/partial'), { recursive: true });
+  mkdirSync(path.join(directory, 'cache/archives/partial'), { recursive: true });
+  writeFileSync(path.join(directory, 'status'), '');
   const options = [
-    `Dir::State::status=${folder}/status`,
-    `Dir::State::lists=${folder}/lists`,
-    `Dir::Cache=${folder}/cache`,
+    `Dir::State::status=${directory}/status`,
+    `Dir::State::lists=${directory}/lists`,
+    `Dir::Cache=${directory}/cache`,
     `APT::Default-Release=/^${SUITE}(|-security|-updates)$/`,
     ...platforms.map(({ debian }) => `APT::Architectures::=${debian}`),
   ].flatMap((option) => ['-o', option]);

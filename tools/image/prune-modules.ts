@@ -6,12 +6,12 @@ import { readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { isModuleFileWanted } from './module-files.ts';
 
-const [folder] = process.argv.slice(2);
-if (folder === undefined) {
+const [directory] = process.argv.slice(2);
+if (directory === undefined) {
   console.error('usage: node tools/image/prune-modules.ts FOLDER');
   process.exitCode = 2;
 } else {
-  for (const found of readdirSync(folder, { recursive: true, encoding: 'utf8' })) {
-    if (!isModuleFileWanted(found, process.arch)) rmSync(path.join(folder, found), { recursive: true, force: true });
+  for (const found of readdirSync(directory, { recursive: true, encoding: 'utf8' })) {
+    if (!isModuleFileWanted(found, process.arch)) rmSync(path.join(directory, found), { recursive: true, force: true });
   }
 }

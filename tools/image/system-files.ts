@@ -22,15 +22,15 @@ export function systemFiles(
 ): readonly ArchiveEntry[] {
   const tini = path.join(debian, 'usr/bin/tini');
   const binding = path.join(modules, `rocksdb-native/prebuilds/linux-${npm}/rocksdb-native.node`);
-  const folders = ['lib', 'usr/lib'].map((folder) => path.join(debian, folder, triplet));
-  const libraries = [...librariesOf([node, tini, binding], folders)]
+  const directories = ['lib', 'usr/lib'].map((directory) => path.join(debian, directory, triplet));
+  const libraries = [...librariesOf([node, tini, binding], directories)]
     // Programs name the loader by its path, so it is not looked for by name; libraries that name it again get the same
     // one.
     .filter(([name]) => name !== path.basename(loader))
     .map(([name, copyOf]) => ({ path: `lib/${triplet}/${name}`, content: { copyOf }, mode: 0o644 }));
   return [
     ...libraries,
-    { path: loader, content: { copyOf: path.join(folders[0]!, path.basename(loader)) }, mode: 0o755 },
+    { path: loader, content: { copyOf: path.join(directories[0]!, path.basename(loader)) }, mode: 0o755 },
     { path: 'usr/local/bin/node', content: { copyOf: node }, mode: 0o755 },
     { path: 'usr/local/bin/tini', content: { copyOf: tini }, mode: 0o755 },
     { path: 'etc/ssl/certs/ca-certificates.crt', content: { text: authorities(debian) } },
@@ -42,9 +42,9 @@ export function systemFiles(
 
 /** The certificates of authorities in one file, as `update-ca-certificates` writes it. */
 function authorities(debian: string): string {
-  const folder = path.join(debian, 'usr/share/ca-certificates/mozilla');
-  return readdirSync(folder)
+  const directory = path.join(debian, 'usr/share/ca-certificates/mozilla');
+  return readdirSync(directory)
     .sort()
-    .map((name) => `${readFileSync(path.join(folder, name), 'utf8').trimEnd()}\n`)
+    .map((name) => `${readFileSync(path.join(directory, name), 'utf8').trimEnd()}\n`)
     .join('');
 }

@@ -36,11 +36,11 @@ export type KubectlOptions = {
 
 /** Writes `kubectl-quorate-VERSION-PLATFORM.tar.gz` and `quorate.krew.yaml` into the folder. @returns their names */
 export async function buildKubectl(
-  folder: string,
+  directory: string,
   { modifiedAt, url = '' }: KubectlOptions,
 ): Promise<readonly string[]> {
   const { version } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8')) as { version: string };
-  mkdirSync(folder, { recursive: true });
+  mkdirSync(directory, { recursive: true });
   const work = mkdtempSync(path.join(os.tmpdir(), 'quorate-kubectl-'));
   const write = async (
     platform: string,
@@ -49,7 +49,7 @@ export async function buildKubectl(
   ): Promise<{ file: string; sha256: string }> => {
     const file = `kubectl-quorate-${version}-${platform}.tar.gz`;
     const content = await archiveOf(program, licences, modifiedAt);
-    writeFileSync(path.join(folder, file), content);
+    writeFileSync(path.join(directory, file), content);
     return { file, sha256: createHash('sha256').update(content).digest('hex') };
   };
   try {
@@ -67,7 +67,7 @@ export async function buildKubectl(
       ...(await write('darwin', path.join(work, SCRIPT), bundled.licences)),
     });
     const manifest = 'quorate.krew.yaml';
-    writeFileSync(path.join(folder, manifest), krewManifest(version, url, archives));
+    writeFileSync(path.join(directory, manifest), krewManifest(version, url, archives));
     return [...archives.map(({ file }) => file), manifest];
   } finally {
     rmSync(work, { recursive: true, force: true });
@@ -78,14 +78,14 @@ export async function buildKubectl(
  * One program that holds Node and the bundle. The Node that runs this puts it together, so `program` may be one for another
  * processor.
  *
- * @returns its path in `folder`
+ * @returns its path in `directory`
  */
-export function singleFile({ code }: Bundle, program: string, folder: string): string {
+export function singleFile({ code }: Bundle, program: string, directory: string): string {
   const output = 'kubectl-quorate';
-  writeFileSync(path.join(folder, SCRIPT), code);
-  rmSync(path.join(folder, output), { force: true });
+  writeFileSync(path.join(directory, SCRIPT), code);
+  rmSync(path.join(directory, output), { force: true });
   writeFileSync(
-    path.join(folder, 'sea.json'),
+    path.join(directory, 'sea.json'),
     JSON.stringify({
       main: SCRIPT,
       output,
@@ -96,8 +96,8 @@ export function singleFile({ code }: Bundle, program: string, folder: string): s
     }),
   );
   // These names end up in the program, so they are short: with the folder in them, no two builds would be the same.
-  execFileSync(process.execPath, ['--build-sea', 'sea.json'], { cwd: folder, stdio: 'pipe' });
-  return path.join(folder, output);
+  execFileSync(process.execPath, ['--build-sea', 'sea.json'], { cwd: directory, stdio: 'pipe' });
+  return path.join(directory, output);
 }
 
 function archiveOf(program: string, licences: string, modifiedAt: Date): Promise<Buffer> {

@@ -29,16 +29,16 @@ export async function bundle(): Promise<Bundle> {
 
 /** The folders of the packages that these files are from, sorted, relative to the root of the tree. */
 export function packagesIn(files: readonly string[]): readonly string[] {
-  const folders = files.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []);
-  return [...new Set(folders)].sort();
+  const directories = files.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []);
+  return [...new Set(directories)].sort();
 }
 
-function licencesOf(folders: readonly string[]): string {
-  return folders
-    .map((folder) => {
-      const { name, version, license } = JSON.parse(readFileSync(path.join(root, folder, 'package.json'), 'utf8'));
-      const file = readdirSync(path.join(root, folder)).find((one) => /^licen[cs]e/i.test(one));
-      const text = file === undefined ? '' : `\n${readFileSync(path.join(root, folder, file), 'utf8').trim()}\n`;
+function licencesOf(directories: readonly string[]): string {
+  return directories
+    .map((directory) => {
+      const { name, version, license } = JSON.parse(readFileSync(path.join(root, directory, 'package.json'), 'utf8'));
+      const file = readdirSync(path.join(root, directory)).find((one) => /^licen[cs]e/i.test(one));
+      const text = file === undefined ? '' : `\n${readFileSync(path.join(root, directory, file), 'utf8').trim()}\n`;
       return `${name} ${version}: ${license}\n${text}`;
     })
     .join(`\n${'-'.repeat(80)}\n\n`);

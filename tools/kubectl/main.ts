@@ -2,12 +2,12 @@
 import { execFileSync } from 'node:child_process';
 import { buildKubectl } from './build.ts';
 
-const [folder, url = ''] = process.argv.slice(2);
-if (folder === undefined) {
+const [directory, url = ''] = process.argv.slice(2);
+if (directory === undefined) {
   console.error('usage: npm run kubectl -- FOLDER [URL]');
   process.exitCode = 2;
 } else {
   const committedSeconds = execFileSync('git', ['log', '-1', '--format=%ct'], { encoding: 'utf8' });
   const modifiedAt = new Date(Number(committedSeconds) * 1000);
-  for (const file of await buildKubectl(folder, { modifiedAt, url })) console.log(file);
+  for (const file of await buildKubectl(directory, { modifiedAt, url })) console.log(file);
 }

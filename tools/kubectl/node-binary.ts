@@ -8,25 +8,25 @@ const root = path.join(import.meta.dirname, '../..');
 
 export type NodeFiles = { readonly program: string; readonly licence: string };
 
-/** @param folder for a Node that has to be fetched */
-export function nodeFor(platform: string, folder: string): NodeFiles {
+/** @param directory for a Node that has to be fetched */
+export function nodeFor(platform: string, directory: string): NodeFiles {
   const name = `node-${platform}`;
   const own = path.join(root, 'node_modules', name);
-  const home = existsSync(path.join(own, 'bin/node')) ? own : fetched(name, folder);
+  const home = existsSync(path.join(own, 'bin/node')) ? own : fetched(name, directory);
   return { program: path.join(home, 'bin/node'), licence: path.join(home, 'LICENSE') };
 }
 
 /** Fetches a package. It is compared with the hash in package-lock.json, as `npm ci` would do. */
-function fetched(name: string, folder: string): string {
+function fetched(name: string, directory: string): string {
   const lock = JSON.parse(readFileSync(path.join(root, 'package-lock.json'), 'utf8'));
   const { version, integrity } = lock.packages[`node_modules/${name}`] as { version: string; integrity?: string };
-  execFileSync('npm', ['pack', `${name}@${version}`, '--pack-destination', folder], { cwd: root, stdio: 'pipe' });
-  const file = readdirSync(folder).find((one) => one.startsWith(`${name}-`) && one.endsWith('.tgz'));
+  execFileSync('npm', ['pack', `${name}@${version}`, '--pack-destination', directory], { cwd: root, stdio: 'pipe' });
+  const file = readdirSync(directory).find((one) => one.startsWith(`${name}-`) && one.endsWith('.tgz'));
   if (file === undefined) throw new Error(`npm pack ${name}@${version} has made no file`);
-  const archive = path.join(folder, file);
+  const archive = path.join(directory, file);
   const hash = `sha512-${createHash('sha512').update(readFileSync(archive)).digest('base64')}`;
   if (integrity !== undefined && hash !== integrity)
     throw new Error(`${name}@${version} is not what package-lock.json names: ${hash} in place of ${integrity}`);
-  execFileSync('tar', ['-xzf', archive, '-C', folder, '--one-top-level', '--strip-components=1']);
+  execFileSync('tar', ['-xzf', archive, '-C', directory, '--one-top-level', '--strip-components=1']);
   return archive.replace(/\.tgz$/, '');
 }

@@ -11,31 +11,31 @@ const root = path.join(import.meta.dirname, '../..');
 
 /** Files that the program reads at run time beside its code. */
 const assets = [
-  { folder: 'node/api/ui', isWanted: (name: string) => name !== 'tsconfig.json' },
-  { folder: 'node/etcd/proto', isWanted: (name: string) => name.endsWith('.proto') },
+  { directory: 'node/api/ui', isWanted: (name: string) => name !== 'tsconfig.json' },
+  { directory: 'node/etcd/proto', isWanted: (name: string) => name.endsWith('.proto') },
 ];
 
 /**
  * Writes what `quorate` and its client need to run, and nothing else: what tsconfig.json beside this file names, with
  * everything imported from there. The program is `cli/main.js`; packages are looked for in a `node_modules` above it.
  *
- * @param folder is made where it is missing; what it holds under other names stays
+ * @param directory is made where it is missing; what it holds under other names stays
  * @throws {Error} with the compiler's words when it fails
  */
-export function compileProduct(folder: string): void {
+export function compileProduct(directory: string): void {
   // Types are not checked: `npm run check` has done that, and doing it here would take four times as long.
-  runCompiler(['--project', import.meta.dirname, '--outDir', path.resolve(folder), '--noCheck']);
+  runCompiler(['--project', import.meta.dirname, '--outDir', path.resolve(directory), '--noCheck']);
   for (const asset of assets) {
-    const target = path.join(folder, asset.folder);
+    const target = path.join(directory, asset.directory);
     mkdirSync(target, { recursive: true });
-    for (const name of readdirSync(path.join(root, asset.folder)).filter(asset.isWanted)) {
-      cpSync(path.join(root, asset.folder, name), path.join(target, name));
+    for (const name of readdirSync(path.join(root, asset.directory)).filter(asset.isWanted)) {
+      cpSync(path.join(root, asset.directory, name), path.join(target, name));
     }
   }
   // This file says that the code is made of modules, and of which version.
   const { name, version, license, type } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
-  writeFileSync(path.join(folder, 'package.json'), `${JSON.stringify({ name, version, license, type }, null, 2)}\n`);
-  cpSync(path.join(root, 'LICENSE'), path.join(folder, 'LICENSE'));
+  writeFileSync(path.join(directory, 'package.json'), `${JSON.stringify({ name, version, license, type }, null, 2)}\n`);
+  cpSync(path.join(root, 'LICENSE'), path.join(directory, 'LICENSE'));
 }
 
 /**
@@ -44,10 +44,10 @@ export function compileProduct(folder: string): void {
  *
  * @throws {Error} with the compiler's words when it fails
  */
-export function compileClient(folder: string): void {
-  const commonJs = path.join(folder, 'commonjs');
+export function compileClient(directory: string): void {
+  const commonJs = path.join(directory, 'commonjs');
   const project = path.join(import.meta.dirname, 'tsconfig.client.json');
-  runCompiler(['--project', project, '--outDir', path.resolve(folder), '--noCheck']);
+  runCompiler(['--project', project, '--outDir', path.resolve(directory), '--noCheck']);
   const asCommonJs = ['--module', 'commonjs', '--moduleResolution', 'bundler', '--verbatimModuleSyntax', 'false'];
   runCompiler(['--project', project, '--outDir', path.resolve(commonJs), '--noCheck', ...asCommonJs]);
   writeFileSync(path.join(commonJs, 'package.json'), '{ "type": "commonjs" }\n');
@@ -61,11 +61,11 @@ function runCompiler(args: readonly string[]): void {
 }
 
 if (import.meta.main) {
-  const [folder] = process.argv.slice(2);
-  if (folder === undefined) {
+  const [directory] = process.argv.slice(2);
+  if (directory === undefined) {
     console.error('usage: node tools/package/compile.ts FOLDER');
     process.exitCode = 2;
   } else {
-    compileProduct(folder);
+    compileProduct(directory);
   }
 }

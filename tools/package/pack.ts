@@ -11,31 +11,31 @@ const root = path.join(import.meta.dirname, '../..');
 export type Tarballs = { readonly quorate: string; readonly client: string };
 
 /**
- * @param folder is made where it is missing
- * @returns the files, with `folder` before their names
+ * @param directory is made where it is missing
+ * @returns the files, with `directory` before their names
  * @throws {Error} when the compiler or npm fails
  */
-export function packPackages(folder: string): Tarballs {
-  mkdirSync(folder, { recursive: true });
+export function packPackages(directory: string): Tarballs {
+  mkdirSync(directory, { recursive: true });
   const staged = mkdtempSync(path.join(tmpdir(), 'quorate-client-'));
   try {
     stageClient(staged);
-    return { quorate: pack(root, folder), client: pack(staged, folder) };
+    return { quorate: pack(root, directory), client: pack(staged, directory) };
   } finally {
     rmSync(staged, { recursive: true });
   }
 }
 
-function stageClient(folder: string): void {
+function stageClient(directory: string): void {
   const product = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8')) as ProductManifest;
-  compileClient(folder);
-  writeFileSync(path.join(folder, 'package.json'), `${JSON.stringify(clientManifest(product), null, 2)}\n`);
-  cpSync(path.join(root, 'client/README.md'), path.join(folder, 'README.md'));
-  cpSync(path.join(root, 'LICENSE'), path.join(folder, 'LICENSE'));
+  compileClient(directory);
+  writeFileSync(path.join(directory, 'package.json'), `${JSON.stringify(clientManifest(product), null, 2)}\n`);
+  cpSync(path.join(root, 'client/README.md'), path.join(directory, 'README.md'));
+  cpSync(path.join(root, 'LICENSE'), path.join(directory, 'LICENSE'));
 }
 
-function pack(source: string, folder: string): string {
-  const args = ['pack', '--silent', '--pack-destination', path.resolve(folder)];
+function pack(source: string, directory: string): string {
+  const args = ['pack', '--silent', '--pack-destination', path.resolve(directory)];
   const output = execFileSync('npm', args, { cwd: source, encoding: 'utf8', stdio: ['ignore', 'pipe', 'inherit'] });
-  return path.join(folder, output.trim().split('\n').at(-1)!);
+  return path.join(directory, output.trim().split('\n').at(-1)!);
 }

@@ -38,7 +38,7 @@ export function billOfMaterials(
   const components = [
     nodeComponent(nodeVersion),
     ...debian.map(debianComponent),
-    ...Object.entries(packages).map(([folder, installed]) => npmComponent(folder, installed)),
+    ...Object.entries(packages).map(([directory, installed]) => npmComponent(directory, installed)),
   ];
   // One version of a package may be installed in two places, and is listed once.
   for (const component of new Map(components.map((one) => [one.purl, one])).values()) bom.components.add(component);
@@ -68,8 +68,8 @@ function debianComponent({ name, version, architecture, sha256 }: DebianPackage)
   return component(Enums.ComponentType.Library, name, purl, { version, hashes });
 }
 
-function npmComponent(folder: string, { version, license, integrity }: Installed): Models.Component {
-  const name = folder.slice(folder.lastIndexOf('node_modules/') + 'node_modules/'.length);
+function npmComponent(directory: string, { version, license, integrity }: Installed): Models.Component {
+  const name = directory.slice(directory.lastIndexOf('node_modules/') + 'node_modules/'.length);
   const purl = `pkg:npm/${name.replace('@', '%40')}@${encodeURIComponent(version)}`;
   const hash = /^sha512-(.+)$/.exec(integrity ?? '')?.[1];
   return component(Enums.ComponentType.Library, name, purl, {

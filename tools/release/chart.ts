@@ -19,9 +19,9 @@ export function defaultRepository(): string {
 }
 
 /** Copies the chart, and gives the copy this image. */
-export function copyChart(folder: string, repository: string): void {
-  cpSync(CHART, folder, { recursive: true });
-  const file = path.join(folder, 'values.yaml');
+export function copyChart(directory: string, repository: string): void {
+  cpSync(CHART, directory, { recursive: true });
+  const file = path.join(directory, 'values.yaml');
   const values = parseDocument(readFileSync(file, 'utf8'));
   values.setIn(['image', 'repository'], repository);
   writeFileSync(file, values.toString({ lineWidth: 0 }));

@@ -7,16 +7,16 @@ import { runCommand } from '../run-command.ts';
 export const CHECKSUMS = 'SHA256SUMS';
 
 /** Writes the checksum of every file in the folder. */
-export function writeChecksums(folder: string): void {
-  const lines = readdirSync(folder)
+export function writeChecksums(directory: string): void {
+  const lines = readdirSync(directory)
     .sort()
     .map(
       (name) =>
         `${createHash('sha256')
-          .update(readFileSync(path.join(folder, name)))
+          .update(readFileSync(path.join(directory, name)))
           .digest('hex')}  ${name}\n`,
     );
-  writeFileSync(path.join(folder, CHECKSUMS), lines.join(''));
+  writeFileSync(path.join(directory, CHECKSUMS), lines.join(''));
 }
 
 /**
@@ -25,7 +25,7 @@ export function writeChecksums(folder: string): void {
  *
  * @param key file of a private key, or of a public one whose private one an agent holds
  */
-export function signChecksums(folder: string, key: string): void {
+export function signChecksums(directory: string, key: string): void {
   // With the namespace `file` a signature cannot be passed off as one of a commit.
-  runCommand('ssh-keygen', ['-Y', 'sign', '-f', key, '-n', 'file', path.join(folder, CHECKSUMS)]);
+  runCommand('ssh-keygen', ['-Y', 'sign', '-f', key, '-n', 'file', path.join(directory, CHECKSUMS)]);
 }

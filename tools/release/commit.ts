@@ -32,8 +32,8 @@ export function isCommitKnown(hash: string): boolean {
 }
 
 /** Lays the commit's files into an empty folder. */
-export function unpackCommit(hash: string, folder: string): void {
-  const archive = `${folder}.tar`;
+export function unpackCommit(hash: string, directory: string): void {
+  const archive = `${directory}.tar`;
   git('archive', '--output', archive, hash);
-  runCommand('tar', ['-xf', archive, '-C', folder]);
+  runCommand('tar', ['-xf', archive, '-C', directory]);
 }

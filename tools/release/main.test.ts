@@ -7,14 +7,14 @@ import path from 'node:path';
 import { test } from 'node:test';
 
 test('everything that is in the way is said at once, in sentences, and nothing is made', (t) => {
-  const folder = mkdtempSync(path.join(os.tmpdir(), 'quorate-out-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  writeFileSync(path.join(folder, 'photo'), '');
-  const args = ['--out', folder, '--image', 'Quorate:latest', '--sign-with', path.join(folder, 'key')];
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-out-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  writeFileSync(path.join(directory, 'photo'), '');
+  const args = ['--out', directory, '--image', 'Quorate:latest', '--sign-with', path.join(directory, 'key')];
   const { status, stderr } = spawnSync(process.execPath, [path.join(import.meta.dirname, 'main.ts'), ...args], {
     encoding: 'utf8',
     // Only git is left on PATH: it is asked about the work tree.
-    env: { PATH: gitFolder() },
+    env: { PATH: gitDirectory() },
   });
   assert.equal(status, 1);
   assert.match(stderr, /^helm is not installed \(https:/m);
@@ -23,9 +23,9 @@ test('everything that is in the way is said at once, in sentences, and nothing i
   assert.match(stderr, /^--sign-with \S+: there is no such file$/m);
   assert.doesNotMatch(stderr, /^ +at /m);
 
-  function gitFolder(): string {
+  function gitDirectory(): string {
     const [git] = spawnSync('sh', ['-c', 'command -v git'], { encoding: 'utf8' }).stdout.split('\n');
-    const only = path.join(folder, 'bin');
+    const only = path.join(directory, 'bin');
     spawnSync('mkdir', [only]);
     spawnSync('ln', ['-s', git!, path.join(only, 'git')]);
     return only;

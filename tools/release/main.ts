@@ -12,7 +12,7 @@ import { changedFiles, readCommit } from './commit.ts';
 import type { ReleaseOptions } from './options.ts';
 import { problemsOf } from './problems.ts';
 import { writeReleaseFiles } from './release-files.ts';
-import { makeWhole } from './whole-folder.ts';
+import { makeWhole } from './whole-directory.ts';
 
 const { version } = JSON.parse(readFileSync(path.join(import.meta.dirname, '../../package.json'), 'utf8'));
 
@@ -53,24 +53,24 @@ function preferPinnedNode(): void {
 
 async function release({ out, repository, signingKey, mirrors }: ReleaseOptions): Promise<void> {
   const { hash: revision, committedAt: createdAt } = readCommit();
-  await makeWhole(out, async (folder, work) => {
+  await makeWhole(out, async (directory, work) => {
     console.log('npm packages');
-    packPackages(folder);
+    packPackages(directory);
     console.log('what the image is made of');
     const facts = { repository, version, revision, createdAt };
     const parts = fetchImageParts(path.join(work, 'parts'), mirrors);
     console.log('image');
-    const archive = path.join(folder, `quorate-image-${version}.tar`);
+    const archive = path.join(directory, `quorate-image-${version}.tar`);
     const digest = await writeImage(archive, path.join(work, 'image'), parts, facts);
     console.log('chart, manifest, notes');
-    await writeReleaseFiles(folder, work, { ...parts, digest }, facts);
+    await writeReleaseFiles(directory, work, { ...parts, digest }, facts);
     console.log('kubectl quorate');
-    await buildKubectl(folder, { modifiedAt: createdAt });
+    await buildKubectl(directory, { modifiedAt: createdAt });
     if (readCommit().hash !== revision || changedFiles().length > 0) {
       throw new Error('the work tree has changed while the release was made from it: make it again');
     }
-    writeChecksums(folder);
-    if (signingKey !== null) signChecksums(folder, signingKey);
+    writeChecksums(directory);
+    if (signingKey !== null) signChecksums(directory, signingKey);
   });
 }
 

@@ -24,7 +24,7 @@ export function problemsOf(version: string, options: ReleaseOptions): readonly s
   const { out, repository, signingKey } = options;
   return [
     ...problemsOfPrograms(signingKey === null ? programs : [...programs, signer]),
-    ...problemsOfFolder(out),
+    ...problemsOfDirectory(out),
     ...problemsOfWorkTree(),
     ...problemsOfVersion(version),
     ...(isRepository(repository)
@@ -40,7 +40,7 @@ function problemsOfPrograms(needed: readonly { program: string; source: string }
     .map(({ program, source }) => `${program} is not installed (${source})`);
 }
 
-function problemsOfFolder(out: string): readonly string[] {
+function problemsOfDirectory(out: string): readonly string[] {
   if (!existsSync(out)) return [];
   if (!statSync(out).isDirectory()) return [`${out} is a file; --out names a folder that is made`];
   return readdirSync(out).length === 0 ? [] : [`${out} is not empty: name another folder, or remove it first`];

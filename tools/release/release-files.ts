@@ -22,14 +22,14 @@ const root = path.join(import.meta.dirname, '../..');
  * @param work a folder for what is needed meanwhile
  */
 export async function writeReleaseFiles(
-  folder: string,
+  directory: string,
   work: string,
   image: ImageContent,
   facts: ImageFacts,
 ): Promise<void> {
   const { repository, version, createdAt } = facts;
-  const write = (name: string, text: string): void => writeFileSync(path.join(folder, name), text);
-  const workFolder = (name: string): string => {
+  const write = (name: string, text: string): void => writeFileSync(path.join(directory, name), text);
+  const workDirectory = (name: string): string => {
     const made = path.join(work, name);
     mkdirSync(made, { recursive: true });
     return made;
@@ -38,13 +38,18 @@ export async function writeReleaseFiles(
   write('images.txt', `${fullReference(repository, version)}\n`);
   write('sbom.cdx.json', billOfMaterials(facts, image, readPins().packages));
 
-  const chart = path.join(workFolder('chart'), 'quorate');
+  const chart = path.join(workDirectory('chart'), 'quorate');
   copyChart(chart, repository);
   // The chart's archive has `chart` in its name, because npm would give its package of the program the same one.
-  await packChart(chart, workFolder('packed-chart'), path.join(folder, `quorate-chart-${version}.tgz`), createdAt);
+  await packChart(
+    chart,
+    workDirectory('packed-chart'),
+    path.join(directory, `quorate-chart-${version}.tgz`),
+    createdAt,
+  );
   write('operator.yaml', operatorManifest(chart, version));
 
-  const isTemplateChanged = await isPodTemplateChangedSince(lastRelease.commit, workFolder('last-release'));
+  const isTemplateChanged = await isPodTemplateChangedSince(lastRelease.commit, workDirectory('last-release'));
   const upgrading = readFileSync(path.join(root, 'docs/guides/upgrading.md'), 'utf8');
   write('release-notes.md', releaseNotes({ version, lastVersion: lastRelease.version, isTemplateChanged, upgrading }));
 }

@@ -33,8 +33,8 @@ export class AzureDestination implements Destination {
     this.#patience = patience;
   }
 
-  async list(folder: string): Promise<readonly string[]> {
-    const prefix = this.#prefix + (folder === '' ? '' : `${folder}/`);
+  async list(directory: string): Promise<readonly string[]> {
+    const prefix = this.#prefix + (directory === '' ? '' : `${directory}/`);
     const names: string[] = [];
     try {
       for await (const { name } of this.#container.listBlobsByHierarchy('/', { prefix })) {

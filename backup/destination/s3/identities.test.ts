@@ -14,8 +14,8 @@ import { S3Destination } from './s3.ts';
 
 /** Has the environment name nothing but a token in a file, and a service on loopback that takes it. */
 async function startService(t: TestContext, answer: (request: IncomingMessage) => Promise<string>) {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-identity-'));
-  const tokenFile = join(folder, 'token');
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-identity-'));
+  const tokenFile = join(directory, 'token');
   await writeFile(tokenFile, 'token-of-the-pod');
   const server = createServer((request, response) => void answer(request).then((body) => response.end(body)));
   await once(server.listen(0, '127.0.0.1'), 'listening');
@@ -24,17 +24,17 @@ async function startService(t: TestContext, answer: (request: IncomingMessage) =
     process.env = before;
     server.close();
     server.closeAllConnections();
-    await rm(folder, { recursive: true });
+    await rm(directory, { recursive: true });
   });
-  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, tokenFile, folder };
+  return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, tokenFile, directory };
 }
 
 /** The access key that a list of the bucket was signed with. */
-async function keyInUse(variables: Readonly<Record<string, string>>, folder: string): Promise<string | undefined> {
+async function keyInUse(variables: Readonly<Record<string, string>>, directory: string): Promise<string | undefined> {
   await using store = await startS3Store();
   useS3Store(store.url);
   for (const name of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_PROFILE']) delete process.env[name];
-  const files = { AWS_CONFIG_FILE: join(folder, 'none'), AWS_SHARED_CREDENTIALS_FILE: join(folder, 'none') };
+  const files = { AWS_CONFIG_FILE: join(directory, 'none'), AWS_SHARED_CREDENTIALS_FILE: join(directory, 'none') };
   Object.assign(process.env, files, variables);
   const patience = { patienceMs: 0, onRetry: () => {} };
   await new S3Destination({ bucket: 'b', prefix: '', endpoint: null, patience }).list('');
@@ -44,7 +44,7 @@ async function keyInUse(variables: Readonly<Record<string, string>>, folder: str
 const expiration = new Date(Date.now() + 3_600_000).toISOString();
 
 test('the role of a ServiceAccount is taken with its token (IRSA)', async (t) => {
-  const { url, tokenFile, folder } = await startService(t, async (request) => {
+  const { url, tokenFile, directory } = await startService(t, async (request) => {
     const form = new URLSearchParams(await text(request));
     assert.equal(form.get('Action'), 'AssumeRoleWithWebIdentity');
     assert.equal(form.get('WebIdentityToken'), 'token-of-the-pod');
@@ -58,11 +58,11 @@ test('the role of a ServiceAccount is taken with its token (IRSA)', async (t) =>
     AWS_ROLE_ARN: 'arn:aws:iam::123456789012:role/backups',
     AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile,
   };
-  assert.equal(await keyInUse(variables, folder), 'ofTheRole');
+  assert.equal(await keyInUse(variables, directory), 'ofTheRole');
 });
 
 test("a pod's agent hands out its credentials (EKS Pod Identity)", async (t) => {
-  const { url, tokenFile, folder } = await startService(t, async ({ headers }) => {
+  const { url, tokenFile, directory } = await startService(t, async ({ headers }) => {
     assert.equal(headers.authorization, 'token-of-the-pod');
     const credentials = {
       AccessKeyId: 'ofThePod',
@@ -76,5 +76,5 @@ test("a pod's agent hands out its credentials (EKS Pod Identity)", async (t) => 
     AWS_CONTAINER_CREDENTIALS_FULL_URI: `${url}/v1/credentials`,
     AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE: tokenFile,
   };
-  assert.equal(await keyInUse(variables, folder), 'ofThePod');
+  assert.equal(await keyInUse(variables, directory), 'ofThePod');
 });

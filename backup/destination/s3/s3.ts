@@ -39,8 +39,8 @@ export class S3Destination implements Destination {
     this.#maker = new S3ObjectMaker(this.#client, patience);
   }
 
-  async list(folder: string): Promise<readonly string[]> {
-    const Prefix = this.#prefix + (folder === '' ? '' : `${folder}/`);
+  async list(directory: string): Promise<readonly string[]> {
+    const Prefix = this.#prefix + (directory === '' ? '' : `${directory}/`);
     const found: string[] = [];
     let ContinuationToken: string | undefined;
     do {

@@ -103,11 +103,11 @@ function failure(status: number, code: string): Answer {
 
 function list(names: readonly string[], prefix: string): Answer {
   const below = names.filter((name) => name.startsWith(prefix)).map((name) => name.slice(prefix.length));
-  const folders = new Set(below.filter((name) => name.includes('/')).map((name) => name.split('/', 1)[0]));
+  const directories = new Set(below.filter((name) => name.includes('/')).map((name) => name.split('/', 1)[0]));
   const blobs = below
     .filter((name) => !name.includes('/'))
     .map((name) => `<Blob><Name>${prefix}${name}</Name><Properties><Etag>1</Etag></Properties></Blob>`);
-  const prefixes = [...folders].map((name) => `<BlobPrefix><Name>${prefix}${name}/</Name></BlobPrefix>`);
+  const prefixes = [...directories].map((name) => `<BlobPrefix><Name>${prefix}${name}/</Name></BlobPrefix>`);
   const body = `<?xml version="1.0" encoding="utf-8"?><EnumerationResults ServiceEndpoint="http://store/" ContainerName="c"><Blobs>${[...blobs, ...prefixes].join('')}</Blobs><NextMarker /></EnumerationResults>`;
   return { status: 200, headers: { 'content-type': 'application/xml' }, body };
 }

@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { cacheFolder } from '../../../test/cache-folder.ts';
+import { cacheDirectory } from '../../../test/cache-directory.ts';
 import { useS3Store } from './credentials.ts';
 
 const run = promisify(execFile);
@@ -37,14 +37,14 @@ export async function startMoto(bucket: string, objects: readonly string[] = [])
 /** Installs it once for all runs. */
 async function installedPython(): Promise<string> {
   const digest = createHash('sha256').update(readFileSync(requirements)).digest('hex').slice(0, 12);
-  const folder = join(cacheFolder, `moto-${digest}`);
-  if (!existsSync(folder)) {
-    await mkdir(cacheFolder, { recursive: true });
-    const unfinished = `${folder}-${process.pid}`;
+  const directory = join(cacheDirectory, `moto-${digest}`);
+  if (!existsSync(directory)) {
+    await mkdir(cacheDirectory, { recursive: true });
+    const unfinished = `${directory}-${process.pid}`;
     await run('python3', ['-m', 'venv', unfinished]);
     await run(join(unfinished, 'bin/python'), ['-m', 'pip', 'install', '--quiet', '--requirement', requirements]);
     // Another process may have been faster.
-    await rename(unfinished, folder).catch(() => rm(unfinished, { recursive: true }));
+    await rename(unfinished, directory).catch(() => rm(unfinished, { recursive: true }));
   }
-  return join(folder, 'bin/python');
+  return join(directory, 'bin/python');
 }

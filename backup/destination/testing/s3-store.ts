@@ -174,11 +174,11 @@ function failure(status: number, code: string): Answer {
 
 function list(keys: readonly string[], prefix: string, { hasEmptyTokens, cutsLists }: Habits): Answer {
   const below = keys.filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
-  const folders = new Set(below.filter((name) => name.includes('/')).map((name) => name.split('/', 1)[0]));
+  const directories = new Set(below.filter((name) => name.includes('/')).map((name) => name.split('/', 1)[0]));
   const contents = below
     .filter((name) => !name.includes('/'))
     .map((name) => `<Contents><Key>${prefix}${name}</Key></Contents>`);
-  const common = [...folders].map((name) => `<CommonPrefixes><Prefix>${prefix}${name}/</Prefix></CommonPrefixes>`);
+  const common = [...directories].map((name) => `<CommonPrefixes><Prefix>${prefix}${name}/</Prefix></CommonPrefixes>`);
   const token = hasEmptyTokens ? '<NextContinuationToken></NextContinuationToken>' : '';
   return {
     status: 200,

@@ -7,22 +7,22 @@ import { EngineSnapshotSource } from '../../../node/storage/snapshot-source.ts';
 import { put, StoreUnderTest } from '../../../node/store/testing/store-under-test.ts';
 import { Catalog } from '../../catalog/catalog.ts';
 import type { BackupRecord } from '../../catalog/record.ts';
-import { FolderDestination } from '../../destination/folder.ts';
+import { DirectoryDestination } from '../../destination/directory.ts';
 import { type TakeOptions, takeBackup } from '../take.ts';
 
 export type BackedUpStore = {
   readonly subject: StoreUnderTest;
   readonly client: TakeOptions['client'];
-  readonly destination: FolderDestination;
+  readonly destination: DirectoryDestination;
   readonly catalog: Catalog;
-  readonly scratchFolder: string;
+  readonly scratchDirectory: string;
   readonly take: (changed?: Partial<TakeOptions>) => Promise<BackupRecord>;
 };
 
 export async function backedUpStore(t: TestContext): Promise<BackedUpStore> {
   const root = await mkdtemp(join(tmpdir(), 'quorate-take-'));
-  const scratchFolder = join(root, 'scratch');
-  await mkdir(scratchFolder);
+  const scratchDirectory = join(root, 'scratch');
+  await mkdir(scratchDirectory);
   t.after(() => rm(root, { recursive: true }));
 
   const subject = await StoreUnderTest.found();
@@ -37,9 +37,9 @@ export async function backedUpStore(t: TestContext): Promise<BackedUpStore> {
     },
     keysHash: async (revision) => (await store.hash(revision)).hash,
   };
-  const destination = new FolderDestination(join(root, 'backups'));
+  const destination = new DirectoryDestination(join(root, 'backups'));
   const catalog = new Catalog(destination, store.clusterId);
   const take: BackedUpStore['take'] = (changed) =>
-    takeBackup({ client, destination, keys: [], scratchFolder, onStep: () => undefined, ...changed });
-  return { subject, client, destination, catalog, scratchFolder, take };
+    takeBackup({ client, destination, keys: [], scratchDirectory, onStep: () => undefined, ...changed });
+  return { subject, client, destination, catalog, scratchDirectory, take };
 }

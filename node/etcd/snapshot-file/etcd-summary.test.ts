@@ -10,15 +10,15 @@ import { summarizeEtcdSnapshot } from './etcd-summary.ts';
 import { convertEtcdSnapshot } from './from-etcd.ts';
 
 test('a snapshot of etcd is summed up as what is made of it, and nothing is made for that', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
-  t.after(() => rm(folder, { recursive: true, force: true }));
-  const [file, made] = [join(folder, 'etcd'), join(folder, 'made')];
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
+  t.after(() => rm(directory, { recursive: true, force: true }));
+  const [file, made] = [join(directory, 'etcd'), join(directory, 'made')];
   const content = gunzipSync(await readFile(new URL('testing/etcd-3.7.snapshot.gz', import.meta.url)));
   await writeFile(file, content);
   const { header, rowCount, sizeBytes, hash } = await summarizeEtcdSnapshot(file);
-  assert.deepEqual(await readdir(folder), ['etcd']);
+  assert.deepEqual(await readdir(directory), ['etcd']);
   assert.deepEqual([sizeBytes, hash], [content.length, content.toString('hex', content.length - 32)]);
   assert.ok(rowCount > 8, `${rowCount}`);
-  await convertEtcdSnapshot(file, made, { goesOn: true, scratchFolder: join(folder, 'scratch') });
+  await convertEtcdSnapshot(file, made, { goesOn: true, scratchDirectory: join(directory, 'scratch') });
   assert.deepEqual(header, (await verifySnapshotFile(systemDisk, made)).header);
 });

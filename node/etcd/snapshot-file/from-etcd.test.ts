@@ -21,21 +21,24 @@ import { convertEtcdSnapshot, type MovedIn } from './from-etcd.ts';
  */
 const SNAPSHOT = new URL('testing/etcd-3.7.snapshot.gz', import.meta.url);
 
-let folder: string;
+let directory: string;
 let content: Buffer;
 
 before(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
+  directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
   content = gunzipSync(await readFile(SNAPSHOT));
 });
 
-after(() => rm(folder, { recursive: true, force: true }));
+after(() => rm(directory, { recursive: true, force: true }));
 
 async function convert(bytes: Buffer, goesOn = false): Promise<{ readonly moved: MovedIn; readonly file: string }> {
-  const [from, file] = [join(folder, 'from'), join(folder, 'to')];
+  const [from, file] = [join(directory, 'from'), join(directory, 'to')];
   await rm(file, { force: true });
   await writeFile(from, bytes);
-  return { file, moved: await convertEtcdSnapshot(from, file, { goesOn, scratchFolder: join(folder, 'scratch') }) };
+  return {
+    file,
+    moved: await convertEtcdSnapshot(from, file, { goesOn, scratchDirectory: join(directory, 'scratch') }),
+  };
 }
 
 async function restored(file: string): Promise<Store> {
@@ -96,7 +99,7 @@ test('founders that each convert the same file begin with the same bytes', async
 test('whatever is not exactly what etcd has sent is refused, and leaves nothing', async () => {
   const refused = async (bytes: Buffer, message: RegExp): Promise<void> => {
     await assert.rejects(convert(bytes), { name: 'SnapshotDamaged', message });
-    assert.deepEqual(await readdir(folder), ['from']);
+    assert.deepEqual(await readdir(directory), ['from']);
   };
   await refused(content.subarray(0, -32), /a copy of etcd's member\/snap\/db .* Save a snapshot with etcdctl/);
   await refused(Buffer.from('no snapshot'), /is no snapshot of etcd/);
@@ -124,7 +127,7 @@ test('what is made meanwhile is for nobody else to read', async () => {
   });
   const modes = new Set<number>();
   while (!isMade) {
-    const scratch = await stat(join(folder, 'scratch')).catch(() => null);
+    const scratch = await stat(join(directory, 'scratch')).catch(() => null);
     if (scratch !== null) modes.add(scratch.mode & 0o777);
   }
   await made;
@@ -133,5 +136,5 @@ test('what is made meanwhile is for nobody else to read', async () => {
 
 test('a snapshot of ours is not taken for one of etcd', async () => {
   const { file } = await convert(content);
-  assert.deepEqual([await isOfEtcd(join(folder, 'from')), await isOfEtcd(file)], [true, false]);
+  assert.deepEqual([await isOfEtcd(join(directory, 'from')), await isOfEtcd(file)], [true, false]);
 });

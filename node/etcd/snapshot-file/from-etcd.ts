@@ -43,7 +43,7 @@ export type MoveOptions = {
   /** Whether the new cluster goes on with etcd's revisions: right where that etcd has ended. */
   readonly goesOn: boolean;
   /** Does not exist; is gone afterwards. */
-  readonly scratchFolder: string;
+  readonly scratchDirectory: string;
   /** Breaks it off: a large etcd takes minutes. */
   readonly signal?: AbortSignal;
 };
@@ -66,7 +66,7 @@ const END = Buffer.from([0xff]);
  */
 export function convertEtcdSnapshot(from: string, to: string, options: MoveOptions): Promise<MovedIn> {
   return withEtcdSnapshot(from, (snapshot) =>
-    inScratchEngine(options.scratchFolder, async (engine) => {
+    inScratchEngine(options.scratchDirectory, async (engine) => {
       const { header, moved } = await loadState(snapshot, engine, options);
       const chunks = chunksOf(header, rowsWithValues(engine, snapshot.buckets));
       const file = createWriteStream(to, { flags: 'wx', mode: 0o600, flush: true });
@@ -77,17 +77,17 @@ export function convertEtcdSnapshot(from: string, to: string, options: MoveOptio
 }
 
 /** Nobody else may look into the folder: it has keys and the hashes of passwords, and mostly lies where all may read. */
-async function inScratchEngine<T>(folder: string, use: (engine: Engine) => Promise<T>): Promise<T> {
-  await mkdir(folder, { mode: 0o700 });
+async function inScratchEngine<T>(directory: string, use: (engine: Engine) => Promise<T>): Promise<T> {
+  await mkdir(directory, { mode: 0o700 });
   try {
-    const engine = await openRocksDbEngine(folder);
+    const engine = await openRocksDbEngine(directory);
     try {
       return await use(engine);
     } finally {
       await engine.close();
     }
   } finally {
-    await rm(folder, { recursive: true, force: true });
+    await rm(directory, { recursive: true, force: true });
   }
 }
 

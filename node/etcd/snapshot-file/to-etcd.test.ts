@@ -19,11 +19,11 @@ import { convertEtcdSnapshot } from './from-etcd.ts';
 import { etcdSnapshotOf } from './to-etcd.ts';
 
 /** Moves a store out to a file of etcd, and in again. */
-async function thereAndBack(engine: MemoryEngine, folder: string): Promise<Store> {
-  const [file, own] = [join(folder, 'etcd'), join(folder, 'own')];
+async function thereAndBack(engine: MemoryEngine, directory: string): Promise<Store> {
+  const [file, own] = [join(directory, 'etcd'), join(directory, 'own')];
   await writeFile(file, etcdSnapshotOf(engine));
   await rm(own, { force: true });
-  await convertEtcdSnapshot(file, own, { goesOn: true, scratchFolder: join(folder, 'scratch') });
+  await convertEtcdSnapshot(file, own, { goesOn: true, scratchDirectory: join(directory, 'scratch') });
   const restored = new MemoryEngine();
   for await (const rows of rowsOfSnapshotFile(systemDisk, own)) {
     await restored.write(rows.map((row) => ({ kind: 'Put', ...row })));
@@ -33,8 +33,8 @@ async function thereAndBack(engine: MemoryEngine, folder: string): Promise<Store
 }
 
 test('what has moved out to a file of etcd and in again is the same at each revision', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
-  t.after(() => rm(folder, { recursive: true, force: true }));
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
+  t.after(() => rm(directory, { recursive: true, force: true }));
   await fc.assert(
     fc.asyncProperty(fc.array(keyCommands, { maxLength: 200, size: 'max' }), async (commands) => {
       const subject = await StoreUnderTest.found();
@@ -42,7 +42,7 @@ test('what has moved out to a file of etcd and in again is the same at each revi
       await subject.store.settle();
       await subject.store.writeOut();
       const { store } = subject;
-      const moved = await thereAndBack(subject.engine, folder);
+      const moved = await thereAndBack(subject.engine, directory);
       assert.deepEqual([moved.revision, moved.compactedRevision], [store.revision, store.compactedRevision]);
       const read = async (from: Store, revision: number): Promise<readonly KeyValue[]> =>
         (await from.range(range('\0', '\0', { revision }))).items;
@@ -62,8 +62,8 @@ test('what has moved out to a file of etcd and in again is the same at each revi
 });
 
 test('users and roles come back with their rights, and without a password where they had none', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
-  t.after(() => rm(folder, { recursive: true, force: true }));
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
+  t.after(() => rm(directory, { recursive: true, force: true }));
   const subject = await StoreUnderTest.found();
   const ofRange = { right: 'ReadWrite', key: 'AGE=', rangeEnd: 'AA==' } as const;
   const ofKey = { right: 'Read', key: 'YQ==', rangeEnd: null } as const;
@@ -80,7 +80,7 @@ test('users and roles come back with their rights, and without a password where 
   ];
   await subject.applyAll(changes.map((change) => ({ kind: 'ChangeAuth', change })));
   await subject.store.writeOut();
-  const { isEnabled, revision, users, roles } = (await thereAndBack(subject.engine, folder)).auth;
+  const { isEnabled, revision, users, roles } = (await thereAndBack(subject.engine, directory)).auth;
   assert.deepEqual([isEnabled, revision], [true, subject.store.auth.revision]);
   assert.deepEqual(roles, [{ name: 'all', permissions: [ofRange, ofKey] }]);
   assert.deepEqual(
@@ -94,14 +94,14 @@ test('users and roles come back with their rights, and without a password where 
 });
 
 test('the last event has the revision that a restored cluster was raised to, and is no key', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
-  t.after(() => rm(folder, { recursive: true, force: true }));
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
+  t.after(() => rm(directory, { recursive: true, force: true }));
   const subject = await StoreUnderTest.found();
   await subject.apply(put('a', '1'));
   await subject.store.writeOut();
   await subject.engine.write(await restoredRows(subject.engine, { clusterId: 'c2', membership: FOUNDERS }));
-  const back = await thereAndBack(subject.engine, folder);
-  const revisions = await withEtcdSnapshot(join(folder, 'etcd'), async ({ buckets }) => {
+  const back = await thereAndBack(subject.engine, directory);
+  const revisions = await withEtcdSnapshot(join(directory, 'etcd'), async ({ buckets }) => {
     const found: number[] = [];
     for await (const page of buckets.bucket('key')) found.push(...page.map(({ key }) => decodeNumber(key)));
     return found;
@@ -111,8 +111,8 @@ test('the last event has the revision that a restored cluster was raised to, and
 });
 
 test('a file of many pages, some for one value alone, comes back', async (t) => {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
-  t.after(() => rm(folder, { recursive: true, force: true }));
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
+  t.after(() => rm(directory, { recursive: true, force: true }));
   const subject = await StoreUnderTest.found();
   const value = Buffer.alloc(5000, 'v');
   const flags = { lease: 0n, returnPrevious: false };
@@ -123,6 +123,6 @@ test('a file of many pages, some for one value alone, comes back', async (t) => 
     }),
   );
   await subject.store.writeOut();
-  const moved = await thereAndBack(subject.engine, folder);
+  const moved = await thereAndBack(subject.engine, directory);
   assert.equal((await moved.hash(0)).hash, (await subject.store.hash(0)).hash);
 });

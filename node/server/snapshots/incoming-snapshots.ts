@@ -3,7 +3,7 @@
  * then the log writer installs it in its turn.
  */
 import type { MemberId, SnapshotMetadata } from '../../raft/types.ts';
-import type { DataFolder, IncomingSnapshot } from '../../storage/types.ts';
+import type { DataDirectory, IncomingSnapshot } from '../../storage/types.ts';
 import { configurationOf } from '../../store/execute/membership.ts';
 import type { SnapshotOffer, SnapshotReceiver } from '../../transport/types.ts';
 import type { Clock } from '../clock.ts';
@@ -22,15 +22,15 @@ export type StagedSnapshot = {
 };
 
 export class IncomingSnapshots {
-  readonly #folder: DataFolder;
+  readonly #directory: DataDirectory;
   readonly #clock: Clock;
   readonly #observer: Observer;
   readonly #installer: SnapshotInstaller;
   #isReceiving = false;
   #staged: StagedSnapshot | null = null;
 
-  constructor(folder: DataFolder, clock: Clock, observer: Observer, installer: SnapshotInstaller) {
-    this.#folder = folder;
+  constructor(directory: DataDirectory, clock: Clock, observer: Observer, installer: SnapshotInstaller) {
+    this.#directory = directory;
     this.#clock = clock;
     this.#observer = observer;
     this.#installer = installer;
@@ -86,10 +86,10 @@ export class IncomingSnapshots {
   }
 
   async #begin(offer: SnapshotOffer): Promise<IncomingSnapshot> {
-    const resumable = this.#folder.resumableSnapshot();
+    const resumable = this.#directory.resumableSnapshot();
     if (resumable !== null && resumable.id === offer.id) return resumable;
     if (resumable !== null) await resumable.discard();
-    return this.#folder.startSnapshot(offer.id, offer.header);
+    return this.#directory.startSnapshot(offer.id, offer.header);
   }
 
   async #install(from: MemberId, offer: SnapshotOffer, snapshot: IncomingSnapshot): Promise<void> {

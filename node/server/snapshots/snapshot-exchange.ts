@@ -3,7 +3,7 @@
  * member.
  */
 import type { MemberId, RaftCore } from '../../raft/types.ts';
-import type { DataFolder } from '../../storage/types.ts';
+import type { DataDirectory } from '../../storage/types.ts';
 import { NEWEST_FORMAT } from '../../store/formats.ts';
 import type { Network, SnapshotOffer, SnapshotReceiver } from '../../transport/types.ts';
 import type { Clock } from '../clock.ts';
@@ -17,7 +17,7 @@ export type SnapshotExchangeDependencies = {
   readonly self: MemberId;
   readonly raft: RaftCore;
   readonly state: AppliedState;
-  readonly folder: DataFolder;
+  readonly directory: DataDirectory;
   readonly network: Network;
   readonly clock: Clock;
   readonly observer: Observer;
@@ -39,8 +39,8 @@ export class SnapshotExchange {
 
   constructor(dependencies: SnapshotExchangeDependencies) {
     this.#with = dependencies;
-    const { self, raft, state, folder, network, clock, observer, turn, schedule } = dependencies;
-    this.#incoming = new IncomingSnapshots(folder, clock, observer, {
+    const { self, raft, state, directory, network, clock, observer, turn, schedule } = dependencies;
+    this.#incoming = new IncomingSnapshots(directory, clock, observer, {
       offerToCore: (from, term, snapshot) => {
         this.#isAccepted = false;
         raft.step({ kind: 'InstallSnapshot', from, to: self, term, snapshot });

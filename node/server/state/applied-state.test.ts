@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { type Entry, EntryKind } from '../../raft/types.ts';
-import type { DataFolder, DurableConfiguration, RaftLog } from '../../storage/types.ts';
+import type { DataDirectory, DurableConfiguration, RaftLog } from '../../storage/types.ts';
 import { encodeProposal } from '../../store/codec/codec.ts';
 import type { Engine } from '../../store/engine.ts';
 import { Store } from '../../store/store.ts';
@@ -26,7 +26,7 @@ async function founded(
     {
       id: 1,
       mustReapplyThrough: 0,
-      folder: { engine, installSnapshot: () => stateAt(9) } as unknown as DataFolder,
+      directory: { engine, installSnapshot: () => stateAt(9) } as unknown as DataDirectory,
       clusterId: 'c1',
       clock,
       observer: { ...silentObserver, ...observed },

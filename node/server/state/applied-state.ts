@@ -5,7 +5,7 @@
 import type { Entry, HardState, MemberId } from '../../raft/types.ts';
 import type {
   ClusterId,
-  DataFolder,
+  DataDirectory,
   DurableConfiguration,
   SnapshotSource,
   SnapshotToSend,
@@ -41,7 +41,7 @@ export type AppliedStateDependencies = {
    * answer from an older state.
    */
   readonly mustReapplyThrough: number;
-  readonly folder: DataFolder;
+  readonly directory: DataDirectory;
   readonly clusterId: ClusterId;
   readonly clock: Clock;
   readonly observer: Observer;
@@ -71,7 +71,7 @@ export class AppliedState {
 
   /** @param membership the newest that was acknowledged; it may be ahead of the store's */
   constructor(dependencies: AppliedStateDependencies, store: Store | null, membership: Membership | null) {
-    const { folder, clock, observer, events } = dependencies;
+    const { directory, clock, observer, events } = dependencies;
     const fatal = (error: unknown): void => events.fatal(error);
     this.#with = dependencies;
     this.#applier = store === null ? null : this.#createApplier(store);
@@ -81,8 +81,8 @@ export class AppliedState {
       clock,
       observer,
       store: () => this.store,
-      engine: () => folder.engine,
-      freeBytes: () => folder.freeBytes(),
+      engine: () => directory.engine,
+      freeBytes: () => directory.freeBytes(),
       fatal,
     });
   }
@@ -156,9 +156,9 @@ export class AppliedState {
       const store = this.servingStore();
       // A large delete came meanwhile. Its keys would be there again for whoever begins with the snapshot.
       if (!store.isSettled) return null;
-      const { folder, clusterId } = this.#with;
+      const { directory, clusterId } = this.#with;
       await store.writeOut();
-      return folder.openSnapshot((folder.engine as Engine).snapshot(), {
+      return directory.openSnapshot((directory.engine as Engine).snapshot(), {
         format: Math.min(store.format, highestFormat),
         ...(store.format > highestFormat ? { dataFormat: store.format } : {}),
         clusterId,
@@ -190,7 +190,7 @@ export class AppliedState {
   async openSnapshotOfFiles(): Promise<SnapshotToSend | null> {
     await this.servingStore().settle();
     await this.servingStore().writeOut();
-    return this.#with.folder.openSnapshotOfFiles(snapshotHeaderOf);
+    return this.#with.directory.openSnapshotOfFiles(snapshotHeaderOf);
   }
 
   /**
@@ -216,13 +216,13 @@ export class AppliedState {
   }
 
   async #replaceState({ snapshot }: StagedSnapshot, hardState: HardState): Promise<void> {
-    const { folder, storeOptions } = this.#with;
+    const { directory, storeOptions } = this.#with;
     const replaced = this.store;
     // What is under way must end first: the engine that it works on is about to be closed.
     await this.#housekeeping.hold();
     replaced?.holdWatches();
     await replaced?.writeOut();
-    const engine = await folder.installSnapshot(snapshot, hardState);
+    const engine = await directory.installSnapshot(snapshot, hardState);
     const store = await Store.open(engine, storeOptions);
     if (replaced !== null) store.adoptWatches(replaced);
     if (this.#applier === null) this.#applier = this.#createApplier(store);
@@ -273,7 +273,7 @@ export class AppliedState {
   /** Resolves when everything applied before the call would survive a crash. */
   async flush(): Promise<void> {
     await this.store?.writeOut();
-    await this.#with.folder.engine?.flush();
+    await this.#with.directory.engine?.flush();
   }
 
   async stop(): Promise<void> {

@@ -49,7 +49,7 @@ export class LogArchive {
       this.#hasFailed = true;
       for (const segment of this.#inventory.takeDeletable(base)) {
         await this.#take(segment);
-        await this.#options.disk.syncFolder(this.#options.folder);
+        await this.#options.disk.syncDirectory(this.#options.directory);
       }
       this.#hasFailed = false;
     });
@@ -78,24 +78,24 @@ export class LogArchive {
 
   /** Finds what earlier processes have kept. */
   async #find(): Promise<void> {
-    const { disk, folder, maxArchiveBytes } = this.#options;
-    const names = await disk.list(folder).catch(() => []);
+    const { disk, directory, maxArchiveBytes } = this.#options;
+    const names = await disk.list(directory).catch(() => []);
     for (const name of names) {
       const [, number, after] = NAME.exec(name) ?? [];
       if (number === undefined) continue;
-      const path = join(folder, name);
+      const path = join(directory, name);
       this.#kept.push({ number: Number(number), after: Number(after), path, sizeBytes: await this.#sizeOf(path) });
     }
     await this.#shrinkTo(maxArchiveBytes);
   }
 
   async #take(segment: SegmentPlace): Promise<void> {
-    const { disk, folder, maxArchiveBytes } = this.#options;
-    const logPath = segmentPath(folder, segment.number);
+    const { disk, directory, maxArchiveBytes } = this.#options;
+    const logPath = segmentPath(directory, segment.number);
     const sizeBytes = maxArchiveBytes === 0 ? 0 : await this.#sizeOf(logPath);
     if (sizeBytes >= maxArchiveBytes) return disk.remove(logPath);
     await this.#shrinkTo(maxArchiveBytes - sizeBytes);
-    const path = join(folder, keptName(segment));
+    const path = join(directory, keptName(segment));
     await disk.rename(logPath, path);
     this.#kept.push({ ...segment, path, sizeBytes });
   }
@@ -118,8 +118,8 @@ export class LogArchive {
   /** Opens a segment for reading, wherever it lies; null when it is there no longer. */
   #open(number: number): Promise<DiskFile | null> {
     return this.#inTurn(() => {
-      const { disk, folder } = this.#options;
-      const path = this.#kept.find((segment) => segment.number === number)?.path ?? segmentPath(folder, number);
+      const { disk, directory } = this.#options;
+      const path = this.#kept.find((segment) => segment.number === number)?.path ?? segmentPath(directory, number);
       return disk.open(path, 'read').catch(() => null);
     });
   }

@@ -8,14 +8,14 @@ import type { RestoredLog } from '../types.ts';
 import { openLog } from './open-log.ts';
 import { type LogOptions, prepareSegment, segmentPath } from './segment-file.ts';
 
-const FOLDER = '/data/log';
+const DIRECTORY = '/data/log';
 const MAX_SEGMENT_BYTES = 700;
 const SURVIVALS: readonly Survival[] = ['None', 'All', 'Prefix', 'Some'];
 
 function optionsFor(disk: Disk, others: Partial<LogOptions> = {}): LogOptions {
   return {
     disk,
-    folder: FOLDER,
+    directory: DIRECTORY,
     incarnation: '0123456789abcdef0123456789abcdef',
     maxSegmentBytes: MAX_SEGMENT_BYTES,
     maxArchiveBytes: 0,
@@ -195,7 +195,7 @@ test('on a full disk the log goes on in its reserve, where a cut has room too, a
     return log.append({ hardState: null, configuration: null, entries });
   };
   disk.freeBytes = 0;
-  while (!disk.content(segmentPath(FOLDER, 2)).includes('QBAT')) await append();
+  while (!disk.content(segmentPath(DIRECTORY, 2)).includes('QBAT')) await append();
   await log.cut({ index, term: 9 });
   await assert.rejects(async () => {
     for (let count = 0; count < 10; count++) await append();
@@ -203,7 +203,7 @@ test('on a full disk the log goes on in its reserve, where a cut has room too, a
   disk.freeBytes = 1 << 20;
   await assert.rejects(append(), LogFailed);
   await log.close();
-  assert.ok(!disk.files().includes(segmentPath(FOLDER, 1)));
+  assert.ok(!disk.files().includes(segmentPath(DIRECTORY, 1)));
 });
 
 test('a reserve that cannot be made ready never leaves a hole before one that a crash left behind', async () => {
@@ -247,5 +247,5 @@ test('segments below a cut are deleted', async () => {
   await log.cut({ index: last + 1, term: 9 });
   await log.close();
   assert.ok(disk.files().length <= 3, String(disk.files()));
-  assert.ok(!disk.files().includes(segmentPath(FOLDER, 1)));
+  assert.ok(!disk.files().includes(segmentPath(DIRECTORY, 1)));
 });

@@ -19,12 +19,12 @@ export type OpenedLog = { readonly log: SegmentLog; readonly restored: RestoredL
  * @throws NewerFormat
  */
 export async function openLog(options: LogOptions): Promise<OpenedLog> {
-  const { disk, folder } = options;
+  const { disk, directory } = options;
   const numbers = await listSegments(options);
   const written = numbers.slice(0, await countWritten(options, numbers));
   for (const number of numbers.slice(written.length, -1)) await checkUnwritten(options, number);
   if (written.length === 0 && numbers[0] !== undefined && numbers[0] !== 1) {
-    throw new DataDamaged(segmentPath(folder, numbers[0]), 0, 'the oldest segment holds nothing');
+    throw new DataDamaged(segmentPath(directory, numbers[0]), 0, 'the oldest segment holds nothing');
   }
   const replay = new Replay();
   const inventory = new Inventory();
@@ -40,9 +40,9 @@ export async function openLog(options: LogOptions): Promise<OpenedLog> {
     lastSequence = segment.scan.lastSequence;
     last = segment;
   }
-  const restored = orDamaged(folder, 0, () => replay.finish());
+  const restored = orDamaged(directory, 0, () => replay.finish());
   const active = last === null ? null : await reopen(options, last);
-  if (active !== null) await disk.syncFolder(folder);
+  if (active !== null) await disk.syncDirectory(directory);
   await removeSpares(options, numbers, (last?.number ?? 0) + 2);
   const found = { state: replay.state, inventory, lastSequence: lastSequence ?? 0, active };
   return { log: new SegmentLog(options, found), restored };
@@ -57,10 +57,10 @@ type ScannedSegment = {
   readonly scan: SegmentScan;
 };
 
-async function listSegments({ disk, folder }: LogOptions): Promise<number[]> {
+async function listSegments({ disk, directory }: LogOptions): Promise<number[]> {
   let names: string[];
   try {
-    names = await disk.list(folder);
+    names = await disk.list(directory);
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code === 'ENOENT') return [];
     throw error;
@@ -68,7 +68,7 @@ async function listSegments({ disk, folder }: LogOptions): Promise<number[]> {
   const numbers = names.map(segmentNumber).filter((number) => number !== null);
   for (const [at, number] of numbers.entries()) {
     const expected = numbers[0]! + at;
-    if (number !== expected) throw new DataDamaged(segmentPath(folder, expected), 0, 'this segment is missing');
+    if (number !== expected) throw new DataDamaged(segmentPath(directory, expected), 0, 'this segment is missing');
   }
   return numbers;
 }
@@ -76,7 +76,7 @@ async function listSegments({ disk, folder }: LogOptions): Promise<number[]> {
 /** How many of the segments come up to the newest one that a batch was ever written to, wholly or in part. */
 async function countWritten(options: LogOptions, numbers: readonly number[]): Promise<number> {
   for (let count = numbers.length; count > 0; count--) {
-    const bytes = await readWhole(options, segmentPath(options.folder, numbers[count - 1]!));
+    const bytes = await readWhole(options, segmentPath(options.directory, numbers[count - 1]!));
     if (lastNonZero(bytes, SEGMENT_HEADER_BYTES) > SEGMENT_HEADER_BYTES) return count;
   }
   return 0;
@@ -84,7 +84,7 @@ async function countWritten(options: LogOptions, numbers: readonly number[]): Pr
 
 /** Only the very last segment may be unfinished: each is made ready before the next one is begun. */
 async function checkUnwritten(options: LogOptions, number: number): Promise<void> {
-  const path = segmentPath(options.folder, number);
+  const path = segmentPath(options.directory, number);
   checkHeader(options, path, number, await readWhole(options, path));
 }
 
@@ -94,7 +94,7 @@ async function scan(
   previousSequence: number | null,
   isNewest: boolean,
 ): Promise<ScannedSegment> {
-  const path = segmentPath(options.folder, number);
+  const path = segmentPath(options.directory, number);
   const bytes = await readWhole(options, path);
   const { sizeBytes } = checkHeader(options, path, number, bytes);
   const seed = batchSeed(bytes);
@@ -137,10 +137,10 @@ function replayAll({ path, scan: { batches } }: ScannedSegment, replay: Replay, 
  * A crash can leave two segments without a batch: the next one, and the reserve that was being made behind it. Only the
  * next is kept, because making that ready anew may fail and delete it, which must not leave a hole.
  */
-async function removeSpares({ disk, folder }: LogOptions, numbers: readonly number[], from: number): Promise<void> {
+async function removeSpares({ disk, directory }: LogOptions, numbers: readonly number[], from: number): Promise<void> {
   for (const number of numbers.filter((found) => found >= from).reverse()) {
-    await disk.remove(segmentPath(folder, number));
-    await disk.syncFolder(folder);
+    await disk.remove(segmentPath(directory, number));
+    await disk.syncDirectory(directory);
   }
 }
 

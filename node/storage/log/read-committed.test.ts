@@ -43,10 +43,10 @@ class Archive {
   }
 }
 
-const FOLDER = '/data/log';
+const DIRECTORY = '/data/log';
 
 async function open(disk: Disk, beganAfter: number, maxArchiveBytes: number): Promise<SegmentLog> {
-  const options = { disk, folder: FOLDER, incarnation: 'a'.repeat(32), maxSegmentBytes: SEGMENT_BYTES };
+  const options = { disk, directory: DIRECTORY, incarnation: 'a'.repeat(32), maxSegmentBytes: SEGMENT_BYTES };
   return (await openLog({ ...options, beganAfter, maxArchiveBytes })).log;
 }
 
@@ -114,7 +114,7 @@ test('a reader comes to the end of the log while the next segment is being made'
   const entries = [{ index: 1, term: 1, kind: 0 as const, data: Buffer.from('a') }];
   await log.append({ hardState: { term: 1, vote: 1, commit: 1 }, entries, configuration: null });
   await log.close();
-  disk.setContent(segmentPath(FOLDER, 2), Buffer.alloc(0));
+  disk.setContent(segmentPath(DIRECTORY, 2), Buffer.alloc(0));
   const read: Entry[] = [];
   for await (const some of log.read(1, 5)) read.push(...some);
   assert.deepEqual(read, entries);

@@ -7,7 +7,7 @@ import { batchSeed, encodeSegmentHeader, SEGMENT_HEADER_BYTES } from './segment-
 
 export type LogOptions = {
   readonly disk: Disk;
-  readonly folder: string;
+  readonly directory: string;
   readonly incarnation: Incarnation;
   /** A batch that is larger gets a segment of its own. */
   readonly maxSegmentBytes: number;
@@ -34,8 +34,8 @@ export function segmentName(number: number): string {
   return `${String(number).padStart(10, '0')}.segment`;
 }
 
-export function segmentPath(folder: string, number: number): string {
-  return join(folder, segmentName(number));
+export function segmentPath(directory: string, number: number): string {
+  return join(directory, segmentName(number));
 }
 
 /** The number of the segment with this file name; null for any other file. */
@@ -50,8 +50,8 @@ export function segmentNumber(name: string): number | null {
  * that an earlier process has left unwritten.
  */
 export async function prepareSegment(options: LogOptions, number: number): Promise<OpenSegment> {
-  const { disk, folder, incarnation, maxSegmentBytes } = options;
-  const path = segmentPath(folder, number);
+  const { disk, directory, incarnation, maxSegmentBytes } = options;
+  const path = segmentPath(directory, number);
   const file = await openOrCreate(disk, path);
   let header: Buffer;
   let sizeBytes: number;
@@ -62,7 +62,7 @@ export async function prepareSegment(options: LogOptions, number: number): Promi
     await file.write([header], 0);
     await fillWithZeros(file, Math.max(SEGMENT_HEADER_BYTES, presentBytes), sizeBytes);
     await file.sync();
-    await disk.syncFolder(folder);
+    await disk.syncDirectory(directory);
   } catch (error) {
     await file.close();
     // The file is removed to give its bytes back, as the disk may be full. If that fails too, the first error says why.
@@ -72,9 +72,9 @@ export async function prepareSegment(options: LogOptions, number: number): Promi
   return { number, file, seed: batchSeed(header), sizeBytes, position: SEGMENT_HEADER_BYTES };
 }
 
-export async function makeLogFolder(disk: Disk, folder: string): Promise<void> {
-  await disk.makeFolder(folder);
-  await disk.syncFolder(dirname(folder));
+export async function makeLogDirectory(disk: Disk, directory: string): Promise<void> {
+  await disk.makeDirectory(directory);
+  await disk.syncDirectory(dirname(directory));
 }
 
 const ZEROS = Buffer.alloc(1024 * 1024);

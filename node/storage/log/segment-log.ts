@@ -10,7 +10,7 @@ import { type Batch, measureBatch, writeBatch } from './batch-codec.ts';
 import type { Inventory } from './inventory.ts';
 import { LogArchive } from './log-archive.ts';
 import { type LogState, nextState } from './replay.ts';
-import { type LogOptions, makeLogFolder, type OpenSegment, prepareSegment } from './segment-file.ts';
+import { type LogOptions, makeLogDirectory, type OpenSegment, prepareSegment } from './segment-file.ts';
 
 /** What was found when the log was opened. */
 export type FoundLog = {
@@ -142,9 +142,9 @@ export class SegmentLog implements RaftLog {
 
   /** Goes on in the next segment, because the active one is full or there is none yet. */
   async #takeReserve(): Promise<OpenSegment> {
-    const { disk, folder } = this.#options;
+    const { disk, directory } = this.#options;
     const number = (this.#active?.number ?? 0) + 1;
-    if (this.#active === null) await makeLogFolder(disk, folder);
+    if (this.#active === null) await makeLogDirectory(disk, directory);
     const segment = (await this.#reserve?.catch(retryWhenFull)) ?? (await prepareSegment(this.#options, number));
     this.#reserve = null;
     await this.#active?.file.close();

@@ -7,15 +7,15 @@ import type { Disk } from '../disk.ts';
 export type DiskPlace = {
   readonly disk: Disk;
   /** Exists, and is empty. */
-  readonly folder: string;
+  readonly directory: string;
   dispose(): Promise<void>;
 };
 
 export function diskConformance(name: string, create: () => Promise<DiskPlace>): void {
-  const within = async (run: (disk: Disk, folder: string) => Promise<void>): Promise<void> => {
-    const { disk, folder, dispose } = await create();
+  const within = async (run: (disk: Disk, directory: string) => Promise<void>): Promise<void> => {
+    const { disk, directory, dispose } = await create();
     try {
-      await run(disk, folder);
+      await run(disk, directory);
     } finally {
       await dispose();
     }
@@ -24,8 +24,8 @@ export function diskConformance(name: string, create: () => Promise<DiskPlace>):
 
   describe(`${name} as a disk`, () => {
     test('chunks are written at their position, one after the other, and read back', () =>
-      within(async (disk, folder) => {
-        const file = await disk.open(join(folder, 'a'), 'create');
+      within(async (disk, directory) => {
+        const file = await disk.open(join(directory, 'a'), 'create');
         const many = Array.from({ length: 2000 }, (_, at) => Buffer.alloc(at % 7, at));
         await file.write([Buffer.from('abc'), Buffer.alloc(0), Buffer.from('def')], 2);
         await file.write(many, 8);
@@ -40,8 +40,8 @@ export function diskConformance(name: string, create: () => Promise<DiskPlace>):
       }));
 
     test('the chunks are the caller’s again once a write has resolved', () =>
-      within(async (disk, folder) => {
-        const file = await disk.open(join(folder, 'a'), 'create');
+      within(async (disk, directory) => {
+        const file = await disk.open(join(directory, 'a'), 'create');
         const chunk = Buffer.from('abc');
         await file.write([chunk], 0);
         chunk.fill(0);
@@ -50,38 +50,38 @@ export function diskConformance(name: string, create: () => Promise<DiskPlace>):
       }));
 
     test('create refuses what is there, open what is not', () =>
-      within(async (disk, folder) => {
-        const path = join(folder, 'a');
+      within(async (disk, directory) => {
+        const path = join(directory, 'a');
         await assert.rejects(disk.open(path, 'read'), failsWith('ENOENT'));
         await assert.rejects(disk.open(path, 'write'), failsWith('ENOENT'));
         await (await disk.open(path, 'create')).close();
         await assert.rejects(disk.open(path, 'create'), failsWith('EEXIST'));
         await (await disk.open(path, 'write')).close();
-        await assert.rejects(disk.remove(join(folder, 'b')), failsWith('ENOENT'));
-        await assert.rejects(disk.rename(join(folder, 'b'), path), failsWith('ENOENT'));
+        await assert.rejects(disk.remove(join(directory, 'b')), failsWith('ENOENT'));
+        await assert.rejects(disk.rename(join(directory, 'b'), path), failsWith('ENOENT'));
       }));
 
     test('names are listed in order, replaced by a rename, and gone with their folder', () =>
-      within(async (disk, folder) => {
+      within(async (disk, directory) => {
         for (const name of ['b', 'a', 'c']) {
-          const file = await disk.open(join(folder, name), 'create');
+          const file = await disk.open(join(directory, name), 'create');
           await file.write([Buffer.from(name)], 0);
           await file.close();
         }
-        await disk.rename(join(folder, 'c'), join(folder, 'a'));
-        await disk.makeFolder(join(folder, 'x', 'y'));
-        await disk.makeFolder(join(folder, 'x', 'y'));
-        await disk.syncFolder(folder);
-        assert.deepEqual(await disk.list(folder), ['a', 'b', 'x']);
-        const renamed = await disk.open(join(folder, 'a'), 'read');
+        await disk.rename(join(directory, 'c'), join(directory, 'a'));
+        await disk.makeDirectory(join(directory, 'x', 'y'));
+        await disk.makeDirectory(join(directory, 'x', 'y'));
+        await disk.syncDirectory(directory);
+        assert.deepEqual(await disk.list(directory), ['a', 'b', 'x']);
+        const renamed = await disk.open(join(directory, 'a'), 'read');
         assert.deepEqual(await renamed.read(0, 9), Buffer.from('c'));
         await renamed.close();
-        await disk.remove(join(folder, 'b'));
-        await disk.removeFolder(join(folder, 'x'));
-        await disk.removeFolder(join(folder, 'x'));
-        assert.deepEqual(await disk.list(folder), ['a']);
-        await assert.rejects(disk.list(join(folder, 'x')), failsWith('ENOENT'));
-        assert.ok((await disk.freeBytes(folder)) > 0);
+        await disk.remove(join(directory, 'b'));
+        await disk.removeDirectory(join(directory, 'x'));
+        await disk.removeDirectory(join(directory, 'x'));
+        assert.deepEqual(await disk.list(directory), ['a']);
+        await assert.rejects(disk.list(join(directory, 'x')), failsWith('ENOENT'));
+        assert.ok((await disk.freeBytes(directory)) > 0);
       }));
   });
 }

@@ -14,8 +14,8 @@ type RemoteMethod = Exclude<keyof Engine, 'snapshot' | 'pages' | 'reclaim'>;
 export type EngineProcess = { readonly engine: Engine; readonly child: ChildProcess };
 
 /** @throws Error with the words of the engine that could not be opened */
-export async function startEngineProcess(folder: string): Promise<EngineProcess> {
-  const child = fork(new URL(import.meta.url), [folder], { serialization: 'advanced' });
+export async function startEngineProcess(directory: string): Promise<EngineProcess> {
+  const child = fork(new URL(import.meta.url), [directory], { serialization: 'advanced' });
   const waiting = new Map<number, PromiseWithResolvers<unknown>>();
   const opened = Promise.withResolvers<unknown>();
   waiting.set(0, opened);
@@ -58,11 +58,11 @@ function notAcrossProcesses(): never {
   throw new Error('not across processes');
 }
 
-async function serve(folder: string): Promise<void> {
+async function serve(directory: string): Promise<void> {
   const answer = (message: Answer): void => void process.send!(message);
   let engine: Engine;
   try {
-    engine = await openRocksDbEngine(folder);
+    engine = await openRocksDbEngine(directory);
   } catch (error) {
     answer({ id: 0, error: String(error) });
     process.disconnect!();

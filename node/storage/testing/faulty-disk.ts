@@ -48,7 +48,7 @@ export class FaultyDisk {
     const perform = <T>(effect: () => T): Promise<T> => this.#perform(life, effect);
     const disk: Disk = {
       open: (path, mode) => perform(() => this.#open(perform, path, mode)),
-      list: (folder) => perform(() => this.#list(folder)),
+      list: (directory) => perform(() => this.#list(directory)),
       rename: (from, to) =>
         perform(() =>
           this.#change([
@@ -57,9 +57,9 @@ export class FaultyDisk {
           ]),
         ),
       remove: (path) => perform(() => this.#change([[path, this.#existing(path) && null]])),
-      removeFolder: (folder) => perform(() => this.#removeFolder(folder)),
-      makeFolder: (folder) => perform(() => this.#makeFolder(folder)),
-      syncFolder: (folder) => perform(() => this.#syncFolder(folder)),
+      removeDirectory: (directory) => perform(() => this.#removeDirectory(directory)),
+      makeDirectory: (directory) => perform(() => this.#makeDirectory(directory)),
+      syncDirectory: (directory) => perform(() => this.#syncDirectory(directory)),
       freeBytes: () => perform(() => this.freeBytes),
     };
     return { disk, died: promise };
@@ -157,27 +157,27 @@ export class FaultyDisk {
     };
   }
 
-  #list(folder: string): string[] {
-    if (this.#names.get(folder) !== 'Folder') throw failure('ENOENT', folder);
-    const paths = [...this.#names.keys()].filter((path) => path !== '/' && dirname(path) === folder);
-    return paths.map((path) => path.slice(folder === '/' ? 1 : folder.length + 1)).sort();
+  #list(directory: string): string[] {
+    if (this.#names.get(directory) !== 'Folder') throw failure('ENOENT', directory);
+    const paths = [...this.#names.keys()].filter((path) => path !== '/' && dirname(path) === directory);
+    return paths.map((path) => path.slice(directory === '/' ? 1 : directory.length + 1)).sort();
   }
 
-  #makeFolder(folder: string): void {
-    if (this.#names.get(folder) === 'Folder') return;
-    this.#makeFolder(dirname(folder));
-    this.#change([[folder, 'Folder']]);
+  #makeDirectory(directory: string): void {
+    if (this.#names.get(directory) === 'Folder') return;
+    this.#makeDirectory(dirname(directory));
+    this.#change([[directory, 'Folder']]);
   }
 
-  #removeFolder(folder: string): void {
-    const paths = [...this.#names.keys()].filter((path) => path === folder || path.startsWith(`${folder}/`));
+  #removeDirectory(directory: string): void {
+    const paths = [...this.#names.keys()].filter((path) => path === directory || path.startsWith(`${directory}/`));
     this.#change(paths.map((path) => [path, null] as const));
   }
 
-  #syncFolder(folder: string): void {
-    if (this.#names.get(folder) !== 'Folder') throw failure('ENOENT', folder);
+  #syncDirectory(directory: string): void {
+    if (this.#names.get(directory) !== 'Folder') throw failure('ENOENT', directory);
     this.#changes = this.#changes.filter((change) => {
-      if (!change.some(([path]) => dirname(path) === folder)) return true;
+      if (!change.some(([path]) => dirname(path) === directory)) return true;
       for (const [path, node] of change) bind(this.#durableNames, path, node);
       return false;
     });

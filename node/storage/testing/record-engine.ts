@@ -10,8 +10,8 @@ type Rows = ReadonlyMap<string, string>;
 
 const NAME = 'rows';
 
-export async function openRecordEngine(disk: Disk, folder: string): Promise<Engine> {
-  const bytes = await readWholeFile(disk, join(folder, NAME));
+export async function openRecordEngine(disk: Disk, directory: string): Promise<Engine> {
+  const bytes = await readWholeFile(disk, join(directory, NAME));
   let rows: Rows = new Map(bytes === null ? [] : (decodeRecord(NAME, bytes, 1) as [string, string][]));
   return {
     ...reader(() => rows),
@@ -22,7 +22,7 @@ export async function openRecordEngine(disk: Disk, folder: string): Promise<Engi
       const held = rows;
       return { ...reader(() => held), close: async () => {} };
     },
-    flush: () => writeRecordFile(disk, folder, NAME, encodeRecord([...rows], 1)),
+    flush: () => writeRecordFile(disk, directory, NAME, encodeRecord([...rows], 1)),
     reclaim: async () => 0,
     sizeBytes: async () => [...rows].join('').length,
     close: async () => {},

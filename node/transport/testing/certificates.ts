@@ -73,12 +73,12 @@ export function makeTlsPaths(
   t: TestContext,
   allowedNames: readonly string[] | null = null,
 ): TlsFiles & { readonly caPath: string } {
-  const folder = mkdtempSync(join(tmpdir(), 'quorate-tls-'));
-  t.after(() => rmSync(folder, { recursive: true }));
+  const directory = mkdtempSync(join(tmpdir(), 'quorate-tls-'));
+  t.after(() => rmSync(directory, { recursive: true }));
   return {
-    certPath: join(folder, 'tls.crt'),
-    keyPath: join(folder, 'tls.key'),
-    caPath: join(folder, 'ca.crt'),
+    certPath: join(directory, 'tls.crt'),
+    keyPath: join(directory, 'tls.key'),
+    caPath: join(directory, 'ca.crt'),
     allowedNames,
   };
 }

@@ -4,7 +4,7 @@ import { type Consequence, consequenceOf } from '../consequence.ts';
 import type { Decision } from '../types.ts';
 import { CLUSTER } from './observe-world.ts';
 import { brokenBy, brokenQuorum, hasServing } from './promises.ts';
-import { clusterIdOf, folderOf, runs, type World } from './world.ts';
+import { clusterIdOf, directoryOf, runs, type World } from './world.ts';
 
 /** Changes `world` as the decision would. @returns the promises that it broke */
 export function enact(world: World, decision: Decision): string[] {
@@ -55,8 +55,8 @@ function apply(world: World, consequence: Consequence): void {
     }
     case 'Joined': {
       const { cluster_id: clusterId, member_id: id } = consequence.record;
-      const folder = folderOf(world, consequence.slot);
-      if (folder !== null) folder.grant = { kind: 'Joiner', clusterId, id };
+      const directory = directoryOf(world, consequence.slot);
+      if (directory !== null) directory.grant = { kind: 'Joiner', clusterId, id };
       return;
     }
     case 'LeaderChanged':
@@ -99,11 +99,11 @@ function apply(world: World, consequence: Consequence): void {
 /** Tells the founders in these slots that run; the others are told by a later act, or never. */
 function form(world: World, { record, members, slots }: Extract<Consequence, { kind: 'Formed' }>): void {
   for (const slot of slots) {
-    const folder = folderOf(world, slot);
-    const id = members.find(({ incarnation }) => incarnation === folder?.incarnation)?.id;
-    if (folder === null || id === undefined || folder.grant !== null || !runs(world, slot)) continue;
-    folder.grant = { kind: 'Founder', record, id };
-    folder.hasState = true;
+    const directory = directoryOf(world, slot);
+    const id = members.find(({ incarnation }) => incarnation === directory?.incarnation)?.id;
+    if (directory === null || id === undefined || directory.grant !== null || !runs(world, slot)) continue;
+    directory.grant = { kind: 'Founder', record, id };
+    directory.hasState = true;
     world.rafts[record.cluster_id] ??= {
       configIndex: 1,
       members: [...members],
@@ -115,13 +115,13 @@ function form(world: World, { record, members, slots }: Extract<Consequence, { k
 }
 
 function goOnAlone(world: World, { slot, clusterId }: Extract<Consequence, { kind: 'QuorumRecovered' }>): void {
-  const folder = folderOf(world, slot);
-  const former = folder === null ? null : clusterIdOf(folder);
-  if (folder === null || folder.grant === null || former === null || former === clusterId) return;
-  const { id } = folder.grant;
-  const { incarnation } = folder;
+  const directory = directoryOf(world, slot);
+  const former = directory === null ? null : clusterIdOf(directory);
+  if (directory === null || directory.grant === null || former === null || former === clusterId) return;
+  const { id } = directory.grant;
+  const { incarnation } = directory;
   const self: ApiMember = { id, name: slot, peer_address: `${slot}:2380`, incarnation, role: 'Voter' };
-  folder.grant = { kind: 'Survivor', clusterId, id };
+  directory.grant = { kind: 'Survivor', clusterId, id };
   const nextId = (world.rafts[former]?.nextId ?? id) + 1;
   const marks = (world.rafts[former]?.marks ?? []).filter((mark) => mark === 0 || mark === id);
   // The keys stay, and whose they are.

@@ -5,7 +5,17 @@
 import { sourceToFollow } from '../../api/follow.ts';
 import { podName } from '../../api/names.ts';
 import { CLUSTER } from './observe-world.ts';
-import { BROKEN, clusterIdOf, folderOf, isAlive, leaderIn, runs, templateOf, votersOf, type World } from './world.ts';
+import {
+  BROKEN,
+  clusterIdOf,
+  directoryOf,
+  isAlive,
+  leaderIn,
+  runs,
+  templateOf,
+  votersOf,
+  type World,
+} from './world.ts';
 
 export type Move = { readonly name: string; readonly apply: (world: World) => void };
 
@@ -45,19 +55,19 @@ export function progressMoves(world: World): Move[] {
         moves.push({ name: `end ${name}`, apply: (w) => void delete w.pods[name] });
       if (pod.phase === 'Starting' && isNodeUp && !pod.template.includes(BROKEN))
         moves.push({ name: `start ${name}`, apply: startPod(name) });
-      const folder = folderOf(world, name);
-      const clusterId = folder === null ? null : clusterIdOf(folder);
-      const isJoining = folder?.grant?.kind === 'Joiner' && !folder.hasState && clusterId !== null;
+      const directory = directoryOf(world, name);
+      const clusterId = directory === null ? null : clusterIdOf(directory);
+      const isJoining = directory?.grant?.kind === 'Joiner' && !directory.hasState && clusterId !== null;
       if (
         isJoining &&
         runs(world, name) &&
         leaderIn(world, clusterId) !== 0 &&
-        isListed(world, clusterId, folder.incarnation)
+        isListed(world, clusterId, directory.incarnation)
       ) {
         moves.push({
           name: `catch up ${name}`,
           apply: (w) => {
-            folderOf(w, name)!.hasState = true;
+            directoryOf(w, name)!.hasState = true;
           },
         });
       }
@@ -115,7 +125,7 @@ function makePod(name: string): (world: World) => void {
       memberId: null,
       ownerUid: world.uid,
       isReleased: false,
-      folder: null,
+      directory: null,
     };
     const volume = world.volumes[`data-${name}`]!.id;
     world.pods[name] = {
@@ -134,7 +144,7 @@ function startPod(name: string): (world: World) => void {
     world.pods[name]!.phase = 'Running';
     const volume = world.volumes[`data-${name}`];
     if (volume === undefined) return;
-    volume.folder ??= { incarnation: `i${world.counter++}`, grant: null, hasState: false, isDamaged: false };
+    volume.directory ??= { incarnation: `i${world.counter++}`, grant: null, hasState: false, isDamaged: false };
   };
 }
 
@@ -143,13 +153,13 @@ function isLostNow(world: World, name: string): boolean {
   const id = world.status.clusterID;
   const member = id === undefined ? undefined : world.rafts[id]?.members.find((one) => one.name === name);
   if (member === undefined || id === undefined || world.spec.replicas === 0) return false;
-  const folder = folderOf(world, name);
+  const directory = directoryOf(world, name);
   return (
     !runs(world, name) ||
-    folder === null ||
-    folder.isDamaged ||
-    folder.incarnation !== member.incarnation ||
-    folder.grant === null
+    directory === null ||
+    directory.isDamaged ||
+    directory.incarnation !== member.incarnation ||
+    directory.grant === null
   );
 }
 
@@ -173,7 +183,7 @@ export function faultMoves(world: World): Move[] {
   const moves: Move[] = [];
   for (const name of Object.keys(world.pods)) {
     const pod = world.pods[name]!;
-    const folder = folderOf(world, name);
+    const directory = directoryOf(world, name);
     if (pod.phase === 'Running')
       moves.push({
         name: `delete pod ${name}`,
@@ -181,11 +191,11 @@ export function faultMoves(world: World): Move[] {
           w.pods[name]!.phase = 'Terminating';
         },
       });
-    if (folder !== null && !folder.isDamaged && folder.grant !== null) {
+    if (directory !== null && !directory.isDamaged && directory.grant !== null) {
       moves.push({
         name: `damage ${name}`,
         apply: (w) => {
-          folderOf(w, name)!.isDamaged = true;
+          directoryOf(w, name)!.isDamaged = true;
         },
       });
     }

@@ -3,7 +3,7 @@ import type { ApiStatus } from '../../../client/types.ts';
 import { podName, type SetName } from '../../api/names.ts';
 import { finalizer } from '../../api/types.ts';
 import type { NodeView, Observed, PodView, Slot, VolumeView } from '../../observe/types.ts';
-import { BROKEN, clusterIdOf, folderOf, isAlive, leaderIn, runs, templateOf, type World } from './world.ts';
+import { BROKEN, clusterIdOf, directoryOf, isAlive, leaderIn, runs, templateOf, type World } from './world.ts';
 
 const NOW_MS = 1_800_000_000_000;
 const HOUR_MS = 3_600_000;
@@ -119,11 +119,11 @@ function slotsOf(world: World, set: SetName): Slot[] {
 function reportOf(world: World, name: string): Slot['report'] {
   const pod = world.pods[name];
   if (pod === undefined || pod.phase === 'Starting') return null;
-  const folder = folderOf(world, name);
-  if (folder === null || !runs(world, name)) return { kind: 'Unreachable', error: 'connection refused' };
+  const directory = directoryOf(world, name);
+  if (directory === null || !runs(world, name)) return { kind: 'Unreachable', error: 'connection refused' };
   const base: ApiStatus = {
     name,
-    incarnation: folder.incarnation,
+    incarnation: directory.incarnation,
     peer_address: `${name}:2380`,
     client_url: '',
     version: '1.0.0',
@@ -132,26 +132,26 @@ function reportOf(world: World, name: string): Slot['report'] {
     reason: 'NoData',
     uptime_seconds: 0,
   };
-  const clusterId = clusterIdOf(folder);
-  if (clusterId === null || folder.grant === null) return { kind: 'Answered', status: base };
-  const founding = folder.grant.kind === 'Founder' ? { founding: folder.grant.record } : {};
+  const clusterId = clusterIdOf(directory);
+  if (clusterId === null || directory.grant === null) return { kind: 'Answered', status: base };
+  const founding = directory.grant.kind === 'Founder' ? { founding: directory.grant.record } : {};
   const known = { ...base, cluster_id: clusterId, ...founding };
-  if (folder.isDamaged) return { kind: 'Answered', status: { ...known, reason: 'Damaged' } };
+  if (directory.isDamaged) return { kind: 'Answered', status: { ...known, reason: 'Damaged' } };
   const raft = world.rafts[clusterId];
-  const member = raft?.members.find(({ incarnation }) => incarnation === folder.incarnation);
+  const member = raft?.members.find(({ incarnation }) => incarnation === directory.incarnation);
   if (raft !== undefined && member === undefined) return { kind: 'Answered', status: { ...known, reason: 'Removed' } };
   const { reason: _, ...running } = known;
   const leader = leaderIn(world, clusterId);
   const status: ApiStatus = {
     ...running,
-    state: folder.hasState ? 'Member' : 'Joining',
-    member_id: folder.grant.id,
+    state: directory.hasState ? 'Member' : 'Joining',
+    member_id: directory.grant.id,
     leader,
     term: 1,
     commit: 10,
     applied: 10,
     last_index: 10,
-    role: leader === folder.grant.id ? 'Leader' : member?.role === 'Learner' ? 'Learner' : 'Follower',
+    role: leader === directory.grant.id ? 'Leader' : member?.role === 'Learner' ? 'Learner' : 'Follower',
     config_index: raft?.configIndex ?? 1,
     auth_enabled: raft?.isAuthEnabled ?? false,
     revision: raft?.hasKeys === true ? 2 : 1,
@@ -187,10 +187,10 @@ function podView(world: World, name: string): PodView | null {
     isCordoned: false,
   };
   const isBroken = pod.template.includes(BROKEN);
-  const folder = folderOf(world, name);
-  const clusterId = folder === null ? null : clusterIdOf(folder);
+  const directory = directoryOf(world, name);
+  const clusterId = directory === null ? null : clusterIdOf(directory);
   const isServing =
-    clusterId !== null && folder?.hasState === true && !folder.isDamaged && leaderIn(world, clusterId) !== 0;
+    clusterId !== null && directory?.hasState === true && !directory.isDamaged && leaderIn(world, clusterId) !== 0;
   return {
     name,
     uid: pod.id,

@@ -6,7 +6,17 @@ import type { ApiMember } from '../../../client/types.ts';
 import { podName } from '../../api/names.ts';
 import type { Act } from '../types.ts';
 import { CLUSTER } from './observe-world.ts';
-import { clusterIdOf, folderOf, hasQuorum, isAlive, leaderIn, type Raft, runs, votersOf, type World } from './world.ts';
+import {
+  clusterIdOf,
+  directoryOf,
+  hasQuorum,
+  isAlive,
+  leaderIn,
+  type Raft,
+  runs,
+  votersOf,
+  type World,
+} from './world.ts';
 
 /** The promises that an act breaks, judged by the world before it. */
 export function brokenBy(act: Act, world: World): string[] {
@@ -29,11 +39,11 @@ export function brokenBy(act: Act, world: World): string[] {
       );
     case 'Join': {
       const { slot, record } = act;
-      const folder = folderOf(world, slot);
-      if (folder === null || folder.incarnation !== record.incarnation)
+      const directory = directoryOf(world, slot);
+      if (directory === null || directory.incarnation !== record.incarnation)
         return [`${slot} is told to join with another's record`];
-      const isSame = folder.grant?.kind === 'Joiner' && folder.grant.id === record.member_id;
-      if (folder.grant !== null && !isSame) return [`${slot} is told to join, but belongs to a cluster`];
+      const isSame = directory.grant?.kind === 'Joiner' && directory.grant.id === record.member_id;
+      if (directory.grant !== null && !isSame) return [`${slot} is told to join, but belongs to a cluster`];
       return badSource(world);
     }
     case 'Promote':
@@ -55,22 +65,26 @@ export function brokenBy(act: Act, world: World): string[] {
     case 'TransferLeader':
       return badLeader(world, act.to);
     case 'MarkVolume':
-      return byVolume(world, act.volume, ({ folder }) =>
-        folder?.incarnation === act.incarnation ? [] : [`${act.volume.name} is marked with what it does not hold`],
+      return byVolume(world, act.volume, ({ directory }) =>
+        directory?.incarnation === act.incarnation ? [] : [`${act.volume.name} is marked with what it does not hold`],
       );
     case 'DeleteVolume':
-      return byVolume(world, act.volume, ({ folder }) =>
-        isCountedOn(world, folder?.incarnation ?? null) ? [`${act.volume.name} is destroyed, whose member counts`] : [],
+      return byVolume(world, act.volume, ({ directory }) =>
+        isCountedOn(world, directory?.incarnation ?? null)
+          ? [`${act.volume.name} is destroyed, whose member counts`]
+          : [],
       );
     case 'DisposeVolume':
-      return byVolume(world, act.volume, ({ incarnation, folder }) => {
+      return byVolume(world, act.volume, ({ incarnation, directory }) => {
         const isAllowed = world.isDeleting && world.spec.storage.reclaimPolicy === 'Delete';
-        const heldNobody = incarnation === null && !isCountedOn(world, folder?.incarnation ?? null);
+        const heldNobody = incarnation === null && !isCountedOn(world, directory?.incarnation ?? null);
         return isAllowed || heldNobody ? [] : [`${act.volume.name} is disposed of, though it shall stay`];
       });
     case 'ReleaseVolume':
-      return byVolume(world, act.volume, ({ folder }) =>
-        isCountedOn(world, folder?.incarnation ?? null) ? [`${act.volume.name} is given up, whose member counts`] : [],
+      return byVolume(world, act.volume, ({ directory }) =>
+        isCountedOn(world, directory?.incarnation ?? null)
+          ? [`${act.volume.name} is given up, whose member counts`]
+          : [],
       );
     case 'ScaleSet':
       return lostOrdinals(world, act);
@@ -115,12 +129,14 @@ function secondCluster(world: World, { record, slots }: Extract<Act, { kind: 'Bo
       ? []
       : ['a record is sent that is not written down'];
   const isHeard = slots.some((slot) => {
-    const folder = folderOf(world, slot);
-    const isFounder = record.founders.some(({ incarnation }) => incarnation === folder?.incarnation);
-    return isFounder && folder?.grant === null && runs(world, slot);
+    const directory = directoryOf(world, slot);
+    const isFounder = record.founders.some(({ incarnation }) => incarnation === directory?.incarnation);
+    return isFounder && directory?.grant === null && runs(world, slot);
   });
   // A cluster of which nothing is left anywhere, not even in the status, is none any more.
-  const held = Object.values(world.volumes).map(({ folder }) => (folder === null ? null : clusterIdOf(folder)));
+  const held = Object.values(world.volumes).map(({ directory }) =>
+    directory === null ? null : clusterIdOf(directory),
+  );
   const others = [...new Set(held)].filter((id) => id !== null && id !== record.cluster_id);
   if (isHeard && others.length > 0) problems.push(`cluster ${record.cluster_id} is formed beside ${others.join(', ')}`);
   return problems;
@@ -167,10 +183,10 @@ function lostOrdinals(world: World, { set, replicas, start }: Extract<Act, { kin
 }
 
 function badRecovery(world: World, act: Extract<Act, { kind: 'RecoverQuorum' }>): string[] {
-  const folder = folderOf(world, act.slot);
-  if (folder === null || folder.grant === null || !runs(world, act.slot))
+  const directory = directoryOf(world, act.slot);
+  if (directory === null || directory.grant === null || !runs(world, act.slot))
     return [`${act.slot} cannot recover anything`];
-  if (clusterIdOf(folder) === act.clusterId) return [];
+  if (clusterIdOf(directory) === act.clusterId) return [];
   const running = Object.keys(world.pods).filter((name) => name !== act.slot);
   return [
     ...(world.spec.quorumRecovery.acknowledge === act.nonce ? [] : ['a quorum is given up without consent']),

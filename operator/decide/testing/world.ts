@@ -6,7 +6,7 @@ import type { ApiBootstrap, ApiMember } from '../../../client/types.ts';
 import type { SetName } from '../../api/names.ts';
 import type { RaftClusterSpec, RaftClusterStatus } from '../../api/types.ts';
 
-export type Folder = {
+export type Directory = {
   incarnation: string;
   grant:
     | null
@@ -27,7 +27,7 @@ export type Volume = {
   ownerUid: string;
   isReleased: boolean;
   /** The data in the volume; null until a member has started on it. */
-  folder: Folder | null;
+  directory: Directory | null;
 };
 
 export type PodModel = {
@@ -88,10 +88,10 @@ export function templateOf({ spec, status }: World): string {
 /** A word that keeps pods from starting when their template has it. */
 export const BROKEN = 'broken';
 
-export function folderOf(world: World, name: string): Folder | null {
+export function directoryOf(world: World, name: string): Directory | null {
   const volume = world.volumes[`data-${name}`];
   const pod = world.pods[name];
-  return volume !== undefined && pod?.volume === volume.id ? volume.folder : null;
+  return volume !== undefined && pod?.volume === volume.id ? volume.directory : null;
 }
 
 /** Whether the member's process runs, whatever it has to say. */
@@ -101,21 +101,21 @@ export function runs(world: World, name: string): boolean {
     pod !== undefined &&
     pod.phase !== 'Starting' &&
     world.deadNodes[name] === undefined &&
-    folderOf(world, name) !== null
+    directoryOf(world, name) !== null
   );
 }
 
-export function clusterIdOf(folder: Folder): string | null {
-  const { grant } = folder;
+export function clusterIdOf(directory: Directory): string | null {
+  const { grant } = directory;
   if (grant === null) return null;
   return grant.kind === 'Founder' ? grant.record.cluster_id : grant.clusterId;
 }
 
 /** Whether a member of the configuration runs, with its data. */
 export function isAlive(world: World, clusterId: string, member: ApiMember): boolean {
-  const folder = folderOf(world, member.name);
-  if (folder === null || !runs(world, member.name) || folder.isDamaged) return false;
-  return folder.incarnation === member.incarnation && clusterIdOf(folder) === clusterId && folder.hasState;
+  const directory = directoryOf(world, member.name);
+  if (directory === null || !runs(world, member.name) || directory.isDamaged) return false;
+  return directory.incarnation === member.incarnation && clusterIdOf(directory) === clusterId && directory.hasState;
 }
 
 export function votersOf(raft: Raft): ApiMember[] {

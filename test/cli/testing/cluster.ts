@@ -1,28 +1,28 @@
 /** A cluster from `quorate up`, on free ports and in a temporary folder. */
 import { type Client, createClient } from '../../../client/client.ts';
 import { freePorts } from '../../free-ports.ts';
-import { temporaryFolder } from './folder.ts';
 import { type Finished, type Program, run, start } from './program.ts';
+import { temporaryDirectory } from './temporary-directory.ts';
 
 export class UpCluster implements AsyncDisposable {
   readonly endpoints: readonly string[];
   readonly client: Client;
   readonly program: Program;
-  readonly #folder: AsyncDisposable;
+  readonly #directory: AsyncDisposable;
 
-  private constructor(program: Program, endpoints: readonly string[], folder: AsyncDisposable) {
+  private constructor(program: Program, endpoints: readonly string[], directory: AsyncDisposable) {
     this.program = program;
     this.endpoints = endpoints;
     this.client = createClient({ endpoints });
-    this.#folder = folder;
+    this.#directory = directory;
   }
 
   static async start(members = 3): Promise<UpCluster> {
-    const folder = await temporaryFolder();
+    const directory = await temporaryDirectory();
     const port = await freePorts(2 * members);
-    const program = start(['up', `--members=${members}`, `--port=${port}`, `--data-dir=${folder.path}/data`]);
+    const program = start(['up', `--members=${members}`, `--port=${port}`, `--data-dir=${directory.path}/data`]);
     const endpoints = Array.from({ length: members }, (_, index) => `http://127.0.0.1:${port + 2 * index}`);
-    const cluster = new UpCluster(program, endpoints, folder);
+    const cluster = new UpCluster(program, endpoints, directory);
     await program.printed('The cluster is ready');
     return cluster;
   }
@@ -37,6 +37,6 @@ export class UpCluster implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.program[Symbol.asyncDispose]();
-    await this.#folder[Symbol.asyncDispose]();
+    await this.#directory[Symbol.asyncDispose]();
   }
 }

@@ -9,16 +9,16 @@ import { until } from '../../processes/local-cluster.ts';
 
 export class RealEtcd {
   readonly url: string;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #process: ChildProcess;
 
   static async start(flags: readonly string[] = []): Promise<RealEtcd> {
     const port = await freePorts(2);
-    const folder = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
+    const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
     const [url, peerUrl] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${port + 1}`];
     const all = [
       '--name=etcd',
-      `--data-dir=${folder}`,
+      `--data-dir=${directory}`,
       `--listen-client-urls=${url}`,
       `--advertise-client-urls=${url}`,
       `--listen-peer-urls=${peerUrl}`,
@@ -27,7 +27,7 @@ export class RealEtcd {
       '--log-level=panic',
       ...flags,
     ];
-    const etcd = new RealEtcd(url, folder, spawn('etcd', all, { stdio: ['ignore', 'ignore', 'inherit'] }));
+    const etcd = new RealEtcd(url, directory, spawn('etcd', all, { stdio: ['ignore', 'ignore', 'inherit'] }));
     await until('etcd to serve', async () => {
       const answer = await fetch(`${url}/health`).catch(() => null);
       return answer?.ok === true ? true : null;
@@ -35,9 +35,9 @@ export class RealEtcd {
     return etcd;
   }
 
-  private constructor(url: string, folder: string, process: ChildProcess) {
+  private constructor(url: string, directory: string, process: ChildProcess) {
     this.url = url;
-    this.#folder = folder;
+    this.#directory = directory;
     this.#process = process;
   }
 
@@ -61,6 +61,6 @@ export class RealEtcd {
 
   async remove(): Promise<void> {
     await endProcess(this.#process);
-    await rm(this.#folder, { recursive: true, force: true });
+    await rm(this.#directory, { recursive: true, force: true });
   }
 }

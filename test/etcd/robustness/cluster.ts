@@ -14,7 +14,7 @@ export const PATIENCE_MS: number = 10 * 60_000;
 /** Where a member is; all ports are on 127.0.0.1. */
 export type Place = {
   readonly name: string;
-  readonly folder: string;
+  readonly directory: string;
   readonly clientPort: number;
   readonly peerPort: number;
   /** Where the other members reach it: the port of its relay. */
@@ -40,23 +40,23 @@ type Status = { readonly id: string; readonly leader: string; readonly revision:
 
 export class Cluster {
   readonly members: readonly Member[];
-  readonly #folder: string;
+  readonly #directory: string;
 
-  /** @param folder for the members' data and what they print; whoever gives it removes it */
-  static async start(launch: Launch, folder: string): Promise<Cluster> {
+  /** @param directory for the members' data and what they print; whoever gives it removes it */
+  static async start(launch: Launch, directory: string): Promise<Cluster> {
     const founders: Place[] = [];
     for (let n = 1; n <= SIZE; n++) {
       const port = await freePorts(3);
       const ports = { clientPort: port, peerPort: port + 1, advertisedPort: port + 2 };
-      founders.push({ name: `m${n}`, folder: join(folder, `m${n}`), ...ports });
+      founders.push({ name: `m${n}`, directory: join(directory, `m${n}`), ...ports });
     }
     const relays = await Promise.all(founders.map((place) => Relay.open(place.advertisedPort, place.peerPort)));
     const members = founders.map((place, n): Member => {
       const commandLine = launch(place, founders);
       const url = `http://127.0.0.1:${place.clientPort}`;
-      return { ...place, url, relay: relays[n]!, commandLine, process: run(commandLine, folder, place.name) };
+      return { ...place, url, relay: relays[n]!, commandLine, process: run(commandLine, directory, place.name) };
     });
-    const cluster = new Cluster(members, folder);
+    const cluster = new Cluster(members, directory);
     try {
       await cluster.settled();
     } catch (error) {
@@ -66,9 +66,9 @@ export class Cluster {
     return cluster;
   }
 
-  private constructor(members: readonly Member[], folder: string) {
+  private constructor(members: readonly Member[], directory: string) {
     this.members = members;
-    this.#folder = folder;
+    this.#directory = directory;
   }
 
   get urls(): string[] {
@@ -86,7 +86,7 @@ export class Cluster {
 
   /** Starts a member that has ended, with the data that it has. */
   restart(member: Member): void {
-    member.process = run(member.commandLine, this.#folder, member.name);
+    member.process = run(member.commandLine, this.#directory, member.name);
   }
 
   /** Waits until one of these leads. */
@@ -154,8 +154,8 @@ async function statusOf({ url }: Member): Promise<Status | null> {
   }
 }
 
-function run([program, ...args]: CommandLine, folder: string, name: string): ChildProcess {
-  const output = openSync(join(folder, `${name}.log`), 'a');
+function run([program, ...args]: CommandLine, directory: string, name: string): ChildProcess {
+  const output = openSync(join(directory, `${name}.log`), 'a');
   try {
     return spawn(program, args, { stdio: ['ignore', output, output] });
   } finally {

@@ -28,9 +28,9 @@ export type Liar = { readonly url: string; readonly stop: () => Promise<void> };
 export class EtcdTests {
   readonly #program: string;
 
-  /** @param folder for the program */
-  static async build(folder: string): Promise<EtcdTests> {
-    const program = join(folder, 'etcd-tests');
+  /** @param directory for the program */
+  static async build(directory: string): Promise<EtcdTests> {
+    const program = join(directory, 'etcd-tests');
     await promisify(execFile)('go', ['build', '-o', program, '.'], { cwd: SOURCE });
     return new EtcdTests(program);
   }
@@ -46,9 +46,9 @@ export class EtcdTests {
   }
 
   /** Begins the traffic; what its clients see goes into the folder when it is told to finish. */
-  traffic(profile: string, urls: readonly string[], folder: string, isRestored: boolean): Traffic {
-    const args = [isRestored ? 'traffic-restored' : 'traffic', profile, urls.join(','), folder];
-    return new Traffic(this.#start(args, join(folder, 'traffic.log')));
+  traffic(profile: string, urls: readonly string[], directory: string, isRestored: boolean): Traffic {
+    const args = [isRestored ? 'traffic-restored' : 'traffic', profile, urls.join(','), directory];
+    return new Traffic(this.#start(args, join(directory, 'traffic.log')));
   }
 
   /** Answers for a member from an address of its own, and wrongly now and then: `stale-read` or `lost-event`. */
@@ -59,12 +59,12 @@ export class EtcdTests {
   }
 
   /** Judges what lies in the folder, and writes beside it what it says. */
-  async judge(folder: string, persisted: readonly string[]): Promise<Verdict> {
-    const log = join(folder, 'judge.log');
-    const code = await exitCode(this.#start(['judge', folder, ...persisted], log));
+  async judge(directory: string, persisted: readonly string[]): Promise<Verdict> {
+    const log = join(directory, 'judge.log');
+    const code = await exitCode(this.#start(['judge', directory, ...persisted], log));
     if (code !== 0) throw new Error(`the judge failed: see ${log}`);
-    const verdict = JSON.parse(await readFile(join(folder, 'verdict.json'), 'utf8')) as Omit<Verdict, 'page'>;
-    return { ...verdict, page: join(folder, 'history.html') };
+    const verdict = JSON.parse(await readFile(join(directory, 'verdict.json'), 'utf8')) as Omit<Verdict, 'page'>;
+    return { ...verdict, page: join(directory, 'history.html') };
   }
 
   #start(args: readonly string[], log: string): ChildProcess {

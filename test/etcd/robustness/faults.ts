@@ -105,7 +105,7 @@ const ofQuorate: Readonly<Record<string, Fault>> = {
       const leader = await cluster.leader();
       const { member_id } = await answerOf(leader);
       await cluster.kill(leader);
-      await rm(leader.folder, { recursive: true });
+      await rm(leader.directory, { recursive: true });
       const others = cluster.members.filter((member) => member !== leader);
       await progressWithout(cluster, leader);
       const { commandLine } = leader;

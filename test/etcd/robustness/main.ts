@@ -57,8 +57,8 @@ for (let n = 0; performance.now() < endsAtMs; n++) {
   const fault = faultNames[place]!;
   // One further with each round of the faults, so that in the end each has met every profile.
   const profile = profiles[(place + Math.floor(n / faultNames.length)) % profiles.length]!;
-  const folder = join(histories, `${String(n + 1).padStart(3, '0')}-${fault}-${profile}`);
-  const { outcome, reason, requests, failed, events, page } = await run(fault, profile, folder);
+  const directory = join(histories, `${String(n + 1).padStart(3, '0')}-${fault}-${profile}`);
+  const { outcome, reason, requests, failed, events, page } = await run(fault, profile, directory);
   const seen = `${requests} requests, ${failed} of them failed, ${events} events watched`;
   console.log(`${profile.padEnd(30)}${fault.padEnd(26)}${outcome.padEnd(10)}${seen}`);
   if (outcome === 'violated') {
@@ -66,23 +66,23 @@ for (let n = 0; performance.now() < endsAtMs; n++) {
     process.exit(1);
   }
   counts[outcome]++;
-  for (const part of globSync('{members,snapshot,**/clients,**/*.json}', { cwd: folder })) {
-    await rm(join(folder, part), { recursive: true, force: true });
+  for (const part of globSync('{members,snapshot,**/clients,**/*.json}', { cwd: directory })) {
+    await rm(join(directory, part), { recursive: true, force: true });
   }
 }
 const unknown = counts.unknown === 0 ? '' : `, ${counts.unknown} were too much for the judge`;
 console.log(`${counts.passed} histories passed${unknown}: ${histories}`);
 
-async function run(fault: string, profile: string, folder: string): Promise<Verdict> {
+async function run(fault: string, profile: string, directory: string): Promise<Verdict> {
   const { revisions } = options;
-  await mkdir(folder, { recursive: true });
+  await mkdir(directory, { recursive: true });
   try {
-    if (fault === RESTORED) return await runRestoredPhase(tests, { profile, revisions, folder });
+    if (fault === RESTORED) return await runRestoredPhase(tests, { profile, revisions, directory });
     const { strike, store } = faults.get(fault)!;
-    return await runPhase(tests, { store: await store(), profile, strike, revisions, folder });
+    return await runPhase(tests, { store: await store(), profile, strike, revisions, directory });
   } catch (error) {
     // Members that do not come back, or hold different keys, are a violation, too.
-    console.error(`${profile}, ${fault}: ${(error as Error).message}\nsee ${folder}`);
+    console.error(`${profile}, ${fault}: ${(error as Error).message}\nsee ${directory}`);
     process.exit(1);
   }
 }

@@ -16,27 +16,27 @@ export type Phase = {
    */
   readonly revisions: number;
   /** For the history and the members' data. */
-  readonly folder: string;
+  readonly directory: string;
 };
 
 export async function runPhase(tests: EtcdTests, phase: Phase): Promise<Verdict> {
-  const { store, profile, strike, revisions, folder } = phase;
-  const data = join(folder, 'members');
+  const { store, profile, strike, revisions, directory } = phase;
+  const data = join(directory, 'members');
   await mkdir(data, { recursive: true });
   const cluster = await Cluster.start(store.launch, data);
   let persisted: readonly string[];
   try {
-    await recordTraffic(tests, { profile, urls: cluster.urls, folder }, async () => {
+    await recordTraffic(tests, { profile, urls: cluster.urls, directory }, async () => {
       await cluster.progress(revisions);
       await strike(cluster);
       await cluster.settled();
       await cluster.progress(revisions);
     });
-    persisted = await store.handOver(cluster, folder);
+    persisted = await store.handOver(cluster, directory);
   } finally {
     await cluster.stop();
   }
-  return tests.judge(folder, persisted);
+  return tests.judge(directory, persisted);
 }
 
 export type Recording = {
@@ -44,7 +44,7 @@ export type Recording = {
   /** Whom the clients ask. */
   readonly urls: readonly string[];
   /** For what the clients see. */
-  readonly folder: string;
+  readonly directory: string;
   /** Whether the members hold something already. */
   readonly isRestored?: boolean;
 };
@@ -52,13 +52,13 @@ export type Recording = {
 /** Writes down what the clients of a profile see until `meanwhile` has ended. */
 export async function recordTraffic(
   tests: EtcdTests,
-  { profile, urls, folder, isRestored = false }: Recording,
+  { profile, urls, directory, isRestored = false }: Recording,
   meanwhile: () => Promise<void>,
 ): Promise<void> {
-  const traffic = tests.traffic(profile, urls, folder, isRestored);
+  const traffic = tests.traffic(profile, urls, directory, isRestored);
   try {
     await meanwhile();
-    if (!(await traffic.finish())) throw new Error(`the traffic failed: see ${join(folder, 'traffic.log')}`);
+    if (!(await traffic.finish())) throw new Error(`the traffic failed: see ${join(directory, 'traffic.log')}`);
   } finally {
     traffic.kill();
   }

@@ -28,15 +28,19 @@ const JUMP: readonly ModelRequest[] = requestsOf({
 /** Clients make these revisions before the snapshot, again until the cluster is lost, and again once it is restored. */
 export async function runRestoredPhase(
   tests: EtcdTests,
-  { profile, revisions, folder }: Pick<Phase, 'profile' | 'revisions' | 'folder'>,
+  { profile, revisions, directory }: Pick<Phase, 'profile' | 'revisions' | 'directory'>,
 ): Promise<Verdict> {
-  const [lost, restored, members] = [join(folder, 'lost'), join(folder, 'restored'), join(folder, 'members')] as const;
+  const [lost, restored, members] = [
+    join(directory, 'lost'),
+    join(directory, 'restored'),
+    join(directory, 'members'),
+  ] as const;
   for (const part of [lost, restored, members]) await mkdir(part, { recursive: true });
   const store = quorate();
   const cluster = await Cluster.start(store.launch, members);
   try {
-    const snapshot = join(folder, 'snapshot');
-    await recordTraffic(tests, { profile, urls: cluster.urls, folder: lost }, async () => {
+    const snapshot = join(directory, 'snapshot');
+    await recordTraffic(tests, { profile, urls: cluster.urls, directory: lost }, async () => {
       await cluster.progress(revisions);
       await runCommand('snapshot', 'save', snapshot, '--endpoints', cluster.urls.join(','));
       await cluster.progress(revisions);
@@ -48,7 +52,7 @@ export async function runRestoredPhase(
     await writeRequests(join(restored, 'beginning.json'), held);
 
     await restore(cluster, snapshot, join(members, 'made'));
-    await recordTraffic(tests, { profile, urls: cluster.urls, folder: restored, isRestored: true }, () =>
+    await recordTraffic(tests, { profile, urls: cluster.urls, directory: restored, isRestored: true }, () =>
       cluster.progress(revisions),
     );
     await store.handOver(cluster, restored);
@@ -67,8 +71,8 @@ async function restore(cluster: Cluster, snapshot: string, made: string): Promis
   const addresses = cluster.members.map(({ name, advertisedPort }) => `${name}=127.0.0.1:${advertisedPort}`);
   await runCommand('snapshot', 'restore', snapshot, '--data-dir', made, '--initial-cluster', addresses.join(','));
   for (const member of cluster.members) {
-    await rm(member.folder, { recursive: true });
-    await rename(join(made, member.name), member.folder);
+    await rm(member.directory, { recursive: true });
+    await rename(join(made, member.name), member.directory);
     cluster.restart(member);
   }
   await cluster.settled();
@@ -79,12 +83,12 @@ async function runCommand(...args: string[]): Promise<string> {
 }
 
 /** Takes the jump's width from all revisions. What clients ask of one within it is compacted, as all is that came before the snapshot. */
-async function closeGap(folder: string): Promise<void> {
-  const files = await readdir(folder, { recursive: true });
+async function closeGap(directory: string): Promise<void> {
+  const files = await readdir(directory, { recursive: true });
   const close = (_: string, name: string, revision: string): string =>
     `"${name}":${Math.max(0, Number(revision) - (REVISION_GAP - 1))}`;
   for (const file of files.filter((name) => name.endsWith('.json'))) {
-    const path = join(folder, file);
+    const path = join(directory, file);
     await writeFile(path, (await readFile(path, 'utf8')).replaceAll(/"(\w*Revision)": ?(\d{8,})/g, close));
   }
 }

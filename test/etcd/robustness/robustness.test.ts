@@ -13,23 +13,23 @@ import { quorate } from './stores.ts';
 
 const skip = !isOnPath('go') && 'platform: go is not on PATH';
 
-let folder: string;
+let directory: string;
 let tests: EtcdTests;
 
 before(async () => {
   if (skip) return;
-  folder = await mkdtemp(join(tmpdir(), 'quorate-robustness-'));
-  tests = await EtcdTests.build(folder);
+  directory = await mkdtemp(join(tmpdir(), 'quorate-robustness-'));
+  tests = await EtcdTests.build(directory);
 });
 
 after(async () => {
-  if (!skip) await rm(folder, { recursive: true, force: true });
+  if (!skip) await rm(directory, { recursive: true, force: true });
 });
 
 test("while the leader is killed, clients see what etcd's model allows", { skip }, async () => {
   const { strike } = faultsOf('Quorate').get('leader-killed')!;
-  const history = join(folder, 'killed');
-  const phase = { store: quorate(), profile: 'EtcdTrafficDeleteLeases', strike, revisions: 100, folder: history };
+  const history = join(directory, 'killed');
+  const phase = { store: quorate(), profile: 'EtcdTrafficDeleteLeases', strike, revisions: 100, directory: history };
   const { outcome, reason } = await runPhase(tests, phase);
   assert.equal(outcome, 'passed', reason);
 });
@@ -46,14 +46,14 @@ for (const [lie, broken] of [
 }
 
 async function judgeLiar(lie: string): Promise<Verdict> {
-  const history = join(folder, lie);
+  const history = join(directory, lie);
   const data = join(history, 'members');
   await mkdir(data, { recursive: true });
   const store = quorate();
   const cluster = await Cluster.start(store.launch, data);
   try {
     const liar = await tests.lie(lie, cluster.urls[0]!);
-    const traffic = { profile: 'EtcdTrafficDeleteLeases', urls: [liar.url], folder: history };
+    const traffic = { profile: 'EtcdTrafficDeleteLeases', urls: [liar.url], directory: history };
     try {
       await recordTraffic(tests, traffic, () => cluster.progress(60));
     } finally {

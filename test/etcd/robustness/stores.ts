@@ -12,11 +12,11 @@ export type Store = {
   readonly name: 'Quorate' | 'etcd';
   readonly launch: Launch;
   /**
-   * Gives the judge what the members have persisted. `folder` is that of the history.
+   * Gives the judge what the members have persisted. `directory` is that of the history.
    *
    * @returns what the judge is told besides the folder
    */
-  readonly handOver: (cluster: Cluster, folder: string) => Promise<string[]>;
+  readonly handOver: (cluster: Cluster, directory: string) => Promise<string[]>;
 };
 
 const address = (port: number): string => `127.0.0.1:${port}`;
@@ -31,7 +31,7 @@ export function quorate(flags: readonly string[] = [], program: string = CLI): S
       program,
       'node',
       `--name=${place.name}`,
-      `--data-dir=${place.folder}`,
+      `--data-dir=${place.directory}`,
       `--listen-client=${address(place.clientPort)}`,
       `--listen-peer=${address(place.peerPort)}`,
       `--advertise-peer=${address(place.advertisedPort)}`,
@@ -41,8 +41,8 @@ export function quorate(flags: readonly string[] = [], program: string = CLI): S
       PROGRESS,
       ...flags,
     ],
-    handOver: async ({ urls }, folder) => {
-      await writeRequests(join(folder, 'requests.json'), await persistedRequests(urls));
+    handOver: async ({ urls }, directory) => {
+      await writeRequests(join(directory, 'requests.json'), await persistedRequests(urls));
       return [];
     },
   };
@@ -55,7 +55,7 @@ export const etcd: Store = {
     return [
       'etcd',
       `--name=${place.name}`,
-      `--data-dir=${place.folder}`,
+      `--data-dir=${place.directory}`,
       `--listen-client-urls=http://${address(place.clientPort)}`,
       `--advertise-client-urls=http://${address(place.clientPort)}`,
       `--listen-peer-urls=http://${address(place.peerPort)}`,
@@ -64,5 +64,5 @@ export const etcd: Store = {
       PROGRESS,
     ];
   },
-  handOver: async ({ members }) => [members.map(({ folder }) => folder).join(',')],
+  handOver: async ({ members }) => [members.map(({ directory }) => directory).join(',')],
 };

@@ -2,7 +2,7 @@
  * Models what Kubernetes itself does: StatefulSets, kubelets, the disruption controller, the protection of volumes,
  * garbage.
  */
-import { restoreFolder } from '../../../operator/api/restore.ts';
+import { restoreDirectory } from '../../../operator/api/restore.ts';
 import { orphanFinalizer } from '../../../operator/api/types.ts';
 import type { Eviction } from '../../../operator/kube/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
@@ -68,7 +68,7 @@ export class Controllers {
       if (status.phase !== 'Running' || claim === null || !this.nodes.isUp(nodeOf(pod))) continue;
       if (pod.metadata.annotations?.['volume-uid'] === claim.metadata.uid)
         running.set(pod.metadata.name, claim.metadata.uid);
-      if (JSON.stringify(pod['spec']).includes(`"${restoreFolder}"`)) withSnapshot.add(pod.metadata.name);
+      if (JSON.stringify(pod['spec']).includes(`"${restoreDirectory}"`)) withSnapshot.add(pod.metadata.name);
     }
     this.#members.runningAre(running, withSnapshot);
   }

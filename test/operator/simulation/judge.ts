@@ -41,12 +41,12 @@ export class Judge {
     if (replacing === undefined || replacing.since === this.#judged) return;
     this.#judged = replacing.since;
     const claim = this.#store.get('PersistentVolumeClaim', NAMESPACE, `data-${replacing.name}`);
-    const folder = claim === null ? undefined : this.#members.folders.get(claim.metadata.uid);
+    const directory = claim === null ? undefined : this.#members.directories.get(claim.metadata.uid);
     // A founder that never accepted the founding record holds no copy.
-    if (claim === null || folder === undefined || folder.grant === null) return;
-    if (folder.isDamaged || folder.incarnation !== replacing.incarnation) return;
+    if (claim === null || directory === undefined || directory.grant === null) return;
+    if (directory.isDamaged || directory.incarnation !== replacing.incarnation) return;
     const isMember = [...this.#members.rafts.values()].some(({ members }) =>
-      members.some(({ incarnation }) => incarnation === folder.incarnation),
+      members.some(({ incarnation }) => incarnation === directory.incarnation),
     );
     if (isMember && (this.#nodes.missingForMs(claim) ?? 0) < QUARANTINE_MS) {
       throw new Error(`${replacing.name} is replaced, though its disk is intact and its node there`);
@@ -59,7 +59,7 @@ export class Judge {
     for (const claim of this.#store.list('PersistentVolumeClaim')) {
       if (asksForLess(claim)) throw new Error(`${claim.metadata.name} asks for less than it has`);
       if (claim.metadata.deletionTimestamp === undefined) continue;
-      const incarnation = this.#members.folders.get(claim.metadata.uid)?.incarnation;
+      const incarnation = this.#members.directories.get(claim.metadata.uid)?.incarnation;
       const member = this.#members.rafts.get(id)?.members.find((one) => one.incarnation === incarnation);
       if (member !== undefined) throw new Error(`the volume of member ${member.name} is deleted`);
     }

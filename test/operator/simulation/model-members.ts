@@ -11,7 +11,7 @@ import type { ApiBootstrap, ApiCluster, ApiMember, ApiStatus } from '../../../cl
 import type { Members } from '../../../operator/members/types.ts';
 import { copy } from './object-store.ts';
 
-export type Folder = {
+export type Directory = {
   readonly incarnation: string;
   grant: null | { clusterId: string; id: number; founding?: ApiBootstrap };
   hasState: boolean;
@@ -24,7 +24,7 @@ const STEPS_AWAY = 3;
 
 export class ModelMembers {
   /** Data folders by the uid of their volume. */
-  readonly folders = new Map<string, Folder>();
+  readonly directories = new Map<string, Directory>();
   readonly rafts = new Map<string, Raft>();
   /** Descriptions of broken promises. */
   readonly problems: string[] = [];
@@ -52,27 +52,27 @@ export class ModelMembers {
     }
     this.#running = running;
     for (const volume of running.values()) {
-      if (!this.folders.has(volume)) {
+      if (!this.directories.has(volume)) {
         const incarnation = (++this.#incarnations).toString(16).padStart(32, '0');
-        this.folders.set(volume, { incarnation, grant: null, hasState: false, isDamaged: false });
+        this.directories.set(volume, { incarnation, grant: null, hasState: false, isDamaged: false });
       }
     }
     for (const id of this.rafts.keys()) this.#elect(id);
   }
 
-  folderOf(name: string): Folder | null {
+  directoryOf(name: string): Directory | null {
     const volume = this.#running.get(name);
-    return volume === undefined ? null : (this.folders.get(volume) ?? null);
+    return volume === undefined ? null : (this.directories.get(volume) ?? null);
   }
 
   isAlive(id: string, member: ApiMember): boolean {
-    const folder = this.folderOf(member.name);
+    const directory = this.directoryOf(member.name);
     return (
-      folder !== null &&
-      folder.incarnation === member.incarnation &&
-      folder.grant?.clusterId === id &&
-      folder.hasState &&
-      !folder.isDamaged
+      directory !== null &&
+      directory.incarnation === member.incarnation &&
+      directory.grant?.clusterId === id &&
+      directory.hasState &&
+      !directory.isDamaged
     );
   }
 
@@ -86,16 +86,21 @@ export class ModelMembers {
   }
 
   isServing(name: string): boolean {
-    const folder = this.folderOf(name);
+    const directory = this.directoryOf(name);
     if (this.#left.has(name)) return false;
-    return folder?.grant != null && folder.hasState && !folder.isDamaged && this.hasQuorum(folder.grant.clusterId);
+    return (
+      directory?.grant != null &&
+      directory.hasState &&
+      !directory.isDamaged &&
+      this.hasQuorum(directory.grant.clusterId)
+    );
   }
 
   /** Members of a cluster that had this id, as a deleted RaftCluster leaves them on its volumes. */
   leave(clusterId: string, volumes: readonly { readonly name: string; readonly uid: string }[]): readonly ApiMember[] {
     const members = volumes.map(({ name, uid }, index): ApiMember => {
       const incarnation = (++this.#incarnations).toString(16).padStart(32, '0');
-      this.folders.set(uid, { incarnation, grant: { clusterId, id: index + 1 }, hasState: true, isDamaged: false });
+      this.directories.set(uid, { incarnation, grant: { clusterId, id: index + 1 }, hasState: true, isDamaged: false });
       return { id: index + 1, name, peer_address: addressOf(name), incarnation, role: 'Voter' };
     });
     this.rafts.set(clusterId, { configIndex: 1, members, nextId: members.length + 1, leader: 1 });
@@ -104,24 +109,24 @@ export class ModelMembers {
 
   /** Removes the folders of volumes that are gone. */
   keepOnly(volumes: ReadonlySet<string>): void {
-    for (const volume of this.folders.keys()) if (!volumes.has(volume)) this.folders.delete(volume);
+    for (const volume of this.directories.keys()) if (!volumes.has(volume)) this.directories.delete(volume);
   }
 
   /** Lets one learner that was told to join catch up. */
   catchUp(): void {
-    for (const folder of this.folders.values()) {
-      const { grant } = folder;
-      if (grant === null || folder.hasState || !this.hasQuorum(grant.clusterId)) continue;
-      if (this.#memberOf(folder) !== undefined) folder.hasState = true;
+    for (const directory of this.directories.values()) {
+      const { grant } = directory;
+      if (grant === null || directory.hasState || !this.hasQuorum(grant.clusterId)) continue;
+      if (this.#memberOf(directory) !== undefined) directory.hasState = true;
     }
   }
 
   statusOf(name: string): ApiStatus {
-    const folder = this.folderOf(name);
-    if (folder === null) throw new QuorateError('unreachable', `${name} does not answer`);
+    const directory = this.directoryOf(name);
+    if (directory === null) throw new QuorateError('unreachable', `${name} does not answer`);
     const status: ApiStatus = {
       name,
-      incarnation: folder.incarnation,
+      incarnation: directory.incarnation,
       peer_address: addressOf(name),
       client_url: '',
       version: '1.0.0',
@@ -133,17 +138,17 @@ export class ModelMembers {
       status.disk_size_bytes = this.diskBytes.get(this.#running.get(name)!) ?? 0;
       status.disk_free_bytes = Math.max(0, status.disk_size_bytes - this.dataBytes);
     }
-    const { grant } = folder;
+    const { grant } = directory;
     if (grant === null) return { ...status, reason: 'NoData', message: 'empty' };
     status.cluster_id = grant.clusterId;
     if (grant.founding !== undefined) status.founding = grant.founding;
-    if (folder.isDamaged) return { ...status, reason: 'Damaged', message: 'bad bytes' };
+    if (directory.isDamaged) return { ...status, reason: 'Damaged', message: 'bad bytes' };
     const raft = this.rafts.get(grant.clusterId);
-    const member = this.#memberOf(folder);
+    const member = this.#memberOf(directory);
     if (raft === undefined || member === undefined) return { ...status, reason: 'Removed', message: 'removed' };
     const leader = this.hasQuorum(grant.clusterId) ? raft.leader : 0;
     Object.assign(status, {
-      state: folder.hasState ? 'Member' : 'Joining',
+      state: directory.hasState ? 'Member' : 'Joining',
       member_id: grant.id,
       term: 1,
       leader,
@@ -185,11 +190,11 @@ export class ModelMembers {
       bootstrap: (name, record) => gate(() => this.#bootstrap(name, record)),
       join: (name, record) =>
         gate(() => {
-          const folder = this.#running1(name);
-          const isSame = folder.grant?.id === record.member_id && folder.grant.clusterId === record.cluster_id;
+          const directory = this.#running1(name);
+          const isSame = directory.grant?.id === record.member_id && directory.grant.clusterId === record.cluster_id;
           if (isSame) return;
-          if (folder.grant !== null || folder.incarnation !== record.incarnation) throw refusal('grant_conflict');
-          folder.grant = { clusterId: record.cluster_id, id: record.member_id };
+          if (directory.grant !== null || directory.incarnation !== record.incarnation) throw refusal('grant_conflict');
+          directory.grant = { clusterId: record.cluster_id, id: record.member_id };
         }),
       stopTogether: async () => undefined,
       leaveServices: async (name) => void this.#left.set(name, STEPS_AWAY),
@@ -249,18 +254,18 @@ export class ModelMembers {
   }
 
   #bootstrap(name: string, record: ApiBootstrap): ApiBootstrap {
-    const folder = this.#running1(name);
-    if (folder.grant !== null) {
-      const { founding } = folder.grant;
+    const directory = this.#running1(name);
+    if (directory.grant !== null) {
+      const { founding } = directory.grant;
       const told = { ...record, snapshot_sha256: record.snapshot_sha256 ?? founding?.snapshot_sha256 };
       if (founding !== undefined && isDeepStrictEqual(copy(founding), copy(told))) return founding;
       throw refusal('grant_conflict');
     }
-    const self = record.founders.find(({ incarnation }) => incarnation === folder.incarnation);
+    const self = record.founders.find(({ incarnation }) => incarnation === directory.incarnation);
     if (self === undefined) throw refusal('grant_conflict');
     const founding = this.#readSnapshot(name, record);
-    folder.grant = { clusterId: record.cluster_id, id: self.id, founding };
-    folder.hasState = true;
+    directory.grant = { clusterId: record.cluster_id, id: self.id, founding };
+    directory.hasState = true;
     if (!this.rafts.has(record.cluster_id)) {
       this.rafts.set(record.cluster_id, {
         configIndex: 1,
@@ -269,7 +274,7 @@ export class ModelMembers {
         leader: self.id,
       });
       // Another cluster counts only as long as some volume belongs to it.
-      const isElsewhere = [...this.folders.values()].some(
+      const isElsewhere = [...this.directories.values()].some(
         (other) => (other.grant?.clusterId ?? record.cluster_id) !== record.cluster_id,
       );
       if (isElsewhere) this.problems.push(`cluster ${record.cluster_id} is formed beside another`);
@@ -282,7 +287,7 @@ export class ModelMembers {
     if (record.snapshot_path === undefined) return record;
     if (!this.#withSnapshot.has(name)) throw refusal('invalid_request');
     const snapshot_sha256 = record.snapshot_sha256 ?? `${++this.#snapshotReads}`;
-    for (const { grant } of this.folders.values()) {
+    for (const { grant } of this.directories.values()) {
       if (grant?.founding?.cluster_id === record.cluster_id && grant.founding.snapshot_sha256 !== snapshot_sha256)
         this.problems.push(`${name} begins with another snapshot than the founders before it`);
     }
@@ -290,15 +295,21 @@ export class ModelMembers {
   }
 
   #recover(name: string, clusterId: string): void {
-    const folder = this.#running1(name);
-    if (folder.grant?.clusterId === clusterId) return;
-    if (folder.grant === null || !folder.hasState || this.hasQuorum(folder.grant.clusterId))
+    const directory = this.#running1(name);
+    if (directory.grant?.clusterId === clusterId) return;
+    if (directory.grant === null || !directory.hasState || this.hasQuorum(directory.grant.clusterId))
       throw refusal('grant_conflict');
     const others = [...this.#running.keys()].filter((other) => other !== name);
     if (others.length > 0) this.problems.push(`${name} is recovered while ${others.join(', ')} run`);
-    const { id, clusterId: former } = folder.grant;
-    folder.grant = { clusterId, id };
-    const self: ApiMember = { id, name, peer_address: addressOf(name), incarnation: folder.incarnation, role: 'Voter' };
+    const { id, clusterId: former } = directory.grant;
+    directory.grant = { clusterId, id };
+    const self: ApiMember = {
+      id,
+      name,
+      peer_address: addressOf(name),
+      incarnation: directory.incarnation,
+      role: 'Voter',
+    };
     const nextId = (this.rafts.get(former)?.nextId ?? id) + 1;
     this.rafts.set(clusterId, { configIndex: 1, members: [self], nextId, leader: id });
     this.recoveries += 1;
@@ -313,23 +324,23 @@ export class ModelMembers {
 
   #agreed(names: readonly string[]): { readonly id: string; readonly raft: Raft } {
     for (const name of names) {
-      const id = this.folderOf(name)?.grant?.clusterId;
+      const id = this.directoryOf(name)?.grant?.clusterId;
       const raft = id === undefined ? undefined : this.rafts.get(id);
       if (id !== undefined && raft !== undefined && this.isServing(name)) return { id, raft };
     }
     throw new QuorateError('unreachable', 'nobody answers');
   }
 
-  #running1(name: string): Folder {
-    const folder = this.folderOf(name);
-    if (folder === null) throw new QuorateError('unreachable', `${name} does not answer`);
-    return folder;
+  #running1(name: string): Directory {
+    const directory = this.directoryOf(name);
+    if (directory === null) throw new QuorateError('unreachable', `${name} does not answer`);
+    return directory;
   }
 
-  #memberOf(folder: Folder): ApiMember | undefined {
+  #memberOf(directory: Directory): ApiMember | undefined {
     return this.rafts
-      .get(folder.grant?.clusterId ?? '')
-      ?.members.find(({ incarnation }) => incarnation === folder.incarnation);
+      .get(directory.grant?.clusterId ?? '')
+      ?.members.find(({ incarnation }) => incarnation === directory.incarnation);
   }
 
   #countLearners(raft: Raft): void {

@@ -634,8 +634,8 @@ class Run {
         this.#store.delete('Pod', NAMESPACE, name, {}, true);
         return;
       case 'damage': {
-        const folder = this.#members.folderOf(name);
-        if (folder !== null && folder.grant !== null) folder.isDamaged = true;
+        const directory = this.#members.directoryOf(name);
+        if (directory !== null && directory.grant !== null) directory.isDamaged = true;
         return;
       }
       case 'volume':

@@ -7,7 +7,7 @@ import type { CommandLine } from './run-commands.ts';
 /** What command lines name; each command gets a folder of its own. */
 export type Place = {
   readonly port: number;
-  readonly folder: string;
+  readonly directory: string;
   /** A backup, and a transaction. */
   readonly snapshot: string;
   readonly transaction: string;
@@ -30,21 +30,21 @@ const byName: Readonly<Record<string, (place: Place) => string>> = {
   NAME: () => 'db',
   URL: ({ port }) => `http://127.0.0.1:${port}`,
   SOURCE: ({ port }) => `http://127.0.0.1:${port}`,
-  FILE: ({ folder }) => `${folder}/file`,
-  '--data-dir': ({ folder }) => `${folder}/data`,
-  '--from': ({ folder }) => `${folder}/backups`,
-  '--to': ({ folder }) => `${folder}/backups`,
-  '--out': ({ folder }) => `${folder}/restored`,
+  FILE: ({ directory }) => `${directory}/file`,
+  '--data-dir': ({ directory }) => `${directory}/data`,
+  '--from': ({ directory }) => `${directory}/backups`,
+  '--to': ({ directory }) => `${directory}/backups`,
+  '--out': ({ directory }) => `${directory}/restored`,
 };
 
 /** Arguments that depend on the command, in place of all others. */
 const byCommand: Readonly<Record<string, (place: Place) => readonly string[]>> = {
   'quorate txn': ({ transaction }) => [transaction],
   'quorate limit set': () => ['1', '--keys=1'],
-  'quorate drill': ({ folder }) => ['--for=100ms', `--report-file=${folder}/report`],
+  'quorate drill': ({ directory }) => ['--for=100ms', `--report-file=${directory}/report`],
   'quorate rewind': () => ['1', '--to=1', '--yes'],
   'quorate snapshot status': ({ snapshot }) => [snapshot],
-  'quorate snapshot restore': ({ snapshot, folder }) => [snapshot, `--data-dir=${folder}/data`],
+  'quorate snapshot restore': ({ snapshot, directory }) => [snapshot, `--data-dir=${directory}/data`],
   'kubectl quorate logs': () => ['db', '--follow'],
 };
 

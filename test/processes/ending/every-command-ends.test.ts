@@ -55,23 +55,23 @@ const losses: readonly Omit<Loss, 'after'>[] = [
 ];
 const noLoss: Loss = { how: 'closed', after: Number.POSITIVE_INFINITY, isInAnswer: false };
 
-let folder: string;
+let directory: string;
 let cluster: LocalCluster;
 let kubernetes: OneMember;
 before(async () => {
-  folder = await mkdtemp(join(tmpdir(), 'quorate-ending-'));
+  directory = await mkdtemp(join(tmpdir(), 'quorate-ending-'));
   [cluster, kubernetes] = await Promise.all([LocalCluster.form(1), startOneMember()]);
-  await writeFile(`${folder}/transaction`, '{"if": [], "then": [{"put": {"key": "1", "value": "2"}}]}');
-  await writeFile(`${folder}/token`, 'token');
+  await writeFile(`${directory}/transaction`, '{"if": [], "then": [{"put": {"key": "1", "value": "2"}}]}');
+  await writeFile(`${directory}/token`, 'token');
   const client = cluster.client();
   await client.put('1', 'value');
   await client.grantLease(600, { id: '1' });
   const { chunks } = await client.snapshot();
-  await writeFile(`${folder}/snapshot`, chunks);
+  await writeFile(`${directory}/snapshot`, chunks);
 });
 after(async () => {
   await Promise.all([cluster?.remove(), kubernetes?.[Symbol.asyncDispose]()]);
-  await rm(folder, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
 const commands = (await knownCommands()).filter(({ name }) => !OWN_PROCESS.has(name));
@@ -100,7 +100,7 @@ describe('every command ends', { concurrency: 3 }, () => {
   test('those that run for long, with a key or a folder that cannot be used', async () => {
     const lines = [
       ['up', '--data-dir=/dev/null/data'],
-      ['node', `--data-dir=${folder}/node`, '--client-tls-cert=/none', '--client-tls-key=/none'],
+      ['node', `--data-dir=${directory}/node`, '--client-tls-cert=/none', '--client-tls-key=/none'],
       ['operator', '--kubeconfig=/none'],
     ];
     assert.deepEqual(
@@ -131,15 +131,15 @@ function prepare(
       const isPlugin = name.startsWith('kubectl');
       const target = isPlugin ? Number(new URL(kubernetes.api.url).port) : cluster.members[0]!.port;
       const server = await LostServer.start(target, loss);
-      const own = join(folder, String(places++));
+      const own = join(directory, String(places++));
       await mkdir(own);
       await writeFile(`${own}/kubeconfig`, kubeconfigOf(`http://127.0.0.1:${server.port}`));
       const place = {
         port: server.port,
-        folder: own,
-        snapshot: `${folder}/snapshot`,
-        transaction: `${folder}/transaction`,
-        tokenFile: `${folder}/token`,
+        directory: own,
+        snapshot: `${directory}/snapshot`,
+        transaction: `${directory}/transaction`,
+        tokenFile: `${directory}/token`,
         kubeconfig: `${own}/kubeconfig`,
         ...given,
       };

@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { describe, test } from 'node:test';
-import { temporaryFolder } from '../../cli/testing/folder.ts';
 import { type Program, start } from '../../cli/testing/program.ts';
+import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
 import { freePorts } from '../../free-ports.ts';
 import { kubeconfigOf } from '../../kubectl/one-member.ts';
 import { until } from '../local-cluster.ts';
@@ -46,21 +46,21 @@ async function lastWords(own: number, trouble: RegExp, args: (port: number) => r
 
 describe('those that run for long go on without their server, and end when told', { concurrency: true }, () => {
   test('quorate node', async () => {
-    await using folder = await temporaryFolder();
+    await using directory = await temporaryDirectory();
     const own = await freePorts(2);
     await lastWords(own, /"forming_waits"/, (port) => [
-      ...['node', `--data-dir=${folder.path}/data`, `--listen-client=127.0.0.1:${own}`],
+      ...['node', `--data-dir=${directory.path}/data`, `--listen-client=127.0.0.1:${own}`],
       ...[`--listen-peer=127.0.0.1:${own + 1}`, '--bootstrap-expect=2'],
       `--join=http://127.0.0.1:${own},http://127.0.0.1:${port}`,
     ]);
   });
 
   test('quorate operator', async () => {
-    await using folder = await temporaryFolder();
+    await using directory = await temporaryDirectory();
     const own = await freePorts(1);
     const trouble = /"api_server_not_answering"/;
     const said = await lastWords(own, trouble, (port) => {
-      const kubeconfig = `${folder.path}/kubeconfig`;
+      const kubeconfig = `${directory.path}/kubeconfig`;
       writeFileSync(kubeconfig, kubeconfigOf(`http://127.0.0.1:${port}`));
       return ['operator', `--kubeconfig=${kubeconfig}`, '--image=quorate:1', `--listen=127.0.0.1:${own}`];
     });
@@ -68,9 +68,9 @@ describe('those that run for long go on without their server, and end when told'
   });
 
   test('quorate up', async () => {
-    await using folder = await temporaryFolder();
+    await using directory = await temporaryDirectory();
     const own = await freePorts(2);
-    await using program = start(['up', '--members=1', `--port=${own}`, `--data-dir=${folder.path}/data`]);
+    await using program = start(['up', '--members=1', `--port=${own}`, `--data-dir=${directory.path}/data`]);
     await program.printed('The cluster is ready');
     const { pid } = program.child;
     process.kill(Number(await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8')), 'SIGKILL');

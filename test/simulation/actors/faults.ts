@@ -2,7 +2,7 @@
 import type { Message } from '../../../node/raft/types.ts';
 import type { Cluster } from '../cluster.ts';
 import type { DiskOperation } from '../machine/disk.ts';
-import { DATA_FOLDER, type Machine } from '../machine/machine.ts';
+import { DATA_DIRECTORY, type Machine } from '../machine/machine.ts';
 import { MIN_FREE_BYTES } from '../machine/member-options.ts';
 import type { FaultRates } from '../plan.ts';
 import type { Random } from '../random.ts';
@@ -16,9 +16,9 @@ const CRASH_POINTS: readonly DiskOperation[] = [
   'create',
   'rename',
   'remove',
-  'removeFolder',
-  'makeFolder',
-  'syncFolder',
+  'removeDirectory',
+  'makeDirectory',
+  'syncDirectory',
   'engineWrite',
   'engineFlush',
   'engineOpen',
@@ -233,7 +233,7 @@ export class Faults {
     if (!this.#losses.mayLose(machine)) return;
     // A member does not need what it keeps for archives, so damage there is no loss (read-committed.test.ts).
     const files = [...machine.disk.files()].filter(
-      ([path, file]) => path.startsWith(DATA_FOLDER) && !path.endsWith('.kept') && file.tailPosition > 0,
+      ([path, file]) => path.startsWith(DATA_DIRECTORY) && !path.endsWith('.kept') && file.tailPosition > 0,
     );
     if (files.length === 0) return;
     const [path, file] = random.pick(files);

@@ -12,7 +12,7 @@ import type { Faults } from './faults.ts';
 import { drawPastRevision, readJudged } from './reads.ts';
 import { drawTimeoutMs, Writer } from './writer.ts';
 
-const FOLDER_COUNT = 3;
+const DIRECTORY_COUNT = 3;
 const MOST_VALUE_BYTES = 20;
 
 export class PrefixClient {
@@ -50,10 +50,10 @@ export class PrefixClient {
 
   async #fill(): Promise<void> {
     const { keysPerPrefix } = this.#cluster.plan.crowds;
-    const folder = this.#random.below(FOLDER_COUNT);
+    const directory = this.#random.below(DIRECTORY_COUNT);
     const from = this.#random.below(keysPerPrefix);
     const to = this.#random.integer(from + 1, keysPerPrefix);
-    const keys = Array.from({ length: to - from }, (_, at) => keyOf(folder, from + at));
+    const keys = Array.from({ length: to - from }, (_, at) => keyOf(directory, from + at));
     await this.#writer.change([], keys, { mostValueBytes: MOST_VALUE_BYTES });
   }
 
@@ -71,10 +71,12 @@ export class PrefixClient {
 
   /** Deletes two prefixes and puts a key into a third, in one revision. */
   async #replace(): Promise<void> {
-    const [one, other, third] = this.#random.shuffled(Array.from({ length: FOLDER_COUNT }, (_, folder) => folder));
+    const [one, other, third] = this.#random.shuffled(
+      Array.from({ length: DIRECTORY_COUNT }, (_, directory) => directory),
+    );
     const put = keyOf(third!, this.#random.below(this.#cluster.plan.crowds.keysPerPrefix));
     await this.#writer.change(
-      [one!, other!].map((folder) => keysUnder(folderOf(folder))),
+      [one!, other!].map((directory) => keysUnder(directoryOf(directory))),
       [put],
     );
   }
@@ -100,10 +102,10 @@ export class PrefixClient {
   #someKeys(): Keys {
     const random = this.#random;
     const { keysPerPrefix } = this.#cluster.plan.crowds;
-    const key = (): string => keyOf(random.below(FOLDER_COUNT), random.below(keysPerPrefix));
+    const key = (): string => keyOf(random.below(DIRECTORY_COUNT), random.below(keysPerPrefix));
     switch (random.pick(['Folder', 'Folder', 'Part', 'All', 'Between', 'From'])) {
       case 'Folder':
-        return keysUnder(folderOf(random.below(FOLDER_COUNT)));
+        return keysUnder(directoryOf(random.below(DIRECTORY_COUNT)));
       case 'Part':
         return keysUnder(key().slice(0, -1));
       case 'Between': {
@@ -120,12 +122,12 @@ export class PrefixClient {
 
 const ROOT = 'kp/';
 
-function folderOf(folder: number): string {
-  return `${ROOT}${folder}/`;
+function directoryOf(directory: number): string {
+  return `${ROOT}${directory}/`;
 }
 
-function keyOf(folder: number, name: number): string {
-  return `${folderOf(folder)}${String(name).padStart(2, '0')}`;
+function keyOf(directory: number, name: number): string {
+  return `${directoryOf(directory)}${String(name).padStart(2, '0')}`;
 }
 
 /** @param prefix ends with a byte that has one after it */

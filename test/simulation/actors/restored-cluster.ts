@@ -1,5 +1,5 @@
 /** A cluster made of a backup, by either of the ways there are: `quorate snapshot restore`, or a founding record that names it. */
-import { restoreFolders } from '../../../node/server/snapshots/restored-folders.ts';
+import { restoreDirectories } from '../../../node/server/snapshots/restore-data-directories.ts';
 import { Cluster } from '../cluster.ts';
 import { Life } from '../machine/life.ts';
 import type { Machine } from '../machine/machine.ts';
@@ -55,11 +55,11 @@ async function foundOffline(cluster: Cluster, founders: readonly Machine[]): Pro
   const opened = [];
   for (const machine of founders) {
     const { name, address: peerAddress } = machine;
-    const folder = await machine.openFolder(life, random.fork(`${name} offline`));
-    opened.push({ member: { name, peerAddress }, folder });
+    const directory = await machine.openDirectory(life, random.fork(`${name} offline`));
+    opened.push({ member: { name, peerAddress }, directory });
   }
-  await restoreFolders(SNAPSHOT_PATH, cluster.clusterId, opened, () => {});
-  for (const { folder } of opened) await folder.close();
+  await restoreDirectories(SNAPSHOT_PATH, cluster.clusterId, opened, () => {});
+  for (const { directory } of opened) await directory.close();
   life.kill();
   for (const { disk } of founders) disk.losePower();
 }
@@ -70,7 +70,7 @@ async function copyTo({ disk }: Machine, bytes: Buffer): Promise<void> {
   await file.write([bytes], 0);
   await file.sync();
   await file.close();
-  await mounted.syncFolder('/');
+  await mounted.syncDirectory('/');
 }
 
 function toTheEnd(cluster: Cluster, act: () => Promise<unknown>): void {

@@ -3,7 +3,7 @@
 import type { Entry } from '../../../node/raft/types.ts';
 import type { LocalMember } from '../../../node/server/member.ts';
 import { type Observer, silentObserver } from '../../../node/server/observer.ts';
-import type { DataFolder, Identity } from '../../../node/storage/types.ts';
+import type { DataDirectory, Identity } from '../../../node/storage/types.ts';
 import { appliedRowKey, decodeApplied, putApplied } from '../../../node/store/rows/meta.ts';
 import { metaKey } from '../../../node/store/rows/row-keys.ts';
 import type { Store } from '../../../node/store/store.ts';
@@ -75,14 +75,14 @@ export class Observers implements MachineObserver {
   }
 
   /** A process has read its folder, before it acts on it. */
-  opened(machine: Machine, folder: DataFolder): void {
-    const { identity, restored } = folder;
+  opened(machine: Machine, directory: DataDirectory): void {
+    const { identity, restored } = directory;
     const known = machine.incarnation;
     if (known !== null && known !== identity.incarnation) {
       this.#world.fail(`${machine.name} told incarnation ${known}, now it has ${identity.incarnation}`);
     }
     machine.incarnation = identity.incarnation;
-    const rows = rowsOf(folder);
+    const rows = rowsOf(directory);
     if (rows !== undefined && isDeleting(rows)) this.#world.count('half a delete is found');
     const { grant } = identity;
     if (grant.kind === 'None') {
@@ -91,7 +91,7 @@ export class Observers implements MachineObserver {
     }
     const id = grant.kind === 'Joiner' ? grant.record.memberId : grant.memberId;
     const { clusterId } = grant.record;
-    if (machine.clusterId !== null && machine.clusterId !== clusterId) this.#tookOver(machine, folder, grant);
+    if (machine.clusterId !== null && machine.clusterId !== clusterId) this.#tookOver(machine, directory, grant);
     machine.clusterId = clusterId;
     const objection = machine.mirror.reopened(restored);
     if (objection !== null) this.#world.fail(`${machine.name}, member ${id}: ${objection}`);
@@ -100,7 +100,7 @@ export class Observers implements MachineObserver {
   }
 
   /** The survivor of a lost quorum has become the first member of a new cluster, with all that its log held. */
-  #tookOver(machine: Machine, { restored }: DataFolder, grant: Identity['grant']): void {
+  #tookOver(machine: Machine, { restored }: DataDirectory, grant: Identity['grant']): void {
     const { heritage, name, clusterId: before } = machine;
     if (grant.kind !== 'Survivor' || heritage?.clusterId !== grant.record.clusterId)
       return this.#world.fail(`${name} was of cluster ${before}, it is found ${JSON.stringify(grant)}`);
@@ -158,7 +158,7 @@ export class Observers implements MachineObserver {
   }
 
   #checkRows(machine: Machine, process: ProcessState): void {
-    const rows = rowsOf(process.folder);
+    const rows = rowsOf(process.directory);
     const id = machine.lastMemberId;
     if (rows === undefined || id === null || machine.mirror.isInstalling || rows.writeCount === process.seenWriteCount)
       return;
@@ -201,8 +201,8 @@ export class Observers implements MachineObserver {
   }
 }
 
-function rowsOf(folder: DataFolder | null): ModelRows | undefined {
-  return (folder?.engine as { rows?: ModelRows } | null)?.rows;
+function rowsOf(directory: DataDirectory | null): ModelRows | undefined {
+  return (directory?.engine as { rows?: ModelRows } | null)?.rows;
 }
 
 /** Whether the engine has a part of what a large delete writes: the store's own row tells that, too (rows/clearings.ts). */

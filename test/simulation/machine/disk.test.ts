@@ -51,12 +51,12 @@ test('what was synced survives every crash; of the rest, any part', () =>
     for (let seed = 0; seed < 200; seed++) {
       const at = world(`${seed}`);
       at.use(async (disk) => {
-        await disk.makeFolder('/log');
+        await disk.makeDirectory('/log');
         const file = await disk.open('/log/a', 'create');
         await file.write([Buffer.alloc(2000, 'x')], 0);
         await file.sync();
-        await disk.syncFolder('/log');
-        await disk.syncFolder('/');
+        await disk.syncDirectory('/log');
+        await disk.syncDirectory('/');
         await file.write([Buffer.alloc(1500, 'y')], 2000);
         await disk.open('/log/b', 'create');
       });
@@ -87,7 +87,7 @@ test('a renaming is there wholly or not at all', () =>
           await file.write([Buffer.from(text)], 0);
           await file.sync();
         }
-        await disk.syncFolder('/');
+        await disk.syncDirectory('/');
         await disk.rename('/new', '/old');
       });
       crash(at);
@@ -104,7 +104,7 @@ test('a write in flight when the process dies is kept by the kernel, an unfinish
     const at = world('1');
     at.use(async (disk) => {
       await disk.open('/a', 'create');
-      await disk.syncFolder('/');
+      await disk.syncDirectory('/');
     });
     void at.disk
       .mount(at.life)

@@ -1,6 +1,6 @@
 /**
  * The disk of one simulated machine: it outlives the processes that use it. Nothing is durable before it is
- * synced: file contents before `DiskFile.sync`, names before `syncFolder`. A loss of power keeps any part of the
+ * synced: file contents before `DiskFile.sync`, names before `syncDirectory`. A loss of power keeps any part of the
  * rest. It can be slow, stall, run full, fail a sync, and turn bits over.
  */
 import type { Disk, DiskFile } from '../../../node/storage/disk.ts';
@@ -10,16 +10,16 @@ import { SimulatedFile, type Survival } from './file.ts';
 import type { Life } from './life.ts';
 import type { ModelRows } from './model-rows.ts';
 
-export class Folder {
+export class Directory {
   readonly entries: Map<string, Node> = new Map();
   readonly durable: Map<string, Node> = new Map();
   /** The rows of an engine that keeps them in this folder, else null. */
   rows: ModelRows | null = null;
 }
-export type Node = SimulatedFile | Folder;
+export type Node = SimulatedFile | Directory;
 
 /** One atomic change of names: a creation, removal or renaming. */
-type NameChange = readonly { readonly folder: Folder; readonly name: string; readonly node: Node | null }[];
+type NameChange = readonly { readonly directory: Directory; readonly name: string; readonly node: Node | null }[];
 
 export type DiskOperation =
   | 'open'
@@ -31,9 +31,9 @@ export type DiskOperation =
   | 'list'
   | 'rename'
   | 'remove'
-  | 'removeFolder'
-  | 'makeFolder'
-  | 'syncFolder'
+  | 'removeDirectory'
+  | 'makeDirectory'
+  | 'syncDirectory'
   | 'engineWrite'
   | 'engineFlush'
   | 'engineOpen';
@@ -53,7 +53,7 @@ export class SimulatedDisk {
   readonly settings: DiskSettings;
   readonly random: Random;
   readonly scheduler: Scheduler;
-  #root = new Folder();
+  #root = new Directory();
   #unsyncedNames: NameChange[] = [];
   /** Counts losses of power: operations that were in flight then never happen. */
   #epoch = 0;
@@ -81,24 +81,24 @@ export class SimulatedDisk {
           const file = mode === 'create' ? this.#create(path) : this.#file(path);
           return this.#handle(life, path, file, mode !== 'read');
         }),
-      list: (folder) => perform('list', folder, () => [...this.#folder(folder).entries.keys()].sort()),
+      list: (directory) => perform('list', directory, () => [...this.#directory(directory).entries.keys()].sort()),
       rename: (from, to) => perform('rename', from, () => this.#rename(from, to)),
       remove: (path) =>
         perform('remove', path, () => {
           this.#file(path);
           this.#change([{ ...this.#parentOf(path), node: null }]);
         }),
-      removeFolder: (path) => perform('removeFolder', path, () => this.#removeFolder(path)),
-      makeFolder: (path) => perform('makeFolder', path, () => void this.folderAt(path)),
-      syncFolder: (path) =>
-        this.performSync(life, 'syncFolder', path, () => {
-          const folder = this.#folder(path);
+      removeDirectory: (path) => perform('removeDirectory', path, () => this.#removeDirectory(path)),
+      makeDirectory: (path) => perform('makeDirectory', path, () => void this.directoryAt(path)),
+      syncDirectory: (path) =>
+        this.performSync(life, 'syncDirectory', path, () => {
+          const directory = this.#directory(path);
           const covered = new Set(
-            this.#unsyncedNames.filter((change) => change.some((edit) => edit.folder === folder)),
+            this.#unsyncedNames.filter((change) => change.some((edit) => edit.directory === directory)),
           );
           return { finish: () => this.#syncNames(covered) };
         }),
-      freeBytes: (folder) => perform('list', folder, () => Math.max(0, this.freeBytes())),
+      freeBytes: (directory) => perform('list', directory, () => Math.max(0, this.freeBytes())),
     };
   }
 
@@ -156,18 +156,18 @@ export class SimulatedDisk {
   }
 
   /** The folder at a path; folders that are missing on the way are made. */
-  folderAt(path: string): Folder {
-    let folder = this.#root;
+  directoryAt(path: string): Directory {
+    let directory = this.#root;
     for (const name of parts(path)) {
-      let next = folder.entries.get(name);
+      let next = directory.entries.get(name);
       if (next === undefined) {
-        next = new Folder();
-        this.#change([{ folder, name, node: next }]);
+        next = new Directory();
+        this.#change([{ directory, name, node: next }]);
       }
-      if (!(next instanceof Folder)) throw diskError('ENOTDIR', path);
-      folder = next;
+      if (!(next instanceof Directory)) throw diskError('ENOTDIR', path);
+      directory = next;
     }
-    return folder;
+    return directory;
   }
 
   usedBytes(): number {
@@ -181,9 +181,9 @@ export class SimulatedDisk {
   /** Every file's path and content. */
   files(): Map<string, SimulatedFile> {
     const result = new Map<string, SimulatedFile>();
-    const walk = (folder: Folder, path: string): void => {
-      for (const [name, node] of folder.entries) {
-        if (node instanceof Folder) walk(node, `${path}/${name}`);
+    const walk = (directory: Directory, path: string): void => {
+      for (const [name, node] of directory.entries) {
+        if (node instanceof Directory) walk(node, `${path}/${name}`);
         else result.set(`${path}/${name}`, node);
       }
     };
@@ -229,13 +229,13 @@ export class SimulatedDisk {
     this.#engineStalledUntilMs = 0;
     this.#crashNames(this.random.pick(SURVIVALS));
     const survivors = new Set<Node>();
-    const settle = (folder: Folder): void => {
-      folder.entries.clear();
-      for (const [name, node] of folder.durable) {
-        folder.entries.set(name, node);
+    const settle = (directory: Directory): void => {
+      directory.entries.clear();
+      for (const [name, node] of directory.durable) {
+        directory.entries.set(name, node);
         if (survivors.has(node)) continue;
         survivors.add(node);
-        if (node instanceof Folder) {
+        if (node instanceof Directory) {
           node.rows?.crash(this.random);
           settle(node);
         } else node.crash(this.random.pick(SURVIVALS), this.random);
@@ -248,23 +248,23 @@ export class SimulatedDisk {
   loseProcess(): void {
     this.#stalledUntilMs = 0;
     this.#engineStalledUntilMs = 0;
-    const visit = (folder: Folder): void => {
-      folder.rows?.crash(this.random);
-      for (const node of folder.entries.values()) if (node instanceof Folder) visit(node);
+    const visit = (directory: Directory): void => {
+      directory.rows?.crash(this.random);
+      for (const node of directory.entries.values()) if (node instanceof Directory) visit(node);
     };
     visit(this.#root);
   }
 
   /** Puts a new empty disk into the same machine. */
   wipe(): void {
-    this.#root = new Folder();
+    this.#root = new Directory();
     this.#unsyncedNames = [];
     this.#epoch++;
     this.#fillerBytes = 0;
   }
 
   #delayMs(operation: DiskOperation): number {
-    const isSync = operation === 'sync' || operation === 'syncFolder' || operation === 'engineFlush';
+    const isSync = operation === 'sync' || operation === 'syncDirectory' || operation === 'engineFlush';
     const usualMs = isSync ? this.settings.syncLatencyMs : this.settings.latencyMs;
     const slowness = this.random.chance(this.settings.slowChance) ? 10 : 1;
     const isEngines = operation === 'engineWrite' || operation === 'engineFlush';
@@ -323,7 +323,7 @@ export class SimulatedDisk {
 
   #create(path: string): SimulatedFile {
     const place = this.#parentOf(path);
-    if (place.folder.entries.has(place.name)) throw diskError('EEXIST', path);
+    if (place.directory.entries.has(place.name)) throw diskError('EEXIST', path);
     this.#reserve(path, 1);
     const node = new SimulatedFile();
     this.#change([{ ...place, node }]);
@@ -332,24 +332,24 @@ export class SimulatedDisk {
 
   #rename(from: string, to: string): void {
     const source = this.#parentOf(from);
-    const node = source.folder.entries.get(source.name);
+    const node = source.directory.entries.get(source.name);
     if (node === undefined) throw diskError('ENOENT', from);
     const target = this.#parentOf(to);
-    const replaced = target.folder.entries.get(target.name);
-    if (replaced instanceof Folder && replaced.entries.size > 0) throw diskError('ENOTEMPTY', to);
+    const replaced = target.directory.entries.get(target.name);
+    if (replaced instanceof Directory && replaced.entries.size > 0) throw diskError('ENOTEMPTY', to);
     this.#change([
       { ...source, node: null },
       { ...target, node },
     ]);
   }
 
-  #removeFolder(path: string): void {
+  #removeDirectory(path: string): void {
     const place = this.#parentOf(path, 'IfPresent');
-    if (place?.folder.entries.get(place.name) instanceof Folder) this.#change([{ ...place, node: null }]);
+    if (place?.directory.entries.get(place.name) instanceof Directory) this.#change([{ ...place, node: null }]);
   }
 
   #change(change: NameChange): void {
-    for (const { folder, name, node } of change) bind(folder.entries, name, node);
+    for (const { directory, name, node } of change) bind(directory.entries, name, node);
     this.#unsyncedNames.push(change);
   }
 
@@ -369,7 +369,7 @@ export class SimulatedDisk {
         (survival === 'Prefix' && at < prefix) ||
         (survival === 'Sectors' && this.random.chance(0.5));
       const dependsOnLost = change.some((edit) =>
-        lostEdits.some((other) => other.folder === edit.folder && other.name === edit.name),
+        lostEdits.some((other) => other.directory === edit.directory && other.name === edit.name),
       );
       const isKept = isWanted && !dependsOnLost;
       this.onNote(
@@ -382,30 +382,30 @@ export class SimulatedDisk {
   }
 
   #file(path: string): SimulatedFile {
-    const { folder, name } = this.#parentOf(path);
-    const node = folder.entries.get(name);
+    const { directory, name } = this.#parentOf(path);
+    const node = directory.entries.get(name);
     if (!(node instanceof SimulatedFile)) throw diskError(node === undefined ? 'ENOENT' : 'EISDIR', path);
     return node;
   }
 
-  #folder(path: string): Folder {
-    let folder = this.#root;
+  #directory(path: string): Directory {
+    let directory = this.#root;
     for (const name of parts(path)) {
-      const next = folder.entries.get(name);
-      if (!(next instanceof Folder)) throw diskError(next === undefined ? 'ENOENT' : 'ENOTDIR', path);
-      folder = next;
+      const next = directory.entries.get(name);
+      if (!(next instanceof Directory)) throw diskError(next === undefined ? 'ENOENT' : 'ENOTDIR', path);
+      directory = next;
     }
-    return folder;
+    return directory;
   }
 
-  #parentOf(path: string): { folder: Folder; name: string };
-  #parentOf(path: string, ifPresent: 'IfPresent'): { folder: Folder; name: string } | null;
-  #parentOf(path: string, ifPresent?: 'IfPresent'): { folder: Folder; name: string } | null {
+  #parentOf(path: string): { directory: Directory; name: string };
+  #parentOf(path: string, ifPresent: 'IfPresent'): { directory: Directory; name: string } | null;
+  #parentOf(path: string, ifPresent?: 'IfPresent'): { directory: Directory; name: string } | null {
     const names = parts(path);
     const name = names.pop();
     if (name === undefined) throw diskError('EINVAL', path);
     try {
-      return { folder: this.#folder(`/${names.join('/')}`), name };
+      return { directory: this.#directory(`/${names.join('/')}`), name };
     } catch (error) {
       if (ifPresent) return null;
       throw error;
@@ -417,8 +417,8 @@ const CHANGES_NAMES: ReadonlySet<DiskOperation> = new Set([
   'create',
   'rename',
   'remove',
-  'removeFolder',
-  'makeFolder',
+  'removeDirectory',
+  'makeDirectory',
   'engineOpen',
 ]);
 
@@ -426,7 +426,7 @@ const CHANGES_NAMES: ReadonlySet<DiskOperation> = new Set([
 const SURVIVALS: readonly Survival[] = ['None', 'All', 'Prefix', 'Sectors'];
 
 function makeDurable(change: NameChange): void {
-  for (const { folder, name, node } of change) bind(folder.durable, name, node);
+  for (const { directory, name, node } of change) bind(directory.durable, name, node);
 }
 
 function bind(names: Map<string, Node>, name: string, node: Node | null): void {
@@ -434,9 +434,9 @@ function bind(names: Map<string, Node>, name: string, node: Node | null): void {
   else names.set(name, node);
 }
 
-function bytesUnder(folder: Folder): number {
-  let sum = folder.rows?.sizeBytes ?? 0;
-  for (const node of folder.entries.values()) sum += node instanceof Folder ? bytesUnder(node) : node.size;
+function bytesUnder(directory: Directory): number {
+  let sum = directory.rows?.sizeBytes ?? 0;
+  for (const node of directory.entries.values()) sum += node instanceof Directory ? bytesUnder(node) : node.size;
   return sum;
 }
 

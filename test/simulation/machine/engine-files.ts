@@ -18,29 +18,29 @@ export function modelEngineFiles(disk: SimulatedDisk, life: Life): EngineFiles {
   return {
     keep: async (from, to, read) => {
       // RocksDB may have flushed more than it was asked for: all that was written by now.
-      const rows = await disk.perform(life, 'read', from, () => disk.folderAt(from).rows!.share());
+      const rows = await disk.perform(life, 'read', from, () => disk.directoryAt(from).rows!.share());
       const table: Table = rows.keysIn('', '\xff').map((key) => [key, rows.get(key)!.toString('latin1')]);
       const bytes = encodeRecord(table, FORMAT);
       await writeRecordFile(mounted, to, TABLE, bytes);
       return { files: [{ name: TABLE, sizeBytes: bytes.length }], found: await read(snapshotOf(disk, life, to, rows)) };
     },
-    check: async (folder) => void (await readTable(disk, life, folder)),
+    check: async (directory) => void (await readTable(disk, life, directory)),
   };
 }
 
 /** Has an engine take in the file that has arrived in its folder, if there is one. */
-export async function takeInFiles(engine: Engine, disk: SimulatedDisk, life: Life, folder: string): Promise<void> {
-  if (!disk.folderAt(folder).entries.has(TABLE)) return;
-  const table = await readTable(disk, life, folder);
+export async function takeInFiles(engine: Engine, disk: SimulatedDisk, life: Life, directory: string): Promise<void> {
+  if (!disk.directoryAt(directory).entries.has(TABLE)) return;
+  const table = await readTable(disk, life, directory);
   const bytesOf = (text: string): Buffer => Buffer.from(text, 'latin1');
   await engine.write(table.map(([key, value]) => ({ kind: 'Put', key: bytesOf(key), value: bytesOf(value) })));
   await engine.flush();
   const mounted = disk.mount(life);
-  await mounted.remove(join(folder, TABLE));
-  await mounted.syncFolder(folder);
+  await mounted.remove(join(directory, TABLE));
+  await mounted.syncDirectory(directory);
 }
 
-async function readTable(disk: SimulatedDisk, life: Life, folder: string): Promise<Table> {
-  const path = join(folder, TABLE);
+async function readTable(disk: SimulatedDisk, life: Life, directory: string): Promise<Table> {
+  const path = join(directory, TABLE);
   return decodeRecord(path, (await readWholeFile(disk.mount(life), path))!, FORMAT) as Table;
 }

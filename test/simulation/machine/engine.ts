@@ -9,7 +9,7 @@ import type {
   ScanOptions,
 } from '../../../node/store/engine.ts';
 import { pagesByScans } from '../../../node/store/testing/pages-by-scans.ts';
-import type { Folder, SimulatedDisk } from './disk.ts';
+import type { Directory, SimulatedDisk } from './disk.ts';
 import type { Life } from './life.ts';
 import { ModelRows, type OrderedRows, text } from './model-rows.ts';
 
@@ -24,7 +24,7 @@ export async function openModelEngine(
   path: string,
   isHashed: (key: string) => boolean = () => true,
 ): Promise<Engine & { readonly rows: ModelRows }> {
-  const rows = await disk.perform(life, 'engineOpen', path, () => open(disk.folderAt(path), isHashed));
+  const rows = await disk.perform(life, 'engineOpen', path, () => open(disk.directoryAt(path), isHashed));
   let isOpen = true;
   const closed = (): Error => new Error(`the engine in ${path} is closed`);
   const perform = <T>(effect: () => T): Promise<T> => {
@@ -73,11 +73,11 @@ export async function openModelEngine(
   };
 }
 
-function open(folder: Folder, isHashed: (key: string) => boolean): ModelRows {
-  folder.rows ??= new ModelRows(isHashed);
-  if (folder.rows.isOpen) throw new Error('the engine is open already');
-  folder.rows.isOpen = true;
-  return folder.rows;
+function open(directory: Directory, isHashed: (key: string) => boolean): ModelRows {
+  directory.rows ??= new ModelRows(isHashed);
+  if (directory.rows.isOpen) throw new Error('the engine is open already');
+  directory.rows.isOpen = true;
+  return directory.rows;
 }
 
 /** Reads rows that no write changes any more. */

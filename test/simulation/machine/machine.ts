@@ -6,8 +6,8 @@
 import { LocalMember } from '../../../node/server/member.ts';
 import type { Observer } from '../../../node/server/observer.ts';
 import { describeState, initializeState } from '../../../node/server/stored-state.ts';
-import { openDataFolder } from '../../../node/storage/data-folder.ts';
-import type { DataFolder } from '../../../node/storage/types.ts';
+import { openDataDirectory } from '../../../node/storage/data-directory.ts';
+import type { DataDirectory } from '../../../node/storage/types.ts';
 import type { Store } from '../../../node/store/store.ts';
 import { type Heritage, LogMirror, type MirroredEntry, type ReceivedState } from '../judges/log-mirror.ts';
 import type { Plan } from '../plan.ts';
@@ -20,13 +20,13 @@ import { modelEngineFiles, takeInFiles } from './engine-files.ts';
 import { Life } from './life.ts';
 import { memberOptions } from './member-options.ts';
 import type { SimulatedNetwork } from './network.ts';
-import { observedFolder } from './observed-folder.ts';
+import { observedDirectory } from './observed-directory.ts';
 
 export type ProcessState = {
   readonly life: Life;
   readonly number: number;
   member: LocalMember | null;
-  folder: DataFolder | null;
+  directory: DataDirectory | null;
   /** Index of the membership that the process began with. */
   firstConfigIndex: number | null;
   /** How many batches of the engine were looked at. */
@@ -38,7 +38,7 @@ export type ProcessState = {
 /** Told what a machine does, when it does it. */
 export type MachineObserver = {
   /** A process has read its folder, before it acts on it. */
-  opened(machine: Machine, folder: DataFolder): void;
+  opened(machine: Machine, directory: DataDirectory): void;
   started(machine: Machine, member: LocalMember): void;
   appending(machine: Machine, entries: readonly MirroredEntry[]): void;
   /** The machine's process is about to end in the middle of a step. */
@@ -114,7 +114,7 @@ export class Machine {
       life,
       number: ++this.#processCount,
       member: null,
-      folder: null,
+      directory: null,
       firstConfigIndex: null,
       seenWriteCount: -1,
       seenStore: null,
@@ -125,7 +125,7 @@ export class Machine {
     const onFatal = (error: unknown): void => this.#ended(process, error);
     LocalMember.start({
       options: memberOptions(this.#plan, this.name, this.address),
-      openFolder: () => this.#openFolder(process, random.fork('folder')),
+      openDirectory: () => this.#openDirectory(process, random.fork('folder')),
       createNetwork: () => this.#network.join(life, this.address),
       clock: processClock(this.time, life, random.fork('clock')),
       random: () => random.unit(),
@@ -164,10 +164,10 @@ export class Machine {
   }
 
   /** Opens the folder for a tool that reads and writes it while no member runs. */
-  openFolder(life: Life, random: Random): Promise<DataFolder> {
-    return openDataFolder({
+  openDirectory(life: Life, random: Random): Promise<DataDirectory> {
+    return openDataDirectory({
       disk: this.disk.mount(life),
-      folder: DATA_FOLDER,
+      directory: DATA_DIRECTORY,
       openEngine: async (path) => {
         const engine = await openModelEngine(this.disk, life, path, isInCommon);
         await takeInFiles(engine, this.disk, life, path);
@@ -195,10 +195,10 @@ export class Machine {
     this.isDamaged = false;
   }
 
-  async #openFolder(process: ProcessState, random: Random): Promise<DataFolder> {
-    const folder = await this.openFolder(process.life, random);
-    this.#observer.opened(this, folder);
-    process.folder = observedFolder(folder, this.mirror, this.#received, {
+  async #openDirectory(process: ProcessState, random: Random): Promise<DataDirectory> {
+    const directory = await this.openDirectory(process.life, random);
+    this.#observer.opened(this, directory);
+    process.directory = observedDirectory(directory, this.mirror, this.#received, {
       appending: (entries) => this.#observer.appending(this, entries),
       recovering: ({ clusterId }, tail) => {
         this.#world.check(clusterId !== this.clusterId, () => `${this.name} begins a second cluster ${clusterId}`);
@@ -206,7 +206,7 @@ export class Machine {
         this.heritage = { clusterId, ...this.mirror.takingOver(tail) };
       },
     });
-    return process.folder;
+    return process.directory;
   }
 
   #ended(process: ProcessState, error: unknown): void {
@@ -238,4 +238,4 @@ function isInCommon(rowKey: string): boolean {
   return !'chit'.includes(rowKey[0]!) && rowKey !== 'mcompaction';
 }
 
-export const DATA_FOLDER = '/var/lib/quorate';
+export const DATA_DIRECTORY = '/var/lib/quorate';

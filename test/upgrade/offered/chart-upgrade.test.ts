@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { releases } from '../../../tools/release/releases.ts';
 import { CHART, helm, withoutHelm } from '../../chart/helm.ts';
-import { temporaryFolder } from '../../cli/testing/folder.ts';
+import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
 import { releasedTree, withoutHistory } from '../released-tree.ts';
 
 for (const release of releases) {
   test(`the chart takes the reused values of ${release.version}`, { skip: withoutHistory || withoutHelm }, async () => {
-    await using chart = await temporaryFolder();
+    await using chart = await temporaryDirectory();
     await cp(CHART, chart.path, { recursive: true });
     await cp(join(await releasedTree(release), 'charts/quorate/values.yaml'), join(chart.path, 'values.yaml'));
     const { status, output } = helm('template', [], chart.path);

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { releases } from '../../../tools/release/releases.ts';
-import { temporaryFolder } from '../../cli/testing/folder.ts';
+import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
 import { releasedTree, withoutHistory as skip } from '../released-tree.ts';
 
 const PRESENT = fileURLToPath(new URL('../../..', import.meta.url));
@@ -46,25 +46,25 @@ export const releasedClient: Released<released.Client> = client;
 
 for (const release of releases) {
   test(`what compiles with the client of ${release.version} still does`, { skip }, async () => {
-    await using folder = await temporaryFolder();
-    declareClient(await releasedTree(release), join(folder.path, 'released'));
-    declareClient(PRESENT, join(folder.path, 'present'));
-    takeReleasedClient(join(folder.path, 'present'));
-    const types = typesExported(join(folder.path, 'released'));
+    await using directory = await temporaryDirectory();
+    declareClient(await releasedTree(release), join(directory.path, 'released'));
+    declareClient(PRESENT, join(directory.path, 'present'));
+    takeReleasedClient(join(directory.path, 'present'));
+    const types = typesExported(join(directory.path, 'released'));
     assert.ok(types.length > 0);
     const imports = `import type { ${types.join(', ')} } from './present/index.js';\n`;
-    writeFileSync(join(folder.path, 'package.json'), '{ "type": "module" }');
-    writeFileSync(join(folder.path, 'comparison.ts'), `${imports}${COMPARISON}`);
-    compile('--noEmit', join(folder.path, 'comparison.ts'));
+    writeFileSync(join(directory.path, 'package.json'), '{ "type": "module" }');
+    writeFileSync(join(directory.path, 'comparison.ts'), `${imports}${COMPARISON}`);
+    compile('--noEmit', join(directory.path, 'comparison.ts'));
   });
 }
 
-function declareClient(tree: string, folder: string): void {
+function declareClient(tree: string, directory: string): void {
   const files = ['index.ts', 'tls.ts'].map((file) => join(tree, 'client', file));
   const emit = ['--noCheck', '--declaration', '--emitDeclarationOnly', '--rewriteRelativeImportExtensions'];
-  compile(...emit, '--outDir', folder, '--rootDir', join(tree, 'client'), ...files);
-  for (const name of readdirSync(folder)) {
-    const file = join(folder, name);
+  compile(...emit, '--outDir', directory, '--rootDir', join(tree, 'client'), ...files);
+  for (const name of readdirSync(directory)) {
+    const file = join(directory, name);
     const declarations = readFileSync(file, 'utf8')
       // This line is taken out: with it, a class equals none but itself, however alike another one is.
       .replaceAll(/^\s*#private;$/gm, '')
@@ -78,9 +78,9 @@ function declareClient(tree: string, folder: string): void {
  * Makes the functions that are given a client take that of the release. Whatever client a program has, this package made it,
  * so they may use methods that are new.
  */
-function takeReleasedClient(folder: string): void {
-  for (const name of readdirSync(folder)) {
-    const file = join(folder, name);
+function takeReleasedClient(directory: string): void {
+  for (const name of readdirSync(directory)) {
+    const file = join(directory, name);
     const declarations = readFileSync(file, 'utf8');
     writeFileSync(
       file,
@@ -90,14 +90,14 @@ function takeReleasedClient(folder: string): void {
 }
 
 /** Names of exports that are only types: one that is also a value is compared as such. */
-function typesExported(folder: string): readonly string[] {
-  const index = readFileSync(join(folder, 'index.d.ts'), 'utf8');
+function typesExported(directory: string): readonly string[] {
+  const index = readFileSync(join(directory, 'index.d.ts'), 'utf8');
   const named = [...index.matchAll(/^export type \{([^}]*)\}|\btype (\w+)(?=[,\s}])/gm)].flatMap(([, list, one]) =>
     (list ?? one!).split(',').map((name) => name.trim()),
   );
   const files = [...index.matchAll(/^export type \* from '\.\/(\w+)\.\w+'/gm)].map(([, name]) => `${name}.d.ts`);
   const whole = files.flatMap((file) =>
-    [...readFileSync(join(folder, file), 'utf8').matchAll(/^export type (\w+)/gm)].map(([, name]) => name!),
+    [...readFileSync(join(directory, file), 'utf8').matchAll(/^export type (\w+)/gm)].map(([, name]) => name!),
   );
   return [...new Set([...named, ...whole])].filter((name) => name !== '');
 }

@@ -1,5 +1,5 @@
 /** Makes the data folders of a new cluster from a snapshot, before any of its members runs. */
-import type { ClusterId, DataFolder, FoundingRecord } from '../../storage/types.ts';
+import type { ClusterId, DataDirectory, FoundingRecord } from '../../storage/types.ts';
 
 export type NewMember = { readonly name: string; readonly peerAddress: string };
 
@@ -13,24 +13,24 @@ export type NewMember = { readonly name: string; readonly peerAddress: string };
  * @throws GrantConflict when a folder holds a member already
  * @throws SnapshotDamaged, NewerFormat
  */
-export async function restoreFolders<M extends NewMember>(
+export async function restoreDirectories<M extends NewMember>(
   file: string,
   clusterId: ClusterId,
-  members: readonly { readonly member: M; readonly folder: DataFolder }[],
+  members: readonly { readonly member: M; readonly directory: DataDirectory }[],
   onRestored: (member: M) => void,
 ): Promise<void> {
   const record: FoundingRecord = {
     clusterId,
-    founders: members.map(({ member, folder }, index) => ({
+    founders: members.map(({ member, directory }, index) => ({
       id: index + 1,
       name: member.name,
       peerAddress: member.peerAddress,
-      incarnation: folder.identity.incarnation,
+      incarnation: directory.identity.incarnation,
     })),
     snapshotPath: file,
   };
-  for (const [index, { member, folder }] of members.entries()) {
-    await folder.acceptFounding(record, index + 1);
+  for (const [index, { member, directory }] of members.entries()) {
+    await directory.acceptFounding(record, index + 1);
     onRestored(member);
   }
 }

@@ -6,20 +6,20 @@ import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { after, type TestContext, test } from 'node:test';
-import { FolderDestination } from './folder.ts';
+import { DirectoryDestination } from './directory.ts';
 import { testPromises } from './testing/promises.ts';
 import { ObjectExists } from './types.ts';
 
-const folders: string[] = [];
-after(() => Promise.all(folders.map((folder) => rm(folder, { recursive: true }))));
+const directories: string[] = [];
+after(() => Promise.all(directories.map((directory) => rm(directory, { recursive: true }))));
 
-async function emptyFolder(): Promise<string> {
-  const folder = await mkdtemp(join(tmpdir(), 'quorate-destination-'));
-  folders.push(folder);
-  return folder;
+async function emptyDirectory(): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'quorate-destination-'));
+  directories.push(directory);
+  return directory;
 }
 
-testPromises(async () => new FolderDestination(join(await emptyFolder(), 'new')));
+testPromises(async () => new DirectoryDestination(join(await emptyDirectory(), 'new')));
 
 /** Has each link end with this error, after what `first` does. */
 function failLinks(t: TestContext, code: string, first: typeof fs.link = async () => {}): void {
@@ -36,7 +36,7 @@ function failLinks(t: TestContext, code: string, first: typeof fs.link = async (
 
 test('a volume without hard links keeps the same promises', async (t) => {
   failLinks(t, 'ENOTSUP');
-  const destination = new FolderDestination(await emptyFolder());
+  const destination = new DirectoryDestination(await emptyDirectory());
   await destination.create('a', Readable.from([Buffer.from('first')]));
   await assert.rejects(destination.create('a', Readable.from([Buffer.from('second')])), ObjectExists);
   assert.equal((await buffer(destination.read('a'))).toString(), 'first');
@@ -46,33 +46,33 @@ test('a volume without hard links keeps the same promises', async (t) => {
 test('a file whose making was not answered is not taken for that of another', async (t) => {
   const { link } = fs;
   failLinks(t, 'EEXIST', link);
-  const destination = new FolderDestination(await emptyFolder());
+  const destination = new DirectoryDestination(await emptyDirectory());
   await destination.create('a', Readable.from([Buffer.from('first')]));
   assert.equal((await buffer(destination.read('a'))).toString(), 'first');
 });
 
 test('a file in the place of the folder is named', async () => {
-  const file = join(await emptyFolder(), 'file');
+  const file = join(await emptyDirectory(), 'file');
   await writeFile(file, '');
   for (const path of [file, join(file, 'below')]) {
     const message = `${path}: a file is where the folder for backups should be`;
-    await assert.rejects(new FolderDestination(path).list('cluster/snapshots'), { name: 'BackupError', message });
+    await assert.rejects(new DirectoryDestination(path).list('cluster/snapshots'), { name: 'BackupError', message });
   }
 });
 
 test('what a killed process has left behind goes away after a while, and is never listed', async () => {
-  const folder = await emptyFolder();
-  for (const name of ['.unfinished-old', '.unfinished-young']) await writeFile(join(folder, name), 'half');
-  await utimes(join(folder, '.unfinished-old'), 0, 0);
-  const destination = new FolderDestination(folder);
+  const directory = await emptyDirectory();
+  for (const name of ['.unfinished-old', '.unfinished-young']) await writeFile(join(directory, name), 'half');
+  await utimes(join(directory, '.unfinished-old'), 0, 0);
+  const destination = new DirectoryDestination(directory);
   await destination.create('a', (async function* () {})());
   assert.deepEqual(await destination.list(''), ['a']);
-  assert.deepEqual((await readdir(folder)).sort(), ['.unfinished-young', 'a']);
+  assert.deepEqual((await readdir(directory)).sort(), ['.unfinished-young', 'a']);
 });
 
 test('a folder that goes away, as with its volume, is waited for and not made anew', async () => {
-  const root = join(await emptyFolder(), 'volume');
-  const destination = new FolderDestination(root);
+  const root = join(await emptyDirectory(), 'volume');
+  const destination = new DirectoryDestination(root);
   const put = (name: string) => destination.create(name, Readable.from([Buffer.from(name)]));
   await put('cluster/log/1');
   await rename(root, `${root}.away`);

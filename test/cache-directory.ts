@@ -2,7 +2,7 @@
 import os from 'node:os';
 import path from 'node:path';
 
-export const cacheFolder: string = path.join(
+export const cacheDirectory: string = path.join(
   process.env['XDG_CACHE_HOME'] ?? path.join(os.homedir(), '.cache'),
   'quorate-test',
 );

@@ -1,21 +1,21 @@
 /** A member's data folder on this machine's disk, with RocksDB for its state. */
 import { randomBytes } from 'node:crypto';
 import { describeState, initializeState } from './server/stored-state.ts';
-import { openDataFolder } from './storage/data-folder.ts';
+import { openDataDirectory } from './storage/data-directory.ts';
 import { openRocksDbEngine } from './storage/rocksdb-engine.ts';
 import { rocksDbFiles } from './storage/rocksdb-files.ts';
 import { systemDisk } from './storage/system-disk.ts';
-import type { DataFolder } from './storage/types.ts';
+import type { DataDirectory } from './storage/types.ts';
 
 /**
- * Opens the folder, and makes it when it is absent. The caller must hold its lock (storage/folder-lock.ts).
+ * Opens the folder, and makes it when it is absent. The caller must hold its lock (storage/directory-lock.ts).
  *
  * @param maxLogArchiveBytes how much of the log is kept for whoever archives it
  */
-export function openFolder(folder: string, maxLogArchiveBytes: number): Promise<DataFolder> {
-  return openDataFolder({
+export function openDirectory(directory: string, maxLogArchiveBytes: number): Promise<DataDirectory> {
+  return openDataDirectory({
     disk: systemDisk,
-    folder,
+    directory,
     openEngine: openRocksDbEngine,
     engineFiles: rocksDbFiles,
     initializeState,

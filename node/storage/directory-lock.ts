@@ -7,9 +7,9 @@
 import { mkdir, open, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { DatabaseSync } from 'node:sqlite';
-import { DataFolderInUse } from './errors.ts';
+import { DataDirectoryInUse } from './errors.ts';
 
-export type FolderLock = {
+export type DirectoryLock = {
   /** Lets the next process open the folder. */
   release(): Promise<void>;
 };
@@ -17,18 +17,18 @@ export type FolderLock = {
 /**
  * Locks a data folder, and makes it when it is absent.
  *
- * @throws DataFolderInUse, and an error of the system when the folder cannot be used
+ * @throws DataDirectoryInUse, and an error of the system when the folder cannot be used
  */
-export async function lockDataFolder(folder: string): Promise<FolderLock> {
-  await makeFolder(folder);
-  const path = join(folder, 'lock');
+export async function lockDataDirectory(directory: string): Promise<DirectoryLock> {
+  await makeDirectory(directory);
+  const path = join(directory, 'lock');
   let database: DatabaseSync | null = null;
   try {
     database = new DatabaseSync(path);
     database.exec('BEGIN EXCLUSIVE');
   } catch (error) {
     database?.close();
-    if ((error as { errcode?: number }).errcode === SQLITE_BUSY) throw new DataFolderInUse(folder);
+    if ((error as { errcode?: number }).errcode === SQLITE_BUSY) throw new DataDirectoryInUse(directory);
     // When a folder is read-only or another user's, SQLite says only that it cannot open a file. The system says why.
     await (await open(path, 'a')).close();
     // The disk is full or broken, which SQLite tells without a name.
@@ -50,16 +50,16 @@ const SQLITE_BUSY = 5;
  * Makes a folder and those above it, for this user alone. Node's own recursive mkdir tries for ever where it can make none, as
  * below /proc.
  */
-async function makeFolder(folder: string): Promise<void> {
+async function makeDirectory(directory: string): Promise<void> {
   const mode = 0o700;
   try {
-    await mkdir(folder, { mode }).catch(async (error: NodeJS.ErrnoException) => {
-      if (error.code !== 'ENOENT' || dirname(folder) === folder) throw error;
-      await makeFolder(dirname(folder));
-      await mkdir(folder, { mode });
+    await mkdir(directory, { mode }).catch(async (error: NodeJS.ErrnoException) => {
+      if (error.code !== 'ENOENT' || dirname(directory) === directory) throw error;
+      await makeDirectory(dirname(directory));
+      await mkdir(directory, { mode });
     });
   } catch (error) {
-    const present = await stat(folder).catch(() => null);
+    const present = await stat(directory).catch(() => null);
     if (!present?.isDirectory()) throw error;
   }
 }

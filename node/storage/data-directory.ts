@@ -1,7 +1,7 @@
 /**
  * A member's data folder:
  *
- *   identity        who this member is, what it was granted, which state is current (folder-record.ts)
+ *   identity        who this member is, what it was granted, which state is current (directory-record.ts)
  *   log/            the Raft log (log/)
  *   state-N/        the applied state, an engine; others than the current one are being made, sent or removed
  *
@@ -13,9 +13,15 @@ import type { Engine, EngineReader, EngineSnapshot } from '../store/engine.ts';
 import { DamagedRecord } from '../store/errors.ts';
 import { Exclusive } from '../store/exclusive.ts';
 import { allRows } from './all-rows.ts';
+import {
+  DIRECTORY_FORMAT,
+  type DirectoryRecord,
+  RECORD_NAME,
+  readDirectoryRecord,
+  writeDirectoryRecord,
+} from './directory-record.ts';
 import type { Disk } from './disk.ts';
 import { DataDamaged, NewerFormat, SnapshotDamaged } from './errors.ts';
-import { FOLDER_FORMAT, type FolderRecord, RECORD_NAME, readFolderRecord, writeFolderRecord } from './folder-record.ts';
 import { clusterIdOf, grantFounding, grantJoin, grantRecovery } from './grants.ts';
 import { type ArrivingState, receiveRows, StagedSnapshot, type StateDescription } from './incoming-snapshot.ts';
 import { type OpenedLog, openLog } from './log/open-log.ts';
@@ -23,10 +29,10 @@ import type { SegmentLog } from './log/segment-log.ts';
 import { type FilesPlace, hasRoomBesideFiles, keepFiles, receiveFiles } from './snapshot-of-files.ts';
 import { EngineSnapshotSource } from './snapshot-source.ts';
 import { checkApplied, planStart } from './start-plan.ts';
-import { type StagedState, StateFolders, stateFoldersAmong } from './state-folders.ts';
+import { type StagedState, StateDirectories, stateDirectoriesAmong } from './state-directories.ts';
 import { type RowPages, rowsOfSnapshotFile } from './state-rows.ts';
 import type {
-  DataFolder,
+  DataDirectory,
   EngineFiles,
   FoundingRecord,
   Identity,
@@ -55,11 +61,11 @@ export type StateOrigin =
       readonly tail: readonly Entry[];
     };
 
-export type DataFolderOptions = {
+export type DataDirectoryOptions = {
   readonly disk: Disk;
-  readonly folder: string;
+  readonly directory: string;
   /** Opens the engine in this folder, which exists; an empty one gets a new engine. */
-  readonly openEngine: (folder: string) => Promise<Engine>;
+  readonly openEngine: (directory: string) => Promise<Engine>;
   /** Without it snapshots consist of rows. */
   readonly engineFiles?: EngineFiles;
   /** Turns the engine's rows, of which a new cluster has none, into the state that a cluster begins with. */
@@ -76,27 +82,27 @@ export type DataFolderOptions = {
 const DEFAULT_SEGMENT_BYTES = 16 * 1024 * 1024;
 
 /**
- * Opens the folder, and makes it when it is absent. The caller holds the folder's lock (folder-lock.ts).
+ * Opens the folder, and makes it when it is absent. The caller holds the folder's lock (directory-lock.ts).
  *
  * @throws DataDamaged
  * @throws NewerFormat
  */
-export async function openDataFolder(options: DataFolderOptions): Promise<DataFolder> {
-  const { disk, folder } = options;
-  await disk.makeFolder(folder);
-  const record = await readFolderRecord(disk, folder);
-  const names = await disk.list(folder);
-  const found = { stateFolders: stateFoldersAmong(names), hasLog: names.includes(LOG_FOLDER) };
+export async function openDataDirectory(options: DataDirectoryOptions): Promise<DataDirectory> {
+  const { disk, directory } = options;
+  await disk.makeDirectory(directory);
+  const record = await readDirectoryRecord(disk, directory);
+  const names = await disk.list(directory);
+  const found = { stateDirectories: stateDirectoriesAmong(names), hasLog: names.includes(LOG_DIRECTORY) };
   if (record === null) {
     const plan = planStart({ record, ...found, base: NOWHERE });
-    if (plan.kind === 'Refuse') throw new DataDamaged(join(folder, RECORD_NAME), 0, plan.what);
-    await syncParents(disk, folder);
+    if (plan.kind === 'Refuse') throw new DataDamaged(join(directory, RECORD_NAME), 0, plan.what);
+    await syncParents(disk, directory);
     return openRecorded(options, await drawRecord(options), found);
   }
   try {
     // A process that died before its sync may have left this record in the kernel's memory only. Were it lost later, its
     // predecessor would come back, and with it the order to restart a log that has acknowledged entries by then.
-    await disk.syncFolder(folder);
+    await disk.syncDirectory(directory);
     return await openRecorded(options, record, found);
   } catch (error) {
     if (error instanceof DataDamaged || error instanceof NewerFormat) error.identity = record.identity;
@@ -105,23 +111,23 @@ export async function openDataFolder(options: DataFolderOptions): Promise<DataFo
 }
 
 async function openRecorded(
-  options: DataFolderOptions,
-  record: FolderRecord,
-  found: { readonly stateFolders: readonly string[]; readonly hasLog: boolean },
-): Promise<DataFolder> {
-  const { disk, folder, maxLogSegmentBytes = DEFAULT_SEGMENT_BYTES, maxLogArchiveBytes } = options;
+  options: DataDirectoryOptions,
+  record: DirectoryRecord,
+  found: { readonly stateDirectories: readonly string[]; readonly hasLog: boolean },
+): Promise<DataDirectory> {
+  const { disk, directory, maxLogSegmentBytes = DEFAULT_SEGMENT_BYTES, maxLogArchiveBytes } = options;
   const opened = await openLog({
     disk,
-    folder: join(folder, LOG_FOLDER),
+    directory: join(directory, LOG_DIRECTORY),
     incarnation: record.identity.incarnation,
     maxSegmentBytes: maxLogSegmentBytes,
     maxArchiveBytes: maxLogArchiveBytes,
     beganAfter: record.current?.position.index ?? 0,
   });
-  const open = new OpenDataFolder(options, record, opened, found.stateFolders);
+  const open = new OpenDataDirectory(options, record, opened, found.stateDirectories);
   try {
     const plan = planStart({ record, ...found, base: opened.restored.base });
-    if (plan.kind === 'Refuse') throw new DataDamaged(join(folder, RECORD_NAME), 0, plan.what);
+    if (plan.kind === 'Refuse') throw new DataDamaged(join(directory, RECORD_NAME), 0, plan.what);
     if (plan.kind !== 'DrawIncarnation') await open.start(plan.kind === 'RestartLog', plan.remove);
     return open;
   } catch (error) {
@@ -130,14 +136,14 @@ async function openRecorded(
   }
 }
 
-const LOG_FOLDER = 'log';
+const LOG_DIRECTORY = 'log';
 const NOWHERE: LogPosition = { index: 0, term: 0 };
 const FOUNDING_POSITION: LogPosition = { index: 1, term: 1 };
 
 /** A new folder's own name, and its parents', must last as long as what is promised in it. */
-async function syncParents(disk: Disk, folder: string): Promise<void> {
-  for (let parent = dirname(folder); ; parent = dirname(parent)) {
-    await disk.syncFolder(parent).catch((error: NodeJS.ErrnoException) => {
+async function syncParents(disk: Disk, directory: string): Promise<void> {
+  for (let parent = dirname(directory); ; parent = dirname(parent)) {
+    await disk.syncDirectory(parent).catch((error: NodeJS.ErrnoException) => {
       // A parent that we may not open or write to was not made by us: its name is durable already.
       if (!['EACCES', 'EPERM', 'EROFS'].includes(error.code ?? '')) throw error;
     });
@@ -145,23 +151,23 @@ async function syncParents(disk: Disk, folder: string): Promise<void> {
   }
 }
 
-async function drawRecord({ disk, folder, drawIncarnation }: DataFolderOptions): Promise<FolderRecord> {
+async function drawRecord({ disk, directory, drawIncarnation }: DataDirectoryOptions): Promise<DirectoryRecord> {
   const incarnation = drawIncarnation();
   if (!/^[0-9a-f]{32}$/.test(incarnation))
     throw new Error(`an incarnation is 32 hexadecimal digits, not ${incarnation}`);
-  const identity: Identity = { format: FOLDER_FORMAT, incarnation, grant: { kind: 'None' }, isRemoved: false };
+  const identity: Identity = { format: DIRECTORY_FORMAT, incarnation, grant: { kind: 'None' }, isRemoved: false };
   const record = { identity, current: null };
-  await writeFolderRecord(disk, folder, record);
+  await writeDirectoryRecord(disk, directory, record);
   return record;
 }
 
-class OpenDataFolder implements DataFolder {
-  readonly #options: DataFolderOptions;
+class OpenDataDirectory implements DataDirectory {
+  readonly #options: DataDirectoryOptions;
   readonly #segments: SegmentLog;
-  readonly #states: StateFolders;
+  readonly #states: StateDirectories;
   readonly #filesPlace: FilesPlace | null;
   readonly log: RaftLog;
-  #record: FolderRecord;
+  #record: DirectoryRecord;
   #restored: RestoredLog | null;
   #engine: Engine | null = null;
   #staged: StagedSnapshot | null = null;
@@ -169,12 +175,17 @@ class OpenDataFolder implements DataFolder {
   /** Changes the record one step after the other, whoever asks for that. */
   readonly #changes = new Exclusive();
 
-  constructor(options: DataFolderOptions, record: FolderRecord, opened: OpenedLog, stateFolders: readonly string[]) {
+  constructor(
+    options: DataDirectoryOptions,
+    record: DirectoryRecord,
+    opened: OpenedLog,
+    stateDirectories: readonly string[],
+  ) {
     this.#options = options;
     this.#record = record;
     this.#segments = opened.log;
     this.#restored = opened.restored;
-    this.#states = new StateFolders(options.disk, options.folder, options.openEngine, stateFolders);
+    this.#states = new StateDirectories(options.disk, options.directory, options.openEngine, stateDirectories);
     const { disk, engineFiles } = options;
     this.#filesPlace = engineFiles === undefined ? null : { disk, states: this.#states, engineFiles };
     this.log = this.#letGoOfRestored(opened.log);
@@ -317,7 +328,7 @@ class OpenDataFolder implements DataFolder {
   }
 
   freeBytes(): Promise<number> {
-    return this.#options.disk.freeBytes(this.#options.folder);
+    return this.#options.disk.freeBytes(this.#options.directory);
   }
 
   close(): Promise<void> {
@@ -366,11 +377,11 @@ class OpenDataFolder implements DataFolder {
     hardState: HardState,
   ): Promise<void> {
     const { index, term } = applied;
-    const old = { engine: this.#engine, folder: this.#record.current?.folder };
+    const old = { engine: this.#engine, directory: this.#record.current?.folder };
     await this.#write({
       identity: { ...this.identity, grant },
       current: {
-        folder: staged.stateFolder,
+        folder: staged.stateDirectory,
         position: { index, term },
         // The core may not have reported all of this yet: the state holds what was committed, in terms that have begun.
         hardState: { ...hardState, term: Math.max(hardState.term, term), commit: Math.max(hardState.commit, index) },
@@ -381,7 +392,7 @@ class OpenDataFolder implements DataFolder {
     await this.#restartLog(applied);
     await this.#noteLogRestarted();
     await old.engine?.close();
-    if (old.folder !== undefined) await this.#states.remove([old.folder]);
+    if (old.directory !== undefined) await this.#states.remove([old.directory]);
   }
 
   async #restartLog({ membership }: StateDescription): Promise<void> {
@@ -406,8 +417,8 @@ class OpenDataFolder implements DataFolder {
     }
   }
 
-  async #write(record: FolderRecord): Promise<void> {
-    await writeFolderRecord(this.#options.disk, this.#options.folder, record);
+  async #write(record: DirectoryRecord): Promise<void> {
+    await writeDirectoryRecord(this.#options.disk, this.#options.directory, record);
     this.#record = record;
   }
 

@@ -3,12 +3,12 @@ import { mkdirSync, mkdtempSync, readdirSync, rmSync, statSync, writeFileSync } 
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
-import { makeWhole } from './whole-folder.ts';
+import { makeWhole } from './whole-directory.ts';
 
 test('a release that is broken off leaves nothing, and one that is not is there whole', async (t) => {
-  const folder = mkdtempSync(path.join(os.tmpdir(), 'quorate-whole-'));
-  t.after(() => rmSync(folder, { recursive: true }));
-  const target = path.join(folder, 'deep/release');
+  const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-whole-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const target = path.join(directory, 'deep/release');
   const brokenOff = makeWhole(target, async (unfinished) => {
     writeFileSync(path.join(unfinished, 'a'), '');
     assert.deepEqual(readdirSync(path.dirname(target)), [path.basename(unfinished)]);

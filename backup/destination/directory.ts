@@ -16,7 +16,7 @@ const UNSUPPORTED = ['ENOTSUP', 'EPERM', 'ENOSYS'] as const;
 /** What is being written changes more often than this. */
 const LEFT_BEHIND_MS = 3_600_000;
 
-export class FolderDestination implements Destination {
+export class DirectoryDestination implements Destination {
   readonly #root: string;
   /** When what others have left behind was last looked for, by folder: that of a log has very many names. */
   readonly #tidiedAtMs = new Map<string, number>();
@@ -30,8 +30,8 @@ export class FolderDestination implements Destination {
     this.#root = resolve(path);
   }
 
-  async list(folder: string): Promise<readonly string[]> {
-    const path = join(this.#root, folder);
+  async list(directory: string): Promise<readonly string[]> {
+    const path = join(this.#root, directory);
     const entries = await readdir(path, { withFileTypes: true }).catch((error: unknown) => {
       if (isMissing(error)) return null;
       if (!isError(error, 'ENOTDIR')) throw error;
@@ -50,14 +50,14 @@ export class FolderDestination implements Destination {
 
   async create(name: string, content: AsyncIterable<Uint8Array>): Promise<void> {
     const path = join(this.#root, name);
-    const folder = dirname(path);
-    if (!existsSync(folder)) {
-      this.#refuseIfGone(folder);
-      await makeFolder(folder);
+    const directory = dirname(path);
+    if (!existsSync(directory)) {
+      this.#refuseIfGone(directory);
+      await makeDirectory(directory);
     }
-    this.#found.add(folder);
-    await this.#tidy(folder);
-    const unfinished = join(folder, `${UNFINISHED}${randomBytes(8).toString('hex')}`);
+    this.#found.add(directory);
+    await this.#tidy(directory);
+    const unfinished = join(directory, `${UNFINISHED}${randomBytes(8).toString('hex')}`);
     try {
       await writeDurably(unfinished, content);
       await giveName(unfinished, path);
@@ -66,7 +66,7 @@ export class FolderDestination implements Destination {
     } finally {
       await rm(unfinished, { force: true });
     }
-    await syncFolder(folder);
+    await syncDirectory(directory);
   }
 
   async *read(name: string): AsyncIterable<Uint8Array> {
@@ -82,31 +82,31 @@ export class FolderDestination implements Destination {
     await rm(join(this.#root, name), { force: true });
   }
 
-  /** @param folder one that is missing */
-  #refuseIfGone(folder: string): void {
-    if (!this.#found.has(folder)) return;
-    throw new BackupError(`${folder} was there and is gone: bring it back, or mount its volume again`);
+  /** @param directory one that is missing */
+  #refuseIfGone(directory: string): void {
+    if (!this.#found.has(directory)) return;
+    throw new BackupError(`${directory} was there and is gone: bring it back, or mount its volume again`);
   }
 
-  async #tidy(folder: string): Promise<void> {
+  async #tidy(directory: string): Promise<void> {
     const nowMs = performance.now();
-    if (nowMs - (this.#tidiedAtMs.get(folder) ?? Number.NEGATIVE_INFINITY) < LEFT_BEHIND_MS) return;
-    this.#tidiedAtMs.set(folder, nowMs);
-    await removeLeftBehind(folder);
+    if (nowMs - (this.#tidiedAtMs.get(directory) ?? Number.NEGATIVE_INFINITY) < LEFT_BEHIND_MS) return;
+    this.#tidiedAtMs.set(directory, nowMs);
+    await removeLeftBehind(directory);
   }
 }
 
 /** Makes a folder and those above it, each durable in the one that holds it. */
-async function makeFolder(folder: string): Promise<void> {
-  const first = await mkdir(folder, { recursive: true, mode: 0o700 });
+async function makeDirectory(directory: string): Promise<void> {
+  const first = await mkdir(directory, { recursive: true, mode: 0o700 });
   if (first === undefined) return;
-  for (let made = folder; made.length >= first.length; made = dirname(made)) await syncFolder(dirname(made));
+  for (let made = directory; made.length >= first.length; made = dirname(made)) await syncDirectory(dirname(made));
 }
 
-async function removeLeftBehind(folder: string): Promise<void> {
-  for (const name of await readdir(folder)) {
+async function removeLeftBehind(directory: string): Promise<void> {
+  for (const name of await readdir(directory)) {
     if (!name.startsWith(UNFINISHED)) continue;
-    const path = join(folder, name);
+    const path = join(directory, name);
     // Another process may finish or remove it in this moment.
     const found = await stat(path).catch(() => null);
     if (found !== null && Date.now() - found.mtimeMs > LEFT_BEHIND_MS) await rm(path, { force: true });
@@ -146,8 +146,8 @@ async function isSameFile(one: string, other: string): Promise<boolean> {
   return a!.dev === b!.dev && a!.ino === b!.ino;
 }
 
-async function syncFolder(folder: string): Promise<void> {
-  await systemDisk.syncFolder(folder).catch((error: unknown) => {
+async function syncDirectory(directory: string): Promise<void> {
+  await systemDisk.syncDirectory(directory).catch((error: unknown) => {
     // What does not know this keeps its names on a server.
     if (!isError(error, ...UNSUPPORTED, 'EINVAL')) throw error;
   });

@@ -8,12 +8,12 @@ import type { Disk } from './disk.ts';
 import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from './record-file.ts';
 import type { Identity, LogPosition } from './types.ts';
 
-export const FOLDER_FORMAT = 1;
+export const DIRECTORY_FORMAT = 1;
 export const RECORD_NAME = 'identity';
 
 /** The applied state, and what the log went on with after it. */
 export type CurrentState = {
-  /** Name of the engine's folder. */
+  /** Name of the engine's directory. The field name is part of the on-disk format. */
   readonly folder: string;
   /** Position that the state stood for when it was put in place; entries have been applied to it since. */
   readonly position: LogPosition;
@@ -24,10 +24,10 @@ export type CurrentState = {
 };
 
 /** All that the record says. `current` is null until the member has founded, joined with a snapshot, or recovered. */
-export type FolderRecord = { readonly identity: Identity; readonly current: CurrentState | null };
+export type DirectoryRecord = { readonly identity: Identity; readonly current: CurrentState | null };
 
-export function encodeFolderRecord(record: FolderRecord): Buffer {
-  return encodeRecord(record, FOLDER_FORMAT);
+export function encodeDirectoryRecord(record: DirectoryRecord): Buffer {
+  return encodeRecord(record, DIRECTORY_FORMAT);
 }
 
 /**
@@ -36,12 +36,12 @@ export function encodeFolderRecord(record: FolderRecord): Buffer {
  * @throws DataDamaged
  * @throws NewerFormat
  */
-export async function readFolderRecord(disk: Disk, folder: string): Promise<FolderRecord | null> {
-  const path = join(folder, RECORD_NAME);
+export async function readDirectoryRecord(disk: Disk, directory: string): Promise<DirectoryRecord | null> {
+  const path = join(directory, RECORD_NAME);
   const bytes = await readWholeFile(disk, path);
-  return bytes === null ? null : (decodeRecord(path, bytes, FOLDER_FORMAT) as FolderRecord);
+  return bytes === null ? null : (decodeRecord(path, bytes, DIRECTORY_FORMAT) as DirectoryRecord);
 }
 
-export function writeFolderRecord(disk: Disk, folder: string, record: FolderRecord): Promise<void> {
-  return writeRecordFile(disk, folder, RECORD_NAME, encodeFolderRecord(record));
+export function writeDirectoryRecord(disk: Disk, directory: string, record: DirectoryRecord): Promise<void> {
+  return writeRecordFile(disk, directory, RECORD_NAME, encodeDirectoryRecord(record));
 }

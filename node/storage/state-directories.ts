@@ -5,29 +5,34 @@ import type { Disk } from './disk.ts';
 
 export type StagedState = {
   readonly engine: Engine;
-  readonly stateFolder: string;
+  readonly stateDirectory: string;
   /** Closes the engine and removes its folder. */
   drop(): Promise<void>;
 };
 
 const NAME = /^state-(\d+)$/;
 
-export class StateFolders {
+export class StateDirectories {
   readonly #disk: Disk;
-  readonly #folder: string;
+  readonly #directory: string;
   readonly #openEngine: (path: string) => Promise<Engine>;
   #lastNumber: number;
 
   /** @param present names of the state folders that exist: a number is never used again while a folder has it */
-  constructor(disk: Disk, folder: string, openEngine: (path: string) => Promise<Engine>, present: readonly string[]) {
+  constructor(
+    disk: Disk,
+    directory: string,
+    openEngine: (path: string) => Promise<Engine>,
+    present: readonly string[],
+  ) {
     this.#disk = disk;
-    this.#folder = folder;
+    this.#directory = directory;
     this.#openEngine = openEngine;
     this.#lastNumber = Math.max(0, ...present.map((name) => Number(NAME.exec(name)?.[1])));
   }
 
   pathOf(name: string): string {
-    return join(this.#folder, name);
+    return join(this.#directory, name);
   }
 
   open(name: string): Promise<Engine> {
@@ -36,10 +41,10 @@ export class StateFolders {
 
   /** Makes an empty folder with a new name, and tells that. */
   async make(): Promise<string> {
-    const stateFolder = `state-${++this.#lastNumber}`;
-    await this.#disk.makeFolder(this.pathOf(stateFolder));
-    await this.#disk.syncFolder(this.#folder);
-    return stateFolder;
+    const stateDirectory = `state-${++this.#lastNumber}`;
+    await this.#disk.makeDirectory(this.pathOf(stateDirectory));
+    await this.#disk.syncDirectory(this.#directory);
+    return stateDirectory;
   }
 
   /** Makes an empty state in a folder with a new name. */
@@ -48,22 +53,22 @@ export class StateFolders {
   }
 
   /** Opens the state in a folder that `make` has made. */
-  async stageIn(stateFolder: string): Promise<StagedState> {
-    const engine = await this.open(stateFolder);
+  async stageIn(stateDirectory: string): Promise<StagedState> {
+    const engine = await this.open(stateDirectory);
     const drop = async (): Promise<void> => {
       await engine.close();
-      await this.remove([stateFolder]);
+      await this.remove([stateDirectory]);
     };
-    return { engine, stateFolder, drop };
+    return { engine, stateDirectory, drop };
   }
 
   async remove(names: readonly string[]): Promise<void> {
-    for (const name of names) await this.#disk.removeFolder(this.pathOf(name));
-    if (names.length > 0) await this.#disk.syncFolder(this.#folder);
+    for (const name of names) await this.#disk.removeDirectory(this.pathOf(name));
+    if (names.length > 0) await this.#disk.syncDirectory(this.#directory);
   }
 }
 
 /** Picks the state folders from the names in a data folder. */
-export function stateFoldersAmong(names: readonly string[]): string[] {
+export function stateDirectoriesAmong(names: readonly string[]): string[] {
   return names.filter((name) => NAME.test(name));
 }

@@ -3,14 +3,14 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import type { Engine, EngineReader } from '../store/engine.ts';
 import type { Membership } from '../store/types.ts';
-import { type DataFolderOptions, openDataFolder, type StateOrigin } from './data-folder.ts';
+import { type DataDirectoryOptions, openDataDirectory, type StateOrigin } from './data-directory.ts';
 import type { Disk } from './disk.ts';
 import { DataDamaged, GrantConflict, SnapshotDamaged } from './errors.ts';
 import type { StateDescription } from './incoming-snapshot.ts';
 import { FaultyDisk, type Survival, seededRandom } from './testing/faulty-disk.ts';
 import { openRecordEngine, recordEngineFiles } from './testing/record-engine.ts';
 import type {
-  DataFolder,
+  DataDirectory,
   FoundingRecord,
   Identity,
   JoinRecord,
@@ -19,7 +19,7 @@ import type {
   SnapshotToSend,
 } from './types.ts';
 
-const FOLDER = '/data/member';
+const DIRECTORY = '/data/member';
 const INCARNATION = '0123456789abcdef0123456789abcdef';
 const CLUSTER = '00000000000000aa';
 const SURVIVALS: readonly Survival[] = ['None', 'All', 'Prefix', 'Some'];
@@ -55,11 +55,11 @@ async function initializeState(engine: Engine, origin: StateOrigin): Promise<voi
   return writeState(engine, index, term, index);
 }
 
-function optionsOn(disk: Disk): DataFolderOptions {
+function optionsOn(disk: Disk): DataDirectoryOptions {
   return {
     disk,
-    folder: FOLDER,
-    openEngine: (folder) => openRecordEngine(disk, folder),
+    directory: DIRECTORY,
+    openEngine: (directory) => openRecordEngine(disk, directory),
     engineFiles: recordEngineFiles(disk),
     initializeState,
     describeState,
@@ -69,8 +69,8 @@ function optionsOn(disk: Disk): DataFolderOptions {
   };
 }
 
-function open(disk: FaultyDisk): Promise<DataFolder> {
-  return openDataFolder(optionsOn(disk.boot().disk));
+function open(disk: FaultyDisk): Promise<DataDirectory> {
+  return openDataDirectory(optionsOn(disk.boot().disk));
 }
 
 function headerAt(index: number, term: number, clusterId = CLUSTER): SnapshotHeader {
@@ -80,19 +80,19 @@ function headerAt(index: number, term: number, clusterId = CLUSTER): SnapshotHea
 /** A snapshot as some leader has it: of files at an odd index, and of rows at an even one. */
 async function leaderSnapshot(index: number, term: number): Promise<SnapshotToSend> {
   const { disk } = new FaultyDisk(Math.random).boot();
-  const folder = await openDataFolder(optionsOn(disk));
-  await folder.acceptFounding(FOUNDING, 1);
-  await writeState(folder.engine!, index, term, index);
-  if (index % 2 === 1) return (await folder.openSnapshotOfFiles(async () => headerAt(index, term)))!;
-  return folder.openSnapshot(folder.engine!.snapshot(), headerAt(index, term));
+  const directory = await openDataDirectory(optionsOn(disk));
+  await directory.acceptFounding(FOUNDING, 1);
+  await writeState(directory.engine!, index, term, index);
+  if (index % 2 === 1) return (await directory.openSnapshotOfFiles(async () => headerAt(index, term)))!;
+  return directory.openSnapshot(directory.engine!.snapshot(), headerAt(index, term));
 }
 
-async function receive(folder: DataFolder, source: SnapshotToSend): Promise<void> {
-  const incoming = await folder.startSnapshot(source.id, source.header);
+async function receive(directory: DataDirectory, source: SnapshotToSend): Promise<void> {
+  const incoming = await directory.startSnapshot(source.id, source.header);
   for await (const chunk of source.chunks(0)) await incoming.write(chunk);
   await incoming.finish();
   const { index, term } = source.header;
-  await folder.installSnapshot(incoming, { term, vote: 0, commit: index });
+  await directory.installSnapshot(incoming, { term, vote: 0, commit: index });
 }
 
 /** What the data folder holds, and a member must find again after a crash. */
@@ -103,7 +103,7 @@ type Model = {
   readonly applied: { readonly latest: number; readonly flushed: number } | null;
 };
 
-type Step = { readonly after: Model; readonly act: (folder: DataFolder) => Promise<void> };
+type Step = { readonly after: Model; readonly act: (directory: DataDirectory) => Promise<void> };
 
 const NEW: Model = {
   identity: { format: 1, incarnation: INCARNATION, grant: { kind: 'None' }, isRemoved: false },
@@ -135,10 +135,10 @@ function randomStep(model: Model, random: () => number): Step {
         identity: { ...identity, grant: { kind: 'Founder', record: FOUNDING, memberId: 1 } },
         ...restarted(1, 1, { term: 1, vote: 0, commit: 1 }),
       };
-      return { after, act: (folder) => folder.acceptFounding(FOUNDING, 1) };
+      return { after, act: (directory) => directory.acceptFounding(FOUNDING, 1) };
     }
     const after: Model = { ...model, identity: { ...identity, grant: { kind: 'Joiner', record: JOIN } } };
-    return { after, act: (folder) => folder.acceptJoin(JOIN) };
+    return { after, act: (directory) => directory.acceptJoin(JOIN) };
   }
   const kind = below(12);
   if (kind === 0 || applied === null) {
@@ -147,9 +147,9 @@ function randomStep(model: Model, random: () => number): Step {
     const source = leaderSnapshot(index, term);
     return {
       after: { identity, ...restarted(index, term, { term, vote: 0, commit: index }) },
-      act: async (folder) => {
+      act: async (directory) => {
         if (grant.kind === 'Survivor') return;
-        await receive(folder, await source);
+        await receive(directory, await source);
       },
       ...(grant.kind === 'Survivor' ? { after: model } : {}),
     };
@@ -166,21 +166,27 @@ function randomStep(model: Model, random: () => number): Step {
       identity: { ...identity, grant: { kind: 'Survivor', record, memberId: 1 } },
       ...restarted(applied.latest, termAt(log, applied.latest), { term, vote: 0, commit: applied.latest }),
     };
-    return { after, act: (folder) => folder.acceptRecovery(record, 1, []) };
+    return { after, act: (directory) => directory.acceptRecovery(record, 1, []) };
   }
   if (kind === 2 && below(8) === 0) {
-    return { after: { ...model, identity: { ...identity, isRemoved: true } }, act: (folder) => folder.markRemoved() };
+    return {
+      after: { ...model, identity: { ...identity, isRemoved: true } },
+      act: (directory) => directory.markRemoved(),
+    };
   }
   if (kind === 3 && applied.flushed > log.base.index) {
     const base = { index: applied.flushed, term: termAt(log, applied.flushed) };
     const hardState = { ...log.hardState, commit: Math.max(log.hardState.commit, base.index) };
     const entries = log.entries.filter(({ index }) => index > base.index);
-    return { after: { ...model, log: { ...log, base, hardState, entries } }, act: (folder) => folder.log.cut(base) };
+    return {
+      after: { ...model, log: { ...log, base, hardState, entries } },
+      act: (directory) => directory.log.cut(base),
+    };
   }
   if (kind === 4) {
     return {
       after: { ...model, applied: { ...applied, flushed: applied.latest } },
-      act: (folder) => folder.engine!.flush(),
+      act: (directory) => directory.engine!.flush(),
     };
   }
   if (kind < 8 && applied.latest < last) {
@@ -188,14 +194,14 @@ function randomStep(model: Model, random: () => number): Step {
     const { membership } = log.configuration!;
     return {
       after: { ...model, applied: { ...applied, latest } },
-      act: (folder) => writeState(folder.engine!, latest, termAt(log, latest), membership.configIndex),
+      act: (directory) => writeState(directory.engine!, latest, termAt(log, latest), membership.configIndex),
     };
   }
   const entries = [{ index: last + 1, term: log.hardState.term, kind: 0 as const, data: Buffer.alloc(below(100)) }];
   const hardState = { ...log.hardState, vote: below(3) };
   return {
     after: { ...model, log: { ...log, hardState, entries: [...log.entries, ...entries] } },
-    act: (folder) => folder.log.append({ hardState, entries, configuration: null }),
+    act: (directory) => directory.log.append({ hardState, entries, configuration: null }),
   };
 }
 
@@ -204,9 +210,9 @@ function termAt({ base, entries }: RestoredLog, index: number): number {
 }
 
 /** Checks that the folder is in one of the allowed states, and returns which it is. */
-async function foundModel(folder: DataFolder, allowed: readonly Model[], hint: string): Promise<Model> {
-  const state = folder.engine === null ? null : await describeState(folder.engine);
-  const text = folder.engine === null ? null : await folder.engine.get(Buffer.from('x'));
+async function foundModel(directory: DataDirectory, allowed: readonly Model[], hint: string): Promise<Model> {
+  const state = directory.engine === null ? null : await describeState(directory.engine);
+  const text = directory.engine === null ? null : await directory.engine.get(Buffer.from('x'));
   assert.equal(text?.toString(), state === null ? undefined : `state at ${state.index}`, hint);
   for (const model of allowed) {
     const isAppliedRight =
@@ -216,7 +222,7 @@ async function foundModel(folder: DataFolder, allowed: readonly Model[], hint: s
     if (!isAppliedRight) continue;
     try {
       assert.deepEqual(
-        { identity: folder.identity, log: folder.restored },
+        { identity: directory.identity, log: directory.restored },
         { identity: model.identity, log: model.log },
       );
     } catch {
@@ -224,7 +230,7 @@ async function foundModel(folder: DataFolder, allowed: readonly Model[], hint: s
     }
     return { ...model, applied: state && { latest: state.index, flushed: state.index } };
   }
-  const { identity, restored } = folder;
+  const { identity, restored } = directory;
   assert.deepEqual({ identity, log: restored, applied: state?.index ?? null }, allowed.at(-1), hint);
   throw new Error('unreachable');
 }
@@ -238,13 +244,13 @@ test('after a loss of power at any operation a member is what it was, or what it
       const hint = `run ${run}, life ${life}`;
       const { disk: mounted, died } = disk.boot(Math.floor(random() * 250));
       const live = async (): Promise<void> => {
-        const folder = await openDataFolder(optionsOn(mounted));
-        let now = await foundModel(folder, allowed, hint);
+        const directory = await openDataDirectory(optionsOn(mounted));
+        let now = await foundModel(directory, allowed, hint);
         allowed = [now];
         for (let count = 0; count < 40; count++) {
           const step = randomStep(now, random);
           allowed = [now, step.after];
-          await step.act(folder);
+          await step.act(directory);
           now = step.after;
           allowed = [now];
         }
@@ -252,9 +258,9 @@ test('after a loss of power at any operation a member is what it was, or what it
       await Promise.race([live(), died]);
       disk.losePower(SURVIVALS[Math.floor(random() * SURVIVALS.length)]!);
     }
-    const folder = await open(disk);
-    await foundModel(folder, allowed, `run ${run}`);
-    await folder.close();
+    const directory = await open(disk);
+    await foundModel(directory, allowed, `run ${run}`);
+    await directory.close();
     const states = disk
       .files()
       .filter((path) => /state-\d+\//.test(path))
@@ -268,11 +274,11 @@ test('what a process did before it died counts only once it is durable: a later 
   for (let operations = 1; operations <= 60; operations++) {
     const disk = new FaultyDisk(seededRandom(operations));
     const { disk: mounted, died } = disk.boot(operations);
-    const begin = async (): Promise<void> => (await openDataFolder(optionsOn(mounted))).acceptFounding(FOUNDING, 1);
+    const begin = async (): Promise<void> => (await openDataDirectory(optionsOn(mounted))).acceptFounding(FOUNDING, 1);
     await Promise.race([begin(), died]);
-    const folder = await open(disk);
-    await folder.acceptFounding(FOUNDING, 1);
-    await folder.log.append({ hardState: null, configuration: null, entries: [entry] });
+    const directory = await open(disk);
+    await directory.acceptFounding(FOUNDING, 1);
+    await directory.log.append({ hardState: null, configuration: null, entries: [entry] });
     disk.losePower('None');
     const again = await open(disk);
     assert.deepEqual(again.restored.entries, [entry], `died after ${operations} operations`);
@@ -284,64 +290,67 @@ test('an incarnation is drawn once', async () => {
   const disk = new FaultyDisk(Math.random);
   await (await open(disk)).close();
   const options = { ...optionsOn(disk.boot().disk), drawIncarnation: () => assert.fail('drawn again') };
-  const folder = await openDataFolder(options);
-  assert.equal(folder.identity.incarnation, INCARNATION);
-  await folder.close();
+  const directory = await openDataDirectory(options);
+  assert.equal(directory.identity.incarnation, INCARNATION);
+  await directory.close();
 });
 
 test('each grant is taken once, again when equal, and excludes the others', async () => {
-  const folder = await open(new FaultyDisk(Math.random));
-  await assert.rejects(folder.acceptRecovery({ clusterId: CLUSTER, nonce: 'n' }, 1, []), GrantConflict);
-  await assert.rejects(folder.acceptFounding(FOUNDING, 2), /not among the founders/);
+  const directory = await open(new FaultyDisk(Math.random));
+  await assert.rejects(directory.acceptRecovery({ clusterId: CLUSTER, nonce: 'n' }, 1, []), GrantConflict);
+  await assert.rejects(directory.acceptFounding(FOUNDING, 2), /not among the founders/);
   const foreign = { ...FOUNDING, founders: [{ ...FOUNDING.founders[0]!, incarnation: 'f'.repeat(32) }] };
-  await assert.rejects(folder.acceptFounding(foreign, 1), /has incarnation f+/);
-  await Promise.all([folder.acceptFounding(FOUNDING, 1), folder.acceptFounding(structuredClone(FOUNDING), 1)]);
-  await assert.rejects(folder.acceptFounding({ ...FOUNDING, clusterId: '00000000000000bb' }, 1), GrantConflict);
-  await assert.rejects(folder.acceptJoin(JOIN), GrantConflict);
-  await assert.rejects(folder.acceptRecovery({ clusterId: CLUSTER, nonce: 'n' }, 1, []), /needs a new id/);
+  await assert.rejects(directory.acceptFounding(foreign, 1), /has incarnation f+/);
+  await Promise.all([directory.acceptFounding(FOUNDING, 1), directory.acceptFounding(structuredClone(FOUNDING), 1)]);
+  await assert.rejects(directory.acceptFounding({ ...FOUNDING, clusterId: '00000000000000bb' }, 1), GrantConflict);
+  await assert.rejects(directory.acceptJoin(JOIN), GrantConflict);
+  await assert.rejects(directory.acceptRecovery({ clusterId: CLUSTER, nonce: 'n' }, 1, []), /needs a new id/);
   const recovery = { clusterId: '00000000000000cc', nonce: 'n' };
-  await folder.acceptRecovery(recovery, 1, []);
-  const { engine } = folder;
-  await folder.acceptRecovery({ ...recovery }, 1, []);
-  assert.equal(folder.engine, engine);
+  await directory.acceptRecovery(recovery, 1, []);
+  const { engine } = directory;
+  await directory.acceptRecovery({ ...recovery }, 1, []);
+  assert.equal(directory.engine, engine);
   await assert.rejects(
-    folder.acceptRecovery({ clusterId: '00000000000000dd', nonce: 'n' }, 1, []),
+    directory.acceptRecovery({ clusterId: '00000000000000dd', nonce: 'n' }, 1, []),
     /nonce n has recovered/,
   );
-  await folder.acceptRecovery({ clusterId: '00000000000000dd', nonce: 'another' }, 1, []);
-  await folder.markRemoved();
-  await assert.rejects(folder.acceptRecovery({ clusterId: '00000000000000ee', nonce: 'last' }, 1, []), /was removed/);
-  await folder.close();
+  await directory.acceptRecovery({ clusterId: '00000000000000dd', nonce: 'another' }, 1, []);
+  await directory.markRemoved();
+  await assert.rejects(
+    directory.acceptRecovery({ clusterId: '00000000000000ee', nonce: 'last' }, 1, []),
+    /was removed/,
+  );
+  await directory.close();
 });
 
 test('a later leave to join may name other peers', async () => {
   const disk = new FaultyDisk(Math.random);
-  const folder = await open(disk);
-  await folder.acceptJoin(JOIN);
+  const directory = await open(disk);
+  await directory.acceptJoin(JOIN);
   const later = { ...JOIN, peers: [{ id: 2, peerAddress: 'b:1', incarnation: 'f'.repeat(32) }] };
-  await folder.acceptJoin(later);
-  await assert.rejects(folder.acceptJoin({ ...later, memberId: 5 }), GrantConflict);
-  await folder.close();
+  await directory.acceptJoin(later);
+  await assert.rejects(directory.acceptJoin({ ...later, memberId: 5 }), GrantConflict);
+  await directory.close();
   assert.deepEqual((await open(disk)).identity.grant, { kind: 'Joiner', record: later });
 });
 
 test('a broken transfer goes on where it was, and is forgotten by a restart', async () => {
   const disk = new FaultyDisk(Math.random);
-  const folder = await open(disk);
-  await folder.acceptJoin(JOIN);
+  const directory = await open(disk);
+  await directory.acceptJoin(JOIN);
   const source = await leaderSnapshot(50, 2);
-  const incoming = await folder.startSnapshot(source.id, source.header);
+  const incoming = await directory.startSnapshot(source.id, source.header);
   for await (const chunk of source.chunks(0)) {
     await incoming.write(chunk);
     break;
   }
-  const resumed = folder.resumableSnapshot();
+  const resumed = directory.resumableSnapshot();
   assert.equal(resumed?.id, source.id);
   assert.equal(resumed.chunkCount, 1);
   for await (const chunk of source.chunks(resumed.chunkCount)) await resumed.write(chunk);
   await resumed.finish();
-  assert.equal(folder.resumableSnapshot(), null);
-  await folder.close();
+  assert.equal(directory.resumableSnapshot(), null);
+  await directory.close();
 
   const again = await open(disk);
   assert.equal(again.engine, null);
@@ -352,46 +361,49 @@ test('a broken transfer goes on where it was, and is forgotten by a restart', as
 });
 
 test('a snapshot that is damaged, of another cluster or not what it says is never installed', async () => {
-  const folder = await open(new FaultyDisk(Math.random));
-  await folder.acceptJoin(JOIN);
-  await assert.rejects(folder.startSnapshot('x', headerAt(50, 2, '00000000000000bb')), SnapshotDamaged);
+  const directory = await open(new FaultyDisk(Math.random));
+  await directory.acceptJoin(JOIN);
+  await assert.rejects(directory.startSnapshot('x', headerAt(50, 2, '00000000000000bb')), SnapshotDamaged);
   const source = await leaderSnapshot(50, 2);
   const chunks: Buffer[] = [];
   for await (const chunk of source.chunks(0)) chunks.push(chunk);
 
-  const damaged = await folder.startSnapshot(source.id, source.header);
+  const damaged = await directory.startSnapshot(source.id, source.header);
   await damaged.write(chunks[0]!);
   const flipped = Buffer.from(chunks[1]!);
   flipped[60]! ^= 1;
   await assert.rejects(damaged.write(flipped), SnapshotDamaged);
-  assert.equal(folder.resumableSnapshot(), null, 'it begins anew');
+  assert.equal(directory.resumableSnapshot(), null, 'it begins anew');
 
-  const short = await folder.startSnapshot(source.id, source.header);
+  const short = await directory.startSnapshot(source.id, source.header);
   await short.write(chunks[0]!);
   await assert.rejects(short.finish(), /ends after chunk 0/);
 
   const engine = await openRecordEngine(new FaultyDisk(Math.random).boot().disk, '/data');
   await writeState(engine, 49, 2, 49);
-  await assert.rejects(receive(folder, folder.openSnapshot(engine.snapshot(), headerAt(50, 2))), /its header says 50/);
-  assert.equal(folder.engine, null);
-  await folder.close();
+  await assert.rejects(
+    receive(directory, directory.openSnapshot(engine.snapshot(), headerAt(50, 2))),
+    /its header says 50/,
+  );
+  assert.equal(directory.engine, null);
+  await directory.close();
 });
 
 test('what no crash leaves is refused', async () => {
   const prepared = async (): Promise<FaultyDisk> => {
     const disk = new FaultyDisk(Math.random);
-    const folder = await open(disk);
-    await folder.acceptFounding(FOUNDING, 1);
+    const directory = await open(disk);
+    await directory.acceptFounding(FOUNDING, 1);
     for (let index = 2; index <= 30; index++) {
-      await folder.log.append({
+      await directory.log.append({
         hardState: null,
         configuration: null,
         entries: [{ index, term: 1, kind: 0, data: Buffer.alloc(50) }],
       });
     }
-    await writeState(folder.engine!, 20, 1, 1);
-    await folder.engine!.flush();
-    await folder.close();
+    await writeState(directory.engine!, 20, 1, 1);
+    await directory.engine!.flush();
+    await directory.close();
     return disk;
   };
   const refused = async (what: RegExp, damage: (disk: FaultyDisk) => void | Promise<void>): Promise<void> => {
@@ -409,18 +421,18 @@ test('what no crash leaves is refused', async () => {
     for (const path of disk.files()) if (pattern.test(path)) disk.forget(path);
   };
   const rewriteState = async (disk: FaultyDisk, index: number, term: number): Promise<void> => {
-    const engine = await openRecordEngine(disk.boot().disk, join(FOLDER, 'state-1'));
+    const engine = await openRecordEngine(disk.boot().disk, join(DIRECTORY, 'state-1'));
     await writeState(engine, index, term, 1);
     await engine.flush();
   };
   await refused(/identity is damaged.*it is missing/s, (disk) => forget(disk, /identity/));
   await refused(/segments are missing/, (disk) => forget(disk, /segment/));
-  await refused(/state-1 is missing/, async (disk) => disk.forget(join(FOLDER, 'state-1')));
+  await refused(/state-1 is missing/, async (disk) => disk.forget(join(DIRECTORY, 'state-1')));
   await refused(/the log ends at 30/, (disk) => rewriteState(disk, 31, 1));
   await refused(/began with 1/, (disk) => rewriteState(disk, 0, 1));
   await refused(/of term 2, the log has it with term 1/, (disk) => rewriteState(disk, 20, 2));
   await refused(/does not match its checksum/, (disk) => {
-    const path = join(FOLDER, 'identity');
+    const path = join(DIRECTORY, 'identity');
     const content = Buffer.from(disk.content(path));
     content[100]! ^= 1;
     disk.setContent(path, content);
@@ -429,15 +441,15 @@ test('what no crash leaves is refused', async () => {
 
 test('a state that is older than the log begins is refused', async () => {
   const disk = new FaultyDisk(Math.random);
-  const folder = await open(disk);
-  await folder.acceptFounding(FOUNDING, 1);
-  await folder.log.append({
+  const directory = await open(disk);
+  await directory.acceptFounding(FOUNDING, 1);
+  await directory.log.append({
     hardState: null,
     configuration: null,
     entries: [{ index: 2, term: 1, kind: 0, data: Buffer.alloc(0) }],
   });
-  await folder.log.cut({ index: 2, term: 1 });
-  await folder.close();
+  await directory.log.cut({ index: 2, term: 1 });
+  await directory.close();
   await assert.rejects(open(disk), /applied 1, but the log begins after 2/);
 });
 
@@ -449,11 +461,11 @@ test('a founder can begin with the rows of a backup', async () => {
   for await (const chunk of source.chunks(0)) chunks.push(chunk);
   const file = await mounted.open('/data/backup', 'create');
   await file.write(chunks, 0);
-  const folder = await openDataFolder(optionsOn(mounted));
-  await folder.acceptFounding({ ...FOUNDING, snapshotPath: '/data/backup' }, 1);
-  assert.deepEqual(folder.restored.base, { index: 1, term: 1 });
-  const row = await folder.engine!.get(Buffer.from('x'));
+  const directory = await openDataDirectory(optionsOn(mounted));
+  await directory.acceptFounding({ ...FOUNDING, snapshotPath: '/data/backup' }, 1);
+  assert.deepEqual(directory.restored.base, { index: 1, term: 1 });
+  const row = await directory.engine!.get(Buffer.from('x'));
   assert.equal(row?.toString(), 'state at 1', 'rows of the backup, then those of the founding');
-  await assert.rejects(folder.acceptFounding(FOUNDING, 1), GrantConflict);
-  await folder.close();
+  await assert.rejects(directory.acceptFounding(FOUNDING, 1), GrantConflict);
+  await directory.close();
 });

@@ -2,7 +2,7 @@
 
 import type { Entry, HardState } from '../../../node/raft/types.ts';
 import type {
-  DataFolder,
+  DataDirectory,
   Identity,
   IncomingSnapshot,
   LogBatch,
@@ -13,67 +13,67 @@ import type {
 import type { Engine } from '../../../node/store/engine.ts';
 import type { LogMirror, MirroredEntry, ReceivedState } from '../judges/log-mirror.ts';
 
-export type FolderWatcher = {
+export type DirectoryWatcher = {
   appending(entries: readonly MirroredEntry[]): void;
   recovering(record: RecoveryRecord, tail: readonly Entry[]): void;
 };
 
 /** @param received positions of snapshots by id, over all lives of the process: a transfer may be gone on with */
-export function observedFolder(
-  folder: DataFolder,
+export function observedDirectory(
+  directory: DataDirectory,
   mirror: LogMirror,
   received: Map<string, ReceivedState>,
-  watcher: FolderWatcher,
-): DataFolder {
+  watcher: DirectoryWatcher,
+): DataDirectory {
   const snapshots = new Map<IncomingSnapshot, ReceivedState>();
   const log: RaftLog = {
     append: async (batch: LogBatch) => {
       watcher.appending(mirror.appending(batch));
-      await folder.log.append(batch);
+      await directory.log.append(batch);
       mirror.done();
     },
     cut: async (base) => {
       mirror.cutting(base);
-      await folder.log.cut(base);
+      await directory.log.cut(base);
       mirror.done();
     },
-    read: (from, through) => folder.log.read(from, through),
-    giveUpArchive: (bytes) => folder.log.giveUpArchive(bytes),
+    read: (from, through) => directory.log.read(from, through),
+    giveUpArchive: (bytes) => directory.log.giveUpArchive(bytes),
     get sizeBytes() {
-      return folder.log.sizeBytes;
+      return directory.log.sizeBytes;
     },
     get archiveBytes() {
-      return folder.log.archiveBytes;
+      return directory.log.archiveBytes;
     },
-    close: () => folder.log.close(),
+    close: () => directory.log.close(),
   };
   return {
     get identity(): Identity {
-      return folder.identity;
+      return directory.identity;
     },
     get restored(): RestoredLog {
-      return folder.restored;
+      return directory.restored;
     },
     get engine(): Engine | null {
-      return folder.engine;
+      return directory.engine;
     },
     log,
-    acceptFounding: (record, memberId, file) => folder.acceptFounding(record, memberId, file),
-    acceptJoin: (record) => folder.acceptJoin(record),
+    acceptFounding: (record, memberId, file) => directory.acceptFounding(record, memberId, file),
+    acceptJoin: (record) => directory.acceptJoin(record),
     acceptRecovery: (record, memberId, tail) => {
       watcher.recovering(record, tail);
-      return folder.acceptRecovery(record, memberId, tail);
+      return directory.acceptRecovery(record, memberId, tail);
     },
-    markRemoved: () => folder.markRemoved(),
+    markRemoved: () => directory.markRemoved(),
     startSnapshot: async (id, header) => {
       const state = { base: { index: header.index, term: header.term }, membership: header.membership };
       received.set(id, state);
-      const snapshot = await folder.startSnapshot(id, header);
+      const snapshot = await directory.startSnapshot(id, header);
       snapshots.set(snapshot, state);
       return snapshot;
     },
     resumableSnapshot: () => {
-      const snapshot = folder.resumableSnapshot();
+      const snapshot = directory.resumableSnapshot();
       if (snapshot !== null) snapshots.set(snapshot, received.get(snapshot.id)!);
       return snapshot;
     },
@@ -81,13 +81,13 @@ export function observedFolder(
       const state = snapshots.get(snapshot);
       if (state === undefined) throw new Error('a snapshot is installed that was not received');
       mirror.installing(state, hardState);
-      const engine = await folder.installSnapshot(snapshot, hardState);
+      const engine = await directory.installSnapshot(snapshot, hardState);
       mirror.done();
       return engine;
     },
-    openSnapshot: (snapshot, header) => folder.openSnapshot(snapshot, header),
-    openSnapshotOfFiles: (headerOf) => folder.openSnapshotOfFiles(headerOf),
-    freeBytes: () => folder.freeBytes(),
-    close: () => folder.close(),
+    openSnapshot: (snapshot, header) => directory.openSnapshot(snapshot, header),
+    openSnapshotOfFiles: (headerOf) => directory.openSnapshotOfFiles(headerOf),
+    freeBytes: () => directory.freeBytes(),
+    close: () => directory.close(),
   };
 }

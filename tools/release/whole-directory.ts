@@ -4,14 +4,14 @@ import os from 'node:os';
 import path from 'node:path';
 
 /**
- * @param folder must be absent or empty
+ * @param directory must be absent or empty
  * @param fill is given the folder to fill, and another one for what it needs meanwhile
  */
 export async function makeWhole(
-  folder: string,
+  directory: string,
   fill: (unfinished: string, work: string) => Promise<void>,
 ): Promise<void> {
-  const target = path.resolve(folder);
+  const target = path.resolve(directory);
   mkdirSync(path.dirname(target), { recursive: true });
   // The unfinished folder lies beside the target: only within one file system is a folder renamed at once.
   const unfinished = mkdtempSync(`${target}.unfinished-`);
