@@ -41,3 +41,17 @@ test('work that can never be done is a failure, and told', async () => {
   assert.deepEqual(await once(child, 'exit'), [1, null]);
   assert.match(await said, /^program: it stopped before its work was done/);
 });
+
+test('a signal that the program handles does not replace its exit code during the exit', async () => {
+  const child = program(`
+    await new Promise((resolve) => {
+      const keepAlive = setInterval(() => {}, 1000);
+      process.on('SIGINT', () => resolve(clearInterval(keepAlive)));
+      console.log('ready');
+    });
+    process.exitCode = 3;`);
+  const exit = once(child, 'exit');
+  await once(child.stdout, 'data');
+  while (child.kill('SIGINT')) await new Promise(setImmediate);
+  assert.deepEqual(await exit, [3, null]);
+});
