@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../test/fast-check.ts';
 import { chainAfter, firstBefore, type Span } from './spans.ts';
 
 const chain = (text: string, index: number): string =>

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../test/fast-check.ts';
 import { keysWithPrefix } from '../store/key-range.ts';
 import { parseQuery } from './query.ts';
 import { isOpenEnd, keysOfQuery, keysParameters, oneKey } from './requested-keys.ts';

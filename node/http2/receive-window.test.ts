@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../test/fast-check.ts';
 import { ReceiveWindow } from './receive-window.ts';
 
 test('a peer that keeps to its window is never refused, and never stuck', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../test/fast-check.ts';
 import { committedIndex, hasQuorum, type Quorum, voteResult } from './quorum.ts';
 import type { MemberId } from './types.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../test/fast-check.ts';
 import { DataDamaged, NewerFormat } from './errors.ts';
 import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from './record-file.ts';
 import { FaultyDisk, type Survival, seededRandom } from './testing/faulty-disk.ts';

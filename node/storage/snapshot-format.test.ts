@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../test/fast-check.ts';
 import type { Row } from '../store/engine.ts';
 import { NEWEST_FORMAT } from '../store/formats.ts';
 import { NewerFormat, SnapshotDamaged } from './errors.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../test/fast-check.ts';
 import { includes, isEmpty } from './key-range.ts';
 import { KeyRanges } from './key-ranges.ts';
 import { keys } from './testing/arbitraries.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../test/fast-check.ts';
 import { StoreError } from './errors.ts';
 import { rangeOf } from './reads/range-of.ts';
 import { isIndexed } from './rows/indexed-events.ts';

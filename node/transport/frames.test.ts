@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../test/fast-check.ts';
 import type { EntryKind, Message } from '../raft/types.ts';
 import { FrameReader } from './frame-reader.ts';
 import { FRAME_HEADER_BYTES, FrameWriter } from './frame-writer.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../test/fast-check.ts';
 import { SnapshotRejected } from './snapshot-sender.ts';
 import { call, linkAll, startMember, type TestMember, type TestMemberSettings, until } from './testing/members.ts';
 import { startProxy } from './testing/proxy.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../test/fast-check.ts';
 import { TokenBucket } from './token-bucket.ts';
 
 test('a user that waits as told never exceeds rate and burst, and is not slowed below the rate', () => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import fc from 'fast-check';
+import fc from '../../test/fast-check.ts';
 import { LeaderElection, defaultLeaderElectionTimes as times } from './leader-election.ts';
 import { LeaseServer } from './testing/lease-server.ts';
 import { ManualClock } from './testing/manual-clock.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../test/fast-check.ts';
 import { isOlder } from './resource-version.ts';
 
 test('resource versions are in the order of their numbers, however long', () => {

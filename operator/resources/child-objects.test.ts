@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { stringify } from 'yaml';
+import fc from '../../test/fast-check.ts';
 import { labels, podHost } from '../api/names.ts';
 import type { Deployment, EndpointSlice, PodDisruptionBudget, Service, StatefulSet } from '../kube/kinds.ts';
 import type { KubeObject } from '../kube/types.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { parseConfig } from '../../node/config/parse-config.ts';
+import fc from '../../test/fast-check.ts';
 import { annotations, labels, memberContainer } from '../api/names.ts';
 import { snapshotPath } from '../api/restore.ts';
 import type { RaftClusterSpecInput } from '../api/spec.ts';

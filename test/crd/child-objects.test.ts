@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { alteredFields, childWrites } from '../../operator/act/children.ts';
 import { backupSpec } from '../../operator/api/backup.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
@@ -10,6 +9,7 @@ import { backupJob } from '../../operator/resources/backup-job.ts';
 import { childObjects } from '../../operator/resources/child-objects.ts';
 import { logArchiver } from '../../operator/resources/log-archiver.ts';
 import { anySpec, clusterOf, nothingLive, shape } from '../../operator/resources/testing/specs.ts';
+import fc from '../fast-check.ts';
 import { skip, useCrd } from './installed-crd.ts';
 
 const crd = useCrd();

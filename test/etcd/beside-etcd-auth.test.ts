@@ -1,8 +1,8 @@
 /** Compares users and roles with etcd's own: the same requests by the same callers, one by one, field by field. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import fc from 'fast-check';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
+import fc from '../fast-check.ts';
 import { authRequest } from './beside-etcd/auth-requests.ts';
 import { BothSides, seed, skipWithoutEtcd as skip } from './beside-etcd/both-sides.ts';
 import { comparable, hasEmptyRange, hasKey, keyRequest, leaseRequest } from './beside-etcd/requests.ts';

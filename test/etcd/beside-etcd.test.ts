@@ -1,8 +1,8 @@
 /** Compares our answers with etcd's own: the same requests in the same order, one by one, field by field. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import fc from 'fast-check';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
+import fc from '../fast-check.ts';
 import { BothSides, seed, skipWithoutEtcd as skip } from './beside-etcd/both-sides.ts';
 import { compactRequest, comparable, keyRequest, leaseRequest, watchRequest } from './beside-etcd/requests.ts';
 import { reset } from './beside-etcd/reset.ts';

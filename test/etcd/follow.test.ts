@@ -1,9 +1,9 @@
 /** Has a cluster follow an etcd, and take over from it while programs write, and compares the two field by field. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
 import { run, start } from '../cli/testing/program.ts';
+import fc from '../fast-check.ts';
 import { LocalCluster, until } from '../processes/local-cluster.ts';
 import { seed, skipWithoutEtcd as skip } from './beside-etcd/both-sides.ts';
 import { RealEtcd } from './beside-etcd/real-etcd.ts';

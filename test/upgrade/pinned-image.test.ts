@@ -6,11 +6,11 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import fc from 'fast-check';
 import type { Environment, Flags } from '../../node/config/parse-config.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
 import { anySpec, clusterOf, shape } from '../../operator/resources/testing/specs.ts';
 import { releases } from '../../tools/release/releases.ts';
+import fc from '../fast-check.ts';
 import { releasedTree, withoutHistory as skip } from './released-tree.ts';
 
 type ReleasedConfig = { parseConfig(flags: Flags, env: Environment, readFile: () => string): unknown };

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
-import fc from 'fast-check';
 import { raftClusterSpec } from '../../operator/api/spec.ts';
 import { templateHash } from '../../operator/resources/pod-template.ts';
 import { anySpec, clusterOf, shape } from '../../operator/resources/testing/specs.ts';
 import { releases } from '../../tools/release/releases.ts';
+import fc from '../fast-check.ts';
 import { releasedTree, withoutHistory as skip } from './released-tree.ts';
 
 for (const release of releases) {

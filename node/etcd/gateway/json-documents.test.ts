@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { parseDocuments } from './json-documents.ts';
 
 test('objects come apart however they are written one after the other', () => {

@@ -1,7 +1,7 @@
 /** Compares our own codecs with protobufjs and our .proto files, over random messages. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import type { KeyValue, RangeResult, TxnResult, WatchedEvent } from '../../store/types.ts';
 import type { Message } from '../testing/grpc-client.ts';
 import { encodeHeader, type Header, headerMessage, identityOf } from './header.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import type { Row } from '../../store/engine.ts';
 import { SPARSE_INDEX_FORMAT } from '../../store/rows/indexed-events.ts';
 import { attachmentKey, currentKey, historyKey, leaseKey, positionOfHistory } from '../../store/rows/row-keys.ts';

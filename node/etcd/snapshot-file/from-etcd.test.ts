@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { rowsOfSnapshotFile } from '../../storage/state-rows.ts';
 import { systemDisk } from '../../storage/system-disk.ts';
 import { REVISION_GAP, restoredRows } from '../../store/initial-state.ts';

@@ -3,7 +3,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { rowsOfSnapshotFile } from '../../storage/state-rows.ts';
 import { systemDisk } from '../../storage/system-disk.ts';
 import type { AuthChange } from '../../store/auth/state.ts';

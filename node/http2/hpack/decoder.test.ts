@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { HpackDecoder } from './decoder.ts';
 import { encodeHeaders } from './encode.ts';
 import { HpackError } from './hpack-error.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { HpackError } from './hpack-error.ts';
 import { decodeHuffman } from './huffman.ts';
 import { huffmanCodes } from './huffman-code.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { assertValidConfiguration, membersOf, votersOf } from '../configuration.ts';
 import { InvariantBroken } from '../invariant.ts';
 import type { Configuration } from '../types.ts';

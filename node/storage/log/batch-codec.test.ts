@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { type Batch, findFrameAfter, measureBatch, readBatch, readFrame, writeBatch } from './batch-codec.ts';
 
 const uint53 = fc.nat({ max: Number.MAX_SAFE_INTEGER });

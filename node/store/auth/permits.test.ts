@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { type Need, needsOf, permits } from './permits.ts';
 import type { AuthState, Permission } from './state.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { ByteWriter, Slab } from './byte-writer.ts';
 
 test('records that are written side by side do not mix, whatever size was guessed', () => {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { DamagedRecord, UnknownEntry } from '../errors.ts';
 import { proposals } from '../testing/arbitraries.ts';
 import { put } from '../testing/store-under-test.ts';

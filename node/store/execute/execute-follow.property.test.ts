@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { rangeOf } from '../reads/range-of.ts';
 import { keyCommands } from '../testing/arbitraries.ts';
 import { replaysOf } from '../testing/replays.ts';

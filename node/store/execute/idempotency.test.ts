@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { del, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
 import { Answers } from './answers.ts';
 import { ANSWER_LIMITS, ANSWER_PERIOD_MS, advanceWindow } from './idempotency.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { membershipChanges, memberships } from '../testing/arbitraries.ts';
 import { FOUNDERS } from '../testing/store-under-test.ts';
 import type { Membership, MembershipChange } from '../types.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import type { Lease } from '../types.ts';
 import { CHECKPOINT_INTERVAL_MS, LeaseClock } from './lease-clock.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import type { EngineReader, EngineSnapshot, KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
 import { StoreError } from '../errors.ts';
 import { Store, type StoreOptions } from '../store.ts';

@@ -1,5 +1,5 @@
 /** Random commands over few keys, so that the commands meet. */
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { type AuthChange, NO_AUTH } from '../auth/state.ts';
 import { deletionOf } from '../rows/row-values.ts';
 import type {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import type { DraftEvent } from '../execute/draft.ts';
 import { EventsByKey } from './events-by-key.ts';
 import { isWithin } from './watch-index.ts';
@@ -21,5 +21,5 @@ test('the events of a range are those that a scan finds, in its order, however o
       for (let n = 0; n <= times; n += 1) assert.deepEqual(byKey.within(bounds, place), expected);
     }
   });
-  fc.assert(property, { seed: 1, numRuns: 300 });
+  fc.assert(property, { numRuns: 300 });
 });

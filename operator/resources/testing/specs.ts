@@ -1,5 +1,5 @@
 /** Example clusters, and arbitrary valid specs for property tests. */
-import fc from 'fast-check';
+import fc from '../../../test/fast-check.ts';
 import { type RaftClusterSpecInput, raftClusterSpec } from '../../api/spec.ts';
 import type { RaftCluster, RaftClusterSpec, RaftClusterStatus } from '../../api/types.ts';
 import type { Shape } from '../../decide/types.ts';

@@ -1,6 +1,7 @@
 /** Requests about users and roles, of which there are few. */
-import fc from 'fast-check';
+
 import type { Message } from '../../../node/etcd/testing/grpc-client.ts';
+import fc from '../../fast-check.ts';
 import { bytes } from './requests.ts';
 import type { Request } from './side.ts';
 

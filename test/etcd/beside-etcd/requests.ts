@@ -1,6 +1,7 @@
 /** Random requests of every kind, odd ones too, in which few keys meet often. */
-import fc from 'fast-check';
+
 import type { Message } from '../../../node/etcd/testing/grpc-client.ts';
+import fc from '../../fast-check.ts';
 import type { Answer, Request } from './side.ts';
 
 const keys = ['a', 'aa', 'ab', 'b', 'b\0', 'c', 'd', '\xff', '\xff\xff'];
