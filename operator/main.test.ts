@@ -4,8 +4,8 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { until } from '../test/harness/until.ts';
 import { type Exchange, ScriptedServer, status } from './kube/testing/scripted-server.ts';
-import { until } from './kube/testing/until.ts';
 import { runOperator } from './main.ts';
 
 const metadata = { name: 'db', namespace: 'apps', uid: 'u', resourceVersion: '1' };
@@ -48,10 +48,10 @@ test('an API server that has no time for events holds up nothing else', async ()
   })();
   const running = runOperator(flags, {});
   try {
-    await until(() => refusedEvents > 0, 'an event was refused');
+    await until('an event was refused', () => refusedEvents > 0);
     const before = watches.length;
     watches[0]?.end();
-    await until(() => watches.length > before, 'a watch that ended was begun anew');
+    await until('a watch that ended was begun anew', () => watches.length > before);
   } finally {
     process.emit('SIGTERM');
     await running;

@@ -1,5 +1,5 @@
 /** Checks after each round that every acknowledged write is there, on every member, even on the one that was killed. */
-import { until } from '../../test/processes/local-cluster.ts';
+import { until } from '../../test/harness/until.ts';
 import type { Load } from './loads.ts';
 import { type MemberProcess, type RunningCluster, withClient } from './member-process.ts';
 

@@ -1,6 +1,6 @@
 /** A three-member etcd, with etcd's own defaults: it syncs every write. */
 import { spawn } from 'node:child_process';
-import { until } from '../../test/processes/local-cluster.ts';
+import { until } from '../../test/harness/until.ts';
 import { leaderOf, type StartOptions, type System, withClient } from './member-process.ts';
 import { type Place, type Program, startMembers } from './start-members.ts';
 

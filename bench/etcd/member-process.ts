@@ -2,7 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { Etcd3 } from 'etcd3';
-import { until } from '../../test/processes/local-cluster.ts';
+import { until } from '../../test/harness/until.ts';
 
 /** On a machine with much else to do, three processes of Node may take more than a minute to start. */
 const PATIENCE_MS = 5 * 60_000;
@@ -45,7 +45,7 @@ export async function leaderOf({ members }: RunningCluster): Promise<MemberProce
     }
     return null;
   };
-  return until('a leader', ask, PATIENCE_MS);
+  return until('a leader', ask, { timeoutMs: PATIENCE_MS });
 }
 
 export async function withClient<T>(member: MemberProcess, use: (etcd: Etcd3) => Promise<T>): Promise<T> {

@@ -1,6 +1,6 @@
 /** Watches on the keys that a load writes, which must get one event for each of its puts. */
 
-import { until } from '../../test/processes/local-cluster.ts';
+import { until } from '../../test/harness/until.ts';
 import { EtcdClient, endOf } from '../client/etcd-client.ts';
 import { WatchStream } from '../client/watch-stream.ts';
 import { sequentialKey } from './acknowledged.ts';

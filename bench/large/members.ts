@@ -1,7 +1,7 @@
 /** What loads do to members and ask of them, whichever system they are of. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../../test/harness/until.ts';
 import { endProcess } from '../../test/processes/end-process.ts';
-import { SHORTEST_PAUSE_MS, until } from '../../test/processes/local-cluster.ts';
 import { EtcdClient } from '../client/etcd-client.ts';
 import { leaderOf, type MemberProcess, type RunningCluster } from '../etcd/member-process.ts';
 import { forgetPeak, peakResidentBytes, usageOf } from '../process-usage.ts';
@@ -22,7 +22,7 @@ export function waitFor<T>(
     assertAllRun(members);
     return ask();
   };
-  return until(what, askOfLiving, patienceMs, SHORTEST_PAUSE_MS);
+  return until(what, askOfLiving, { timeoutMs: patienceMs, maxIntervalMs: 20 });
 }
 
 /** Waits for the end of what earlier loads have left to do in the background, which would be held against the next one. */

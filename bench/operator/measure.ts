@@ -16,8 +16,8 @@ import {
 import type { KubeApi } from '../../operator/kube/types.ts';
 import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
 import { freePorts } from '../../test/free-ports.ts';
+import { until } from '../../test/harness/until.ts';
 import { endProcess } from '../../test/processes/end-process.ts';
-import { until } from '../../test/processes/local-cluster.ts';
 import { crdFile } from '../../tools/crd.ts';
 import { type Usage, usageOf } from '../process-usage.ts';
 import { ControlPlane, isServed } from './control-plane.ts';
@@ -64,7 +64,7 @@ async function measure(api: KubeApi, operator: OperatorProcess, clusters: number
       const { items } = await api.list(raftClusterKind, { namespace: NAMESPACE }, { resourceVersion: '0' });
       return items.every(({ status }) => status?.voters === '3/3' && status.plan?.action === 'Steady') ? true : null;
     },
-    PATIENCE_MS,
+    { timeoutMs: PATIENCE_MS },
   );
   const seconds = (performance.now() - applied) / 1000;
   const busy = { usage: operator.usage(), passes: await operator.passes() };

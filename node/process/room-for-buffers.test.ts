@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { GCProfiler } from 'node:v8';
-import { ManualClock } from '../server/testing/manual-clock.ts';
+import { ManualClock } from '../../test/harness/manual-clock.ts';
 import { RoomForBuffers } from './room-for-buffers.ts';
 
 const MIB = 1 << 20;

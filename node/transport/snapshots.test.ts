@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import fc from '../../test/fast-check.ts';
+import { until } from '../../test/harness/until.ts';
 import { SnapshotRejected } from './snapshot-sender.ts';
-import { call, linkAll, startMember, type TestMember, type TestMemberSettings, until } from './testing/members.ts';
+import { call, linkAll, startMember, type TestMember, type TestMemberSettings } from './testing/members.ts';
 import { startProxy } from './testing/proxy.ts';
 import type { SnapshotOffer, SnapshotReceiver } from './types.ts';
 

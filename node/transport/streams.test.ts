@@ -5,12 +5,13 @@ import { connect } from 'node:net';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../test/free-ports.ts';
+import { until } from '../../test/harness/until.ts';
 import type { Message } from '../raft/types.ts';
 import { parseAddress } from './address.ts';
 import { FrameType } from './frame-types.ts';
 import { FrameWriter } from './frame-writer.ts';
 import { writeOpening } from './greetings.ts';
-import { call, callsFrom, ended, helloOf, linkAll, startMember, until } from './testing/members.ts';
+import { call, callsFrom, ended, helloOf, linkAll, startMember } from './testing/members.ts';
 import { startProxy } from './testing/proxy.ts';
 import type { Hello, Peer } from './types.ts';
 

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
+import { ManualClock } from '../../test/harness/manual-clock.ts';
+import { until } from '../../test/harness/until.ts';
 import { HttpKubeApi } from './api.ts';
 import { isKubeError } from './errors.ts';
 import { configMapKind, nodeKind, podKind, statefulSetKind } from './kinds.ts';
-import { ManualClock } from './testing/manual-clock.ts';
 import { ScriptedServer, status } from './testing/scripted-server.ts';
-import { until } from './testing/until.ts';
 import type { KubeErrorCode } from './types.ts';
 
 const name = { namespace: 'ns', name: 'db' };
@@ -17,7 +17,7 @@ let api: HttpKubeApi;
 
 beforeEach(async () => {
   server = await ScriptedServer.start();
-  clock = new ManualClock();
+  clock = new ManualClock(1_000_000);
   api = new HttpKubeApi({ server: server.apiServer, clock, userAgent: 'quorate-operator/test' });
 });
 
@@ -166,7 +166,7 @@ test("a budget's refusal is the answer to an eviction, with the budget's words",
 test('throttling of an eviction is waited for as that of any request', async () => {
   const evicted = api.evict(name);
   (await server.next()).answer(429, status(429, 'TooManyRequests', 'slow down'), { 'retry-after': '2' });
-  await until(() => clock.delaysMs.includes(2000), 'it waits');
+  await until('it waits', () => clock.delaysMs.includes(2000));
   clock.advance(2000);
   (await server.next()).answer(201, status(201, '', ''));
   assert.deepEqual(await evicted, { outcome: 'Evicted' });
@@ -175,7 +175,7 @@ test('throttling of an eviction is waited for as that of any request', async () 
 test('throttling holds back every other request, too, and ends as an error at the deadline', async () => {
   const first = api.get(podKind, name);
   (await server.next()).answer(429, 'too many', { 'retry-after': '3' });
-  await until(() => clock.delaysMs.includes(3000), 'it waits');
+  await until('it waits', () => clock.delaysMs.includes(3000));
   const other = api.get(podKind, { namespace: 'ns', name: 'other' });
   const hasty = api.get(podKind, name, { deadlineMs: 1000 });
   await fails(hasty, 'TooManyRequests', /not sent/);
@@ -193,7 +193,7 @@ test('our own rate is kept', async () => {
   api = new HttpKubeApi({ server: server.apiServer, clock, userAgent: 'test', rate: { perSecond: 2, burst: 1 } });
   const both = Promise.all([api.get(podKind, name), api.get(podKind, name)]);
   (await server.next()).answer(200, stored);
-  await until(() => clock.delaysMs.includes(500), 'the second waits');
+  await until('the second waits', () => clock.delaysMs.includes(500));
   assert.equal(server.log.length, 1);
   clock.advance(500);
   (await server.next()).answer(200, stored);
@@ -204,7 +204,7 @@ test('nothing is sent after its time, also when it was held back until then', as
   await fails(api.delete(podKind, name, { notAfterMs: clock.nowMs() }), 'TooLate');
   const first = api.get(podKind, name);
   (await server.next()).answer(429, 'too many', { 'retry-after': '3' });
-  await until(() => clock.delaysMs.includes(3000), 'it waits');
+  await until('it waits', () => clock.delaysMs.includes(3000));
   await fails(api.delete(podKind, name, { notAfterMs: clock.nowMs() + 2000 }), 'TooManyRequests', /not sent/);
   clock.advance(3000);
   (await server.next()).answer(200, stored);
@@ -218,7 +218,7 @@ test('nothing is sent after its time, also when it was held back until then', as
 test('a process that was stopped while a write was held back does not send it when it goes on', async () => {
   const first = api.get(podKind, name);
   (await server.next()).answer(429, 'too many', { 'retry-after': '3' });
-  await until(() => clock.delaysMs.includes(3000), 'it waits');
+  await until('it waits', () => clock.delaysMs.includes(3000));
   const late = fails(api.delete(podKind, name, { notAfterMs: clock.nowMs() + 4000, deadlineMs: 60_000 }), 'Timeout');
   clock.sleepThrough(60_000);
   clock.advance(0);
@@ -240,7 +240,7 @@ test('a connection that is never made, and one that is made too late, are notice
   };
   api = new HttpKubeApi({ server: { ...server.apiServer, tls }, clock, userAgent: 'test' });
   const got = fails(api.delete(podKind, name, { notAfterMs: clock.nowMs() + 3000 }), 'Timeout');
-  await until(() => connections > 0, 'it connects');
+  await until('it connects', () => connections > 0);
   clock.advance(3000);
   await got;
   const next = api.get(podKind, name);
@@ -254,14 +254,14 @@ test('an API server that accepts and says nothing is noticed, and its connection
   const silent = await server.next();
   clock.advance(10_000);
   await got;
-  await until(() => silent.closed, 'the connection ended');
+  await until('the connection ended', () => silent.closed);
 });
 
 test('an answer that stops half way is noticed', async () => {
   const got = fails(api.get(podKind, name), 'Timeout');
   const half = await server.next();
   half.write('{"metadata":');
-  await until(() => clock.delaysMs.length === 1, 'the deadline runs');
+  await until('the deadline runs', () => clock.delaysMs.length === 1);
   clock.advance(10_000);
   await got;
 });
@@ -345,7 +345,7 @@ test('a watch delivers events and bookmarks, fails with the code of an ERROR eve
   assert.deepEqual((await events.next()).value, { type: 'BOOKMARK', resourceVersion: '9' });
   request.event('ERROR', status(410, 'Expired', 'too old resource version'));
   await fails(events.next(), 'Gone');
-  await until(() => request.closed, 'the connection ended');
+  await until('the connection ended', () => request.closed);
 });
 
 test('a reader that stops frees the connection of its watch', async () => {
@@ -358,5 +358,5 @@ test('a reader that stops frees the connection of its watch', async () => {
   const request = await server.next();
   request.event('ADDED', stored);
   assert.equal((await reading)?.type, 'ADDED');
-  await until(() => request.closed, 'the connection ended');
+  await until('the connection ended', () => request.closed);
 });

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
+import { ManualClock } from '../../test/harness/manual-clock.ts';
+import { until } from '../../test/harness/until.ts';
 import { HttpKubeApi } from './api.ts';
 import { defaultCacheTimes, startCache } from './cache.ts';
 import type { KubeError } from './errors.ts';
 import { type ConfigMap, configMapKind } from './kinds.ts';
-import { ManualClock } from './testing/manual-clock.ts';
 import { type Exchange, ScriptedServer, status } from './testing/scripted-server.ts';
-import { until } from './testing/until.ts';
 import type { Cache } from './types.ts';
 
 const path = 'GET /api/v1/configmaps';
@@ -21,7 +21,7 @@ let failures: { code: string; retryInMs: number }[];
 
 beforeEach(async () => {
   server = await ScriptedServer.start();
-  clock = new ManualClock();
+  clock = new ManualClock(1_000_000);
   api = new HttpKubeApi({ server: server.apiServer, clock, userAgent: 'test', rate: { perSecond: 1e6, burst: 1e6 } });
   changes = [];
   failures = [];
@@ -65,13 +65,13 @@ async function takeWatch(from: number): Promise<Exchange> {
 }
 
 async function heard(expected: readonly string[]): Promise<void> {
-  await until(() => changes.length >= expected.length, `${expected.length} changes, not ${changes.join(', ')}`);
+  await until(`${expected.length} changes, not ${changes.join(', ')}`, () => changes.length >= expected.length);
   assert.deepEqual(changes, expected);
 }
 
 /** Waits until the cache has failed `count` times in all, and lets its backoff pass. */
 async function throughBackoff(count: number): Promise<void> {
-  await until(() => failures.length === count, `${count} failures`);
+  await until(`${count} failures`, () => failures.length === count);
   clock.advance(failures.at(-1)!.retryInMs);
 }
 
@@ -99,14 +99,14 @@ test('a watch that dies without a word is given up, and what it missed is told',
   await answerList(10, objectOf('kept', 3), objectOf('deleted', 7));
   const silent = await takeWatch(10);
   silent.begin();
-  await until(() => clock.delaysMs.includes(defaultCacheTimes.idleMs), 'it watches the silence');
+  await until('it watches the silence', () => clock.delaysMs.includes(defaultCacheTimes.idleMs));
   const contactMs = cache.lastContactMs;
   clock.advance(defaultCacheTimes.idleMs);
   assert.equal(clock.nowMs() - cache.lastContactMs, defaultCacheTimes.idleMs, 'how old it is can be seen');
   assert.equal(cache.lastContactMs, contactMs);
   await throughBackoff(1);
   assert.equal(failures[0]?.code, 'Timeout');
-  await until(() => silent.closed, 'the dead connection was closed');
+  await until('the dead connection was closed', () => silent.closed);
   await answerList(20, objectOf('kept', 3));
   await heard(['kept: - -> 3', 'deleted: - -> 7', 'deleted: 7 -> -']);
   await takeWatch(20);
@@ -126,7 +126,7 @@ test('bookmarks alone keep a watch alive, and carry it on without a list', async
   for (let times = 1; times <= 5; times += 1) {
     clock.advance(20_000);
     watch.event('BOOKMARK', { metadata: { resourceVersion: String(10 + times) } });
-    await until(() => cache.lastContactMs === clock.nowMs(), 'the bookmark arrived');
+    await until('the bookmark arrived', () => cache.lastContactMs === clock.nowMs());
   }
   watch.end();
   await takeWatch(15);
@@ -201,7 +201,7 @@ test('an API server that restarts on its port is found again, and the watch goes
   await server.kill();
   await throughBackoff(1);
   await throughBackoff(2);
-  await until(() => failures.length === 3, 'it was refused');
+  await until('it was refused', () => failures.length === 3);
   server = await ScriptedServer.start(port);
   clock.advance(failures.at(-1)!.retryInMs);
   // A watch has failed without delivering anything, so the cache no longer trusts its version and lists.
@@ -267,7 +267,7 @@ test('an API server that is back from a backup, with old versions, is believed',
   await heard(['a: - -> 900', 'lost: - -> 950', 'lost: 950 -> -', 'a: 900 -> 30']);
   const next = await takeWatch(40);
   next.event('MODIFIED', objectOf('a', 41));
-  await until(() => changes.length === 5, 'it follows');
+  await until('it follows', () => changes.length === 5);
 });
 
 test('a watch that brought nothing in its whole time is not gone on with', async () => {
@@ -308,6 +308,6 @@ test('nonsense in a watch is an error like others', async () => {
 test('it stops in the middle of anything', async () => {
   const request = await server.next();
   await cache.stop();
-  await until(() => request.closed, 'the list was given up');
+  await until('the list was given up', () => request.closed);
   assert.deepEqual(failures, []);
 });

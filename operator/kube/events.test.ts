@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, test } from 'node:test';
+import { ManualClock } from '../../test/harness/manual-clock.ts';
+import { until } from '../../test/harness/until.ts';
 import { HttpKubeApi } from './api.ts';
 import { Events } from './events.ts';
-import { ManualClock } from './testing/manual-clock.ts';
 import { ScriptedServer, status } from './testing/scripted-server.ts';
-import { until } from './testing/until.ts';
 import type { EventNote, EventSubject } from './types.ts';
 
 const subject: EventSubject = {
@@ -22,7 +22,7 @@ let dropped: string[];
 
 beforeEach(async () => {
   server = await ScriptedServer.start();
-  clock = new ManualClock();
+  clock = new ManualClock(1_000_000);
   api = new HttpKubeApi({ server: server.apiServer, clock, userAgent: 'test' });
   dropped = [];
   let seed = 0;
@@ -50,8 +50,8 @@ function note(message = 'removed member db-3'): EventNote {
 
 const stored = { metadata: { namespace: 'ns', name: 'x', uid: 'e', resourceVersion: '1' } };
 
-function settled(): Promise<void> {
-  return until(() => clock.delaysMs.length === 0, 'no request is under way');
+function settled(): Promise<unknown> {
+  return until('no request is under way', () => clock.delaysMs.length === 0);
 }
 
 test('an event says who did what to whom, and why', async () => {
@@ -140,7 +140,7 @@ test('an event that Kubernetes forgot is written anew', async () => {
 test('a lost answer is tried again, and what is there already is enough', async () => {
   events.record(subject, note());
   (await server.expect(`POST ${path}`)).cut();
-  await until(() => clock.delaysMs.some((delayMs) => delayMs <= 500), 'it waits');
+  await until('it waits', () => clock.delaysMs.some((delayMs) => delayMs <= 500));
   clock.advance(500);
   (await server.expect(`POST ${path}`)).answer(409, status(409, 'AlreadyExists', 'exists'));
   await events.stop(1000);
@@ -150,7 +150,7 @@ test('a lost answer is tried again, and what is there already is enough', async 
 test('no refusal reaches the one who records', async () => {
   events.record(subject, note());
   (await server.next()).answer(403, status(403, 'Forbidden', 'namespace is being terminated'));
-  await until(() => dropped.length === 1, 'it was dropped');
+  await until('it was dropped', () => dropped.length === 1);
   assert.deepEqual(dropped, ['MemberRemoved Forbidden']);
   await events.stop(1000);
 });

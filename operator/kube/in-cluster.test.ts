@@ -3,15 +3,15 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
+import { ManualClock } from '../../test/harness/manual-clock.ts';
 import { inClusterApiServer } from './in-cluster.ts';
-import { ManualClock } from './testing/manual-clock.ts';
 
 test('a pod reads where its API server is, and its token again when it is old or was refused', async (t) => {
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-in-cluster-'));
   t.after(() => rm(directory, { recursive: true }));
   const write = (name: string, content: string) => writeFile(path.join(directory, name), content);
   await Promise.all([write('token', 'one\n'), write('ca.crt', 'first'), write('namespace', 'quorate-system\n')]);
-  const clock = new ManualClock();
+  const clock = new ManualClock(1_000_000);
   const env = { KUBERNETES_SERVICE_HOST: 'fd00::1', KUBERNETES_SERVICE_PORT: '443' };
   const server = await inClusterApiServer({ clock, env, directory });
   assert.ok(server);
@@ -29,5 +29,5 @@ test('a pod reads where its API server is, and its token again when it is old or
 });
 
 test('outside of a pod there is none', async () => {
-  assert.equal(await inClusterApiServer({ clock: new ManualClock(), env: {} }), null);
+  assert.equal(await inClusterApiServer({ clock: new ManualClock(1_000_000), env: {} }), null);
 });

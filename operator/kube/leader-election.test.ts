@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import fc from '../../test/fast-check.ts';
+import { ManualClock } from '../../test/harness/manual-clock.ts';
+import { until } from '../../test/harness/until.ts';
 import { LeaderElection, defaultLeaderElectionTimes as times } from './leader-election.ts';
 import { LeaseServer } from './testing/lease-server.ts';
-import { ManualClock } from './testing/manual-clock.ts';
-import { until } from './testing/until.ts';
 
 interface Process {
   readonly clock: ManualClock;
@@ -14,7 +14,7 @@ interface Process {
 }
 
 function startProcess(server: LeaseServer, identity: string): Process {
-  const clock = new ManualClock();
+  const clock = new ManualClock(1_000_000);
   const log: string[] = [];
   const election = new LeaderElection({
     api: server.apiOf(identity, clock),
@@ -47,9 +47,9 @@ async function advance(server: LeaseServer, ms: number, ...processes: readonly P
 test('the first one leads, the second waits, and leadership is certain for the renew deadline from before it was asked for', async () => {
   const server = new LeaseServer();
   const one = startProcess(server, 'one');
-  await until(() => server.calls.length === 1, 'it reads');
+  await until('it reads', () => server.calls.length === 1);
   server.settleAll();
-  await until(() => server.calls.length === 1, 'it writes');
+  await until('it writes', () => server.calls.length === 1);
   const sentMs = one.clock.nowMs();
   one.clock.advance(1500);
   server.settleAll();
@@ -116,10 +116,10 @@ test('a renewal that happened though its answer was lost costs nothing', async (
   const one = startProcess(server, 'one');
   await settle(server);
   one.clock.advance(times.retryPeriodMs);
-  await until(() => server.calls.length === 1, 'it renews');
+  await until('it renews', () => server.calls.length === 1);
   server.calls[0]?.arrive();
   server.calls[0]?.lose();
-  await until(() => one.clock.delaysMs.length === 2, 'it waits for the next try');
+  await until('it waits for the next try', () => one.clock.delaysMs.length === 2);
   await advance(server, 30_000, one);
   assert.ok(one.election.isLeader);
   assert.deepEqual(one.log, ['started']);
@@ -133,7 +133,7 @@ test('a lease that is handed back is taken at the next try', async () => {
   await settle(server);
   // The leader gives up the Lease while a renewal is under way.
   one.clock.advance(times.retryPeriodMs);
-  await until(() => server.calls.length === 1, 'it renews');
+  await until('it renews', () => server.calls.length === 1);
   server.calls[0]?.arrive();
   const released = one.election.release();
   await settle(server);
@@ -180,7 +180,7 @@ test('a lease that is deleted is made again by its holder', async () => {
 
 test('times that cannot work are refused', () => {
   const server = new LeaseServer();
-  const clock = new ManualClock();
+  const clock = new ManualClock(1_000_000);
   for (const wrong of [{ renewDeadlineMs: 15_000 }, { retryPeriodMs: 5000 }, { leaseDurationMs: 15_500 }]) {
     const options = {
       api: server.apiOf('one', clock),

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ManualClock } from './testing/manual-clock.ts';
-import { until } from './testing/until.ts';
+import { ManualClock } from '../../test/harness/manual-clock.ts';
+import { until } from '../../test/harness/until.ts';
 import { type Work, WorkQueue } from './work-queue.ts';
 
 type Pass = { key: string; done: (work?: Work) => void; fail: () => void };
 
 function setUp(workers = 4) {
-  const clock = new ManualClock();
+  const clock = new ManualClock(1_000_000);
   const passes: Pass[] = [];
   const log: string[] = [];
   const queue = new WorkQueue({
@@ -23,7 +23,7 @@ function setUp(workers = 4) {
       }),
   });
   const next = async (): Promise<Pass> => {
-    await until(() => passes.length > 0, 'a pass began');
+    await until('a pass began', () => passes.length > 0);
     return passes.shift()!;
   };
   return { clock, queue, passes, log, next };
@@ -35,10 +35,10 @@ test('a key that is added many times waits once, and is not worked on by two', a
   const first = await next();
   for (let times = 0; times < 5; times += 1) queue.add('a');
   queue.add('b');
-  await until(() => log.length === 2, 'another key is not held up');
+  await until('another key is not held up', () => log.length === 2);
   assert.deepEqual(log, ['a', 'b']);
   first.done();
-  await until(() => log.length === 3, 'what came during the pass is seen by one more');
+  await until('what came during the pass is seen by one more', () => log.length === 3);
   assert.deepEqual(log, ['a', 'b', 'a']);
 });
 
@@ -48,12 +48,12 @@ test('no more than so many workers, first come first', async () => {
   assert.deepEqual(log, ['a', 'b']);
   assert.equal(queue.depth, 2);
   (await next()).done();
-  await until(() => log.length === 3, 'the third began');
+  await until('the third began', () => log.length === 3);
   assert.deepEqual(log, ['a', 'b', 'c']);
 });
 
 test('a pass that adds keys while it begins does not get more workers', () => {
-  const clock = new ManualClock();
+  const clock = new ManualClock(1_000_000);
   const log: string[] = [];
   const queue: WorkQueue = new WorkQueue({
     workers: 1,
@@ -74,14 +74,14 @@ test('failures back off up to a limit, and success resets', async () => {
   queue.add('a');
   for (const delayMs of [100, 200, 400, 800, 1000, 1000]) {
     (await next()).fail();
-    await until(() => clock.delaysMs.length === 1, 'it waits');
+    await until('it waits', () => clock.delaysMs.length === 1);
     assert.deepEqual(clock.delaysMs, [delayMs]);
     clock.advance(delayMs);
   }
   (await next()).done();
   queue.add('a');
   (await next()).fail();
-  await until(() => clock.delaysMs.length === 1, 'it waits');
+  await until('it waits', () => clock.delaysMs.length === 1);
   assert.deepEqual(clock.delaysMs, [100]);
 });
 
@@ -91,7 +91,7 @@ test('a failing pass that causes its own event still backs off', async () => {
   const pass = await next();
   queue.add('a');
   pass.fail();
-  await until(() => clock.delaysMs.length === 1, 'it waits');
+  await until('it waits', () => clock.delaysMs.length === 1);
   assert.deepEqual(log, ['a']);
 });
 
@@ -99,7 +99,7 @@ test('an event during the wait is worked on at once, and the wait is over', asyn
   const { clock, queue, log, next } = setUp();
   queue.add('a');
   (await next()).fail();
-  await until(() => clock.delaysMs.length === 1, 'it waits');
+  await until('it waits', () => clock.delaysMs.length === 1);
   queue.add('a');
   assert.deepEqual(log, ['a', 'a']);
   assert.deepEqual(clock.delaysMs, []);
@@ -113,7 +113,7 @@ test('of several times to come back the earliest counts', async () => {
   clock.advance(200);
   assert.deepEqual(log, ['a']);
   (await next()).done({ againAfterMs: 50 });
-  await until(() => clock.delaysMs.length === 1, 'it comes back');
+  await until('it comes back', () => clock.delaysMs.length === 1);
   clock.advance(49);
   assert.equal(log.length, 1);
   clock.advance(1);
@@ -130,7 +130,7 @@ test('shutdown aborts what runs, waits for it, and starts nothing more', async (
   const shutDown = queue.shutDown().then(() => {
     ended = true;
   });
-  await until(() => log.includes('abort a'), 'the pass was told');
+  await until('the pass was told', () => log.includes('abort a'));
   assert.equal(ended, false);
   pass.done({ againAfterMs: 1 });
   await shutDown;

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { createClient } from '../../client/client.ts';
 import { freePorts } from '../free-ports.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';

@@ -7,7 +7,7 @@ import { useS3Store } from '../../backup/destination/testing/credentials.ts';
 import { startS3Store, type Trouble } from '../../backup/destination/testing/s3-store.ts';
 import type { ApiReadiness } from '../../client/types.ts';
 import { freePorts } from '../free-ports.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { AUTHORS_FORMAT } from '../../node/store/formats.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';

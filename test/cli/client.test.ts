@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { test } from 'node:test';
 import { acquireLock, campaign, createClient, lockHolder, QuorateError } from '../../client/index.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
 
 const limits = { timeout: 180_000 };

@@ -5,7 +5,7 @@ import { mkdir, open, readdir, readFile, stat, writeFile } from 'node:fs/promise
 import { text } from 'node:stream/consumers';
 import { after, before, describe, test } from 'node:test';
 import { freePorts } from '../free-ports.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';

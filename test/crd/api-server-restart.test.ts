@@ -22,7 +22,7 @@ import type { KubeApi } from '../../operator/kube/types.ts';
 import { type RaftClusterObject, raftClusterKind } from '../../operator/observe/cluster-kind.ts';
 import { crdFile } from '../../tools/crd.ts';
 import { isOnPath } from '../etcd/on-path.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 
 const missing = ['etcd', 'kube-apiserver'].filter((program) => !isOnPath(program));
 const skip = missing.length > 0 && `platform: ${missing.join(' and ')} not on PATH`;

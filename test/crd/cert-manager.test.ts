@@ -14,7 +14,7 @@ import {
 import type { Kind, KubeObject } from '../../operator/kube/types.ts';
 import { crdFile } from '../../tools/crd.ts';
 import { isOnPath } from '../etcd/on-path.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 
 const missing = ['etcd', 'kube-apiserver', 'go'].filter((program) => !isOnPath(program));
 const skip = missing.length > 0 && `platform: ${missing.join(' and ')} not on PATH`;

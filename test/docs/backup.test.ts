@@ -6,7 +6,7 @@ import { start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { skipWithoutEtcdctl } from '../etcd/etcdctl.ts';
 import { freePorts } from '../free-ports.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 import { linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 import { Terminal } from './terminal.ts';

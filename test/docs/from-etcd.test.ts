@@ -14,7 +14,7 @@ import { RealEtcd } from '../etcd/beside-etcd/real-etcd.ts';
 import { etcdctl, skipWithoutEtcdctl } from '../etcd/etcdctl.ts';
 import { isOnPath } from '../etcd/on-path.ts';
 import { freePorts } from '../free-ports.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 import { linesOf, root } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 

@@ -10,7 +10,7 @@ import { parse } from 'yaml';
 import { type Program, run, start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { isOnPath } from '../etcd/on-path.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';
 

@@ -6,9 +6,9 @@ import { test } from 'node:test';
 import { memberAlerts } from '../../monitoring/alerts/member-alerts.ts';
 import { run, start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { until } from '../harness/until.ts';
 import { Prometheus } from '../monitoring/prometheus.ts';
 import { withoutPrometheus } from '../monitoring/promtool.ts';
-import { until } from '../processes/local-cluster.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';
 

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../free-ports.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';
 import { Terminal } from './terminal.ts';
 

@@ -2,7 +2,7 @@
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 import { assertPrints, linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 

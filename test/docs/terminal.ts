@@ -1,7 +1,7 @@
 /** A shell at a terminal, as a person has one: with jobs, Ctrl-C, and programs that ask. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 
 const PROMPT = '<your turn>';
 /** A line may start thirty programs one after the other, on a busy machine. */
@@ -63,7 +63,7 @@ export class Terminal implements AsyncDisposable {
 
   async #shows(text: string, from: number): Promise<void> {
     const isShown = async (): Promise<true | null> => (this.#output.includes(text, from) ? true : null);
-    await until(text, isShown, PATIENCE_MS).catch((error: Error) => {
+    await until(text, isShown, { timeoutMs: PATIENCE_MS }).catch((error: Error) => {
       throw new Error(`${error.message}; the terminal shows\n${this.#output.slice(from)}`);
     });
   }

@@ -1,7 +1,7 @@
 /** Tests backups that the operator takes: by schedule, on request, and those that cannot be taken. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type KubeJson, until } from './kubectl.ts';
+import { eventually, type KubeJson } from './kubectl.ts';
 import {
   changeSpec,
   conditionOf,
@@ -60,7 +60,7 @@ function untilBackup(
   reason: string,
   message = /./,
 ): Promise<KubeJson> {
-  return until(
+  return eventually(
     `the backup ${name} to be ${reason}`,
     120_000,
     async () => {

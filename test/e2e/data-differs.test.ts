@@ -1,7 +1,7 @@
 /** Tests a member whose store holds something else than the log has brought it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from './kubectl.ts';
+import { eventually } from './kubectl.ts';
 import {
   changeSpec,
   conditionOf,
@@ -25,14 +25,14 @@ test('a value changed on the volume of the leader: shown, kept from spreading, a
   await createCluster(cluster, { replicas: 3, updateStrategy: { minReadySeconds: 1 } });
   for (const value of ['first', 'second']) assert.equal(await call(cluster, 'db-0', 'PUT', '/v1/kv/key', value), 200);
   await changeSpec(cluster, { replicas: 0 });
-  await until('no pod', 120_000, async () => (await podsOf(cluster)).length === 0);
+  await eventually('no pod', 120_000, async () => (await podsOf(cluster)).length === 0);
   await changeValue(cluster, 'db-1');
   await changeSpec(cluster, { replicas: 3 });
   await isSettled(cluster);
   const victim = await memberStatus(cluster, 'db-1');
   const to = JSON.stringify({ to: victim.member_id });
   // The hand-over is repeated: it is in vain where db-1 gets no processor for an election timeout.
-  await until('db-1 to lead', 60_000, async () => {
+  await eventually('db-1 to lead', 60_000, async () => {
     const leader = await leaderOf(cluster);
     return leader === 'db-1' || (await call(cluster, leader, 'POST', '/v1/cluster/transfer-leader', to)) === 200;
   });
@@ -56,7 +56,7 @@ test('a value changed on the volume of the leader: shown, kept from spreading, a
     [false, true, true],
   );
   assert.equal(await call(cluster, 'db-0', 'PUT', '/v1/kv/key', 'third'), 500, 'writes are refused');
-  await until('db-1 to serve nobody, and the others all', 60_000, async () => {
+  await eventually('db-1 to serve nobody, and the others all', 60_000, async () => {
     const ready = (await podsOf(cluster)).filter((pod) => isConditionTrue(pod, 'Ready'));
     return (
       ready
@@ -130,7 +130,7 @@ async function changeValue({ kubectl, environment }: RaftClusterUnderTest, pod: 
       { volumes: [{ name: 'data', persistentVolumeClaim: { claimName: `data-${pod}` } }] },
     ),
   );
-  await until(
+  await eventually(
     'the value to be changed',
     120_000,
     async () => (await kubectl.get('pod', 'stranger'))?.status.phase === 'Succeeded',

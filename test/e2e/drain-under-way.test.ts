@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { drain } from './drain.ts';
-import { until } from './kubectl.ts';
+import { eventually } from './kubectl.ts';
 import {
   changeSpec,
   conditionOf,
@@ -51,7 +51,7 @@ test('a node is drained while a member is being replaced: it waits, is told why,
   const [lost, other] = ['drained-0', 'drained-1', 'drained-2'].filter((name) => name !== leader);
   const node = (await kubectl.get('pod', other!))!.spec.nodeName as string;
   await kubectl.run(['delete', `pvc/data-${lost}`, `pod/${lost}`, '--wait=false']);
-  await until(`${lost} to go`, 60_000, async () => {
+  await eventually(`${lost} to go`, 60_000, async () => {
     const pod = await kubectl.get('pod', lost!);
     return pod === null || !isConditionTrue(pod, 'Ready');
   });
@@ -79,7 +79,7 @@ test('one voter has no budget that would block a drain, three have one of two', 
     budgets.map(({ spec }) => spec.minAvailable),
     [2],
   );
-  const allowed = await until('the budget to be counted', 30_000, async () => {
+  const allowed = await eventually('the budget to be counted', 30_000, async () => {
     const [pdb] = await kubectl.list('pdb');
     return pdb?.status?.currentHealthy === 3 ? pdb : null;
   });

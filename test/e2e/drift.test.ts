@@ -1,7 +1,7 @@
 /** Tests that changes by strangers are taken back without touching pods, and that what is right is left alone. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type KubeJson, until } from './kubectl.ts';
+import { eventually, type KubeJson } from './kubectl.ts';
 import {
   createCluster,
   manifest,
@@ -42,7 +42,7 @@ test('edits and deletions of owned objects are put back, no pod restarts', async
   await kubectl.patch('pdb', 'db', { spec: { minAvailable: 0 } });
   await kubectl.run(['delete', 'service', 'db-peers']);
   await kubectl.run(['delete', 'service', 'db-leader']);
-  await until('everything to be as it was', 60_000, async () => {
+  await eventually('everything to be as it was', 60_000, async () => {
     const set = await kubectl.get('statefulset', 'db');
     const service = await kubectl.get('service', 'db');
     const pdb = await kubectl.get('pdb', 'db');
@@ -68,9 +68,9 @@ test('the same manifest a hundred times: nothing is written', async (t) => {
   const manifests = Array.from({ length: 10 }, () => manifest('db', spec));
   // The status may rightly change meanwhile: when a pod is not ready for a moment, or a leader gets no processor for
   // its timeout. Then the test begins anew.
-  const { before, after } = await until('a hundred applies while members stay as they are', 300_000, async () => {
+  const { before, after } = await eventually('a hundred applies while members stay as they are', 300_000, async () => {
     const members = await membersIn(cluster);
-    const present = await until('the objects to be at rest', 60_000, async () => {
+    const present = await eventually('the objects to be at rest', 60_000, async () => {
       const first = await versionsOf(cluster);
       const second = await versionsOf(cluster);
       return JSON.stringify(first) === JSON.stringify(second) ? second : null;

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { gapLength } from '../../cli/drill/gaps.ts';
 import { Program } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
-import { command, until } from './kubectl.ts';
+import { command, eventually } from './kubectl.ts';
 import { createCluster, isSettled, untilCluster, useNamespace, volumeClaim } from './raft-cluster.ts';
 
 const MAIN = path.join(import.meta.dirname, '../../kubectl/main.ts');
@@ -50,7 +50,7 @@ test('a drill passes, tells each fault with its gap, and leaves nothing behind',
   for (const { fault, longest_gap } of report.faults)
     console.log(`MEASURED drill, ${fault}: longest gap ${gapLength(longest_gap)}`);
   assert.ok(report.writers.writes > 1000);
-  await until(
+  await eventually(
     'the Job to be gone',
     60_000,
     async () => (await kubectl.list('jobs', 'app.kubernetes.io/name=quorate-drill')).length === 0,

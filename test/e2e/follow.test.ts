@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiKeyValue } from '../../client/types.ts';
-import { until } from './kubectl.ts';
+import { eventually } from './kubectl.ts';
 import {
   changeSpec,
   createCluster,
@@ -27,7 +27,7 @@ test('a cluster follows another one under writes, and takes over with all that w
   await kubectl.apply(manifest('standby', { replicas: 1, bootstrap: { follow } }));
   await untilCluster(standby, 'it to follow', ({ status }) => status?.follow?.state === 'Following');
   const written = await countWrites(first);
-  await until('later writes to arrive', 60_000, async () => (await countWrites(standby)) > written);
+  await eventually('later writes to arrive', 60_000, async () => (await countWrites(standby)) > written);
   assert.equal(await put(standby), 409);
 
   await changeSpec(standby, { bootstrap: { follow: { mode: 'Switch' } } });
@@ -38,7 +38,7 @@ test('a cluster follows another one under writes, and takes over with all that w
   assert.equal(await put(standby), 200);
   assert.equal(await put(first), 409);
   await isSettled(standby);
-  await until(
+  await eventually(
     'the pod that followed to go',
     60_000,
     async () => (await kubectl.get('deployment', 'standby-follower')) === null,

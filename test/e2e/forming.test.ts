@@ -1,7 +1,7 @@
 /** A cluster forms once, whatever is lost or forgotten on the way. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from './kubectl.ts';
+import { eventually } from './kubectl.ts';
 import {
   createCluster,
   isSettled,
@@ -41,7 +41,7 @@ test('status is lost, then the first founder with its volume: the cluster stays 
   const former = await memberStatus(cluster, `${name}-0`);
   await kubectl.run(['delete', 'pvc', `data-${name}-0`, '--wait=false']);
   await kubectl.run(['delete', 'pod', `${name}-0`, '--wait=false']);
-  const replaced = await until('a new member in place of the first founder', 180_000, async () => {
+  const replaced = await eventually('a new member in place of the first founder', 180_000, async () => {
     const status = await memberStatus(cluster, `${name}-0`);
     return status.state === 'Member' && status.incarnation !== former.incarnation ? status : null;
   });

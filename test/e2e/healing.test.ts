@@ -1,7 +1,7 @@
 /** Pods that come back as themselves, and members that are replaced because they cannot. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from './kubectl.ts';
+import { eventually } from './kubectl.ts';
 import {
   createCluster,
   isConditionTrue,
@@ -27,7 +27,7 @@ test('a member whose data is damaged is replaced by a new one, its volume with i
   const volume = (await kubectl.get('pvc', `data-${victim}`))!;
   await runInMember(cluster, victim, damageLog);
   await kubectl.run(['delete', 'pod', victim, '--force', '--grace-period=0']);
-  const replaced = await until(`a new member in ${victim}`, 180_000, async () => {
+  const replaced = await eventually(`a new member in ${victim}`, 180_000, async () => {
     const status = await memberStatus(cluster, victim);
     return status.state === 'Member' && status.incarnation !== former.incarnation ? status : null;
   });

@@ -1,7 +1,7 @@
 /** Tests what the image does before a line of ours runs. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from './kubectl.ts';
+import { eventually } from './kubectl.ts';
 import { useNamespace } from './raft-cluster.ts';
 import { restrictedPod } from './restricted-pod.ts';
 
@@ -14,16 +14,16 @@ test('a pod that is told to stop while its program is still starting stops', asy
   const { kubectl, environment } = cluster;
   const env = [{ name: 'NODE_OPTIONS', value: stuck }];
   // A namespace has no ServiceAccount in its first moments, and takes no pod until then.
-  await until('the pod to be taken', 60_000, () =>
+  await eventually('the pod to be taken', 60_000, () =>
     kubectl.apply(restrictedPod({ name: 'stuck' }, { image: environment.image, args: ['node'], env }, {})),
   );
   const pod = async () => (await kubectl.get('pod', 'stuck'))!.status.containerStatuses?.[0]?.state;
-  await until('the pod to run', 60_000, async () => (await pod())?.running);
+  await eventually('the pod to run', 60_000, async () => (await pod())?.running);
   // The signal is the first thing that the kubelet sends. If it were not heeded, nothing would end the pod but the kill
   // after its grace period.
   const signalled = kubectl.run(['exec', 'stuck', '--', 'node', '-e', "process.kill(1, 'SIGTERM')"]);
   // The end of process 1 may also end the command that has brought it about.
   await signalled.catch((error: unknown) => assert.match(String(error), /exit code 137/));
-  const ended = await until('the pod to end', 60_000, async () => (await pod())?.terminated);
+  const ended = await eventually('the pod to end', 60_000, async () => (await pod())?.terminated);
   assert.equal(ended.exitCode, 143);
 });

@@ -1,7 +1,6 @@
 /** Calls kubectl with the one context that the tests may use, and waits for what the API server shows. */
-import { AssertionError } from 'node:assert';
+
 import { execFile } from 'node:child_process';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { apiVersion, plural } from '../../operator/api/types.ts';
 import {
   nodeKind,
@@ -13,6 +12,7 @@ import {
 } from '../../operator/kube/kinds.ts';
 import { collectionPath } from '../../operator/kube/paths.ts';
 import type { Kind, KubeObject } from '../../operator/kube/types.ts';
+import { type NotYet, until } from '../harness/until.ts';
 import { ApiReader } from './api-reader.ts';
 
 export type KubeJson = {
@@ -117,35 +117,13 @@ export function command(program: string, args: readonly string[], input?: string
   });
 }
 
-const POLL_MS = 200;
-
-/**
- * Asks again and again, past errors, until `check` gives something other than null, false or undefined, and returns that. When time
- * is up, the error says what was waited for and what was seen last. An assertion that fails in `check` is no error to wait
- * past: it ends the wait.
- */
-export async function until<T>(
+/** `until` for Kubernetes, where a request can fail while an object or pod is replaced: errors count as "not yet". */
+export function eventually<T>(
   what: string,
   timeoutMs: number,
-  check: () => Promise<T | null | false | undefined>,
-  lastSeen: () => Promise<string> = async () => '',
-  pollMs: number = POLL_MS,
+  check: () => Promise<T | NotYet>,
+  describeState?: () => Promise<string>,
+  maxIntervalMs?: number,
 ): Promise<T> {
-  const deadlineMs = Date.now() + timeoutMs;
-  let lastError = '';
-  for (;;) {
-    try {
-      const found = await check();
-      if (found !== null && found !== false && found !== undefined) return found;
-      lastError = '';
-    } catch (error) {
-      if (error instanceof AssertionError) throw error;
-      lastError = String(error);
-    }
-    if (Date.now() >= deadlineMs) {
-      const seen = await lastSeen().catch(String);
-      throw new Error(`waited ${timeoutMs / 1000} s for ${what} in vain. ${lastError}\n${seen}`);
-    }
-    await sleep(pollMs);
-  }
+  return until(what, check, { timeoutMs, retryOnError: true, describeState, maxIntervalMs });
 }

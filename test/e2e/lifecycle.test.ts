@@ -1,7 +1,7 @@
 /** Tests tokens, volumes that grow, deletion by each policy, and the same name again. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from './kubectl.ts';
+import { eventually } from './kubectl.ts';
 import {
   changeSpec,
   conditionOf,
@@ -50,7 +50,7 @@ test('clients speak TLS with certificates from the operator, and must show one',
     (async () => console.log(await get({ cert, key }), await get({})))();`;
   const keys = ['ca.crt', 'tls.crt', 'tls.key'].map((name) => certificate[name]);
   // The Service's rules may reach the node of db-0 a moment later.
-  const answers = await until('an answer through the Service', 60_000, async () => {
+  const answers = await eventually('an answer through the Service', 60_000, async () => {
     const both = await runInMember(cluster, 'db-0', program, ...keys);
     return both.startsWith('200') && both;
   });
@@ -64,7 +64,7 @@ test('volumes grow with the spec, and never shrink', async (t) => {
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1, storage: { size: '1Gi' } });
   await changeSpec(cluster, { storage: { size: '2Gi' } });
-  await until(
+  await eventually(
     'the claim to ask for 2Gi',
     60_000,
     async () => (await kubectl.get('pvc', 'data-db-0'))?.spec.resources.requests.storage === '2Gi',
@@ -89,7 +89,7 @@ test('deleted and made again at once under the same name: retained volumes are a
   assert.equal((await readCluster(cluster)).status.clusterID, clusterID);
 
   await kubectl.run(['delete', 'raftcluster', 'db', '--timeout=120s']);
-  await until('the volumes to be gone', 60_000, async () => (await kubectl.list('pvc')).length === 0);
+  await eventually('the volumes to be gone', 60_000, async () => (await kubectl.list('pvc')).length === 0);
   await createCluster(cluster, { replicas: 1 });
   assert.notEqual((await readCluster(cluster)).status.clusterID, clusterID);
 });
@@ -105,7 +105,7 @@ test('a protected one stays until the protection goes', async (t) => {
   );
   assert.equal((await memberStatus(cluster, 'db-0')).role, 'Leader');
   await changeSpec(cluster, { deletionProtection: false });
-  await until('the RaftCluster to be gone', 60_000, async () => (await kubectl.get('raftcluster', 'db')) === null);
+  await eventually('the RaftCluster to be gone', 60_000, async () => (await kubectl.get('raftcluster', 'db')) === null);
 });
 
 test('the members of a protected one that was deleted run on while the RaftCluster is made anew', async (t) => {
@@ -121,7 +121,7 @@ test('the members of a protected one that was deleted run on while the RaftClust
 
   await kubectl.run(['delete', 'raftcluster', 'db', '--cascade=orphan', '--wait=false']);
   await changeSpec(cluster, { deletionProtection: false });
-  await until('the RaftCluster to be gone', 60_000, async () => (await kubectl.get('raftcluster', 'db')) === null);
+  await eventually('the RaftCluster to be gone', 60_000, async () => (await kubectl.get('raftcluster', 'db')) === null);
   await createCluster(cluster, { replicas: 3 });
   assert.equal((await readCluster(cluster)).status.clusterID, clusterID);
   assert.deepEqual(await podUids(), before);
@@ -135,7 +135,7 @@ test('a namespace is deleted while its cluster has no quorum', async (t) => {
   for (const pod of ['db-0', 'db-1']) await kubectl.run(['delete', 'pvc', `data-${pod}`, '--wait=false']);
   await kubectl.run(['delete', 'pod', 'db-0', 'db-1', '--force', '--grace-period=0']);
   await kubectl.run(['delete', 'namespace', kubectl.namespace, '--wait=false']);
-  await until(
+  await eventually(
     'the namespace to be gone',
     180_000,
     async () => (await kubectl.get('namespace', kubectl.namespace)) === null,
@@ -147,6 +147,6 @@ test('a manifest that was never formed is deleted like any other', async (t) => 
   if (cluster === null) return;
   const { kubectl } = cluster;
   await kubectl.apply(manifest('db', { replicas: 3, image: 'localhost/no-such-image:1' }));
-  await until('its pods', 60_000, async () => (await kubectl.list('pods')).length === 3);
+  await eventually('its pods', 60_000, async () => (await kubectl.list('pods')).length === 3);
   await kubectl.run(['delete', 'raftcluster', 'db', '--timeout=60s']);
 });

@@ -1,7 +1,7 @@
 /** Tests a cluster that leaves the image of a new operator for its maintenance window, and heals meanwhile. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from './kubectl.ts';
+import { eventually } from './kubectl.ts';
 import { installOperator } from './operator.ts';
 import {
   changeSpec,
@@ -39,7 +39,7 @@ test("a new operator's image waits for the window, and a dead member does not", 
   );
   const { metadata: dead } = (await cluster.kubectl.get('pod', 'db-1'))!;
   await cluster.kubectl.run(['delete', 'pod', 'db-1', '--force', '--grace-period=0']);
-  await until('another pod in its place', 120_000, async () => {
+  await eventually('another pod in its place', 120_000, async () => {
     const pod = await cluster.kubectl.get('pod', 'db-1');
     return pod !== null && pod.metadata.uid !== dead.uid && isConditionTrue(pod, 'Ready');
   });

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type KubeJson, until } from './kubectl.ts';
+import { eventually, type KubeJson } from './kubectl.ts';
 import {
   changeSpec,
   createCluster,
@@ -77,7 +77,7 @@ test('1 to 3 to 5 to 3 to 1, by kubectl scale', async (t) => {
       Array.from({ length: replicas }, (_, ordinal) => `${name}-${ordinal} Voter`),
     );
   }
-  await until(
+  await eventually(
     'the volumes of members that are gone to be deleted',
     60_000,
     async () => (await kubectl.list('pvc')).length === 1,
@@ -97,7 +97,7 @@ test('a changed setting restarts every pod, one at a time, the leader last', asy
   const beganMs = Date.now();
   await changeSpec(cluster, { config: { logLevel: 'debug' } });
   const order: string[] = [];
-  await until('all pods to be replaced', 300_000, async () => {
+  await eventually('all pods to be replaced', 300_000, async () => {
     const pods = await podsOf(cluster);
     const away = pods.filter((pod) => !isConditionTrue(pod, 'Ready') || pod.metadata.deletionTimestamp !== undefined);
     assert.ok(away.length + (3 - pods.length) <= 1, `${away.map(({ metadata }) => metadata.name)} are away at once`);
@@ -135,7 +135,7 @@ test('a deleted pod and a killed leader come back as the members they were', asy
     const pod = await kubectl.get('pod', leader);
     const beganMs = Date.now();
     await kubectl.run(['delete', 'pod', leader, '--wait=false', ...args]);
-    await until(`${leader} to come back`, 120_000, async () => {
+    await eventually(`${leader} to come back`, 120_000, async () => {
       const now = await kubectl.get('pod', leader);
       if (now === null || now.metadata.uid === pod!.metadata.uid) return null;
       const status = await memberStatus(cluster, leader);

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { drain } from './drain.ts';
-import { command, Kubectl, until } from './kubectl.ts';
+import { command, eventually, Kubectl } from './kubectl.ts';
 import {
   createCluster,
   isConditionTrue,
@@ -31,10 +31,10 @@ for (const { fault, mend, what } of [
     const beganMs = Date.now();
     const mendNode = await breakNode(t, faults, fault, mend, node);
     await traffic.goesOn(60_000);
-    await until('the node to be missed', 120_000, async () => !(await isNodeReady(cluster, node)));
+    await eventually('the node to be missed', 120_000, async () => !(await isNodeReady(cluster, node)));
     reportGap(`the leader's node without ${what}`, await traffic.longestGap(beganMs));
     await mendNode();
-    await until('the node to be back', 120_000, () => isNodeReady(cluster, node));
+    await eventually('the node to be back', 120_000, () => isNodeReady(cluster, node));
     await isSettled(cluster, 300_000);
     await traffic.verify();
   });
@@ -62,7 +62,7 @@ test('a pod on a dead node is given up only once the node is out of service', as
   const traffic = await startTraffic(cluster, { node: await otherNode(cluster, node) });
   const former = (await kubectl.get('pod', 'db-2'))!;
   await breakNode(t, faults, 'stop', 'start', node);
-  await until(
+  await eventually(
     'the pod to be terminating',
     120_000,
     async () => (await kubectl.get('pod', 'db-2'))?.metadata.deletionTimestamp !== undefined,
@@ -71,7 +71,7 @@ test('a pod on a dead node is given up only once the node is out of service', as
   assert.equal((await kubectl.get('pod', 'db-2'))?.metadata.uid, former.metadata.uid, 'its process may still run');
   await kubectl.run(['taint', 'node', node, 'node.kubernetes.io/out-of-service=nodeshutdown:NoExecute']);
   t.after(() => kubectl.run(['taint', 'node', node, 'node.kubernetes.io/out-of-service-']).catch(() => ''));
-  await until('another pod', 120_000, async () => {
+  await eventually('another pod', 120_000, async () => {
     const pod = await kubectl.get('pod', 'db-2');
     return pod !== null && pod.metadata.uid !== former.metadata.uid;
   });
@@ -129,7 +129,7 @@ async function moveDnsOff(t: TestContext, { environment }: RaftClusterUnderTest,
   const kubectl = new Kubectl(environment.context, 'kube-system');
   const dns = 'k8s-app=kube-dns';
   await drain(t, kubectl, node, dns);
-  await until('names to be answered elsewhere', 60_000, async () =>
+  await eventually('names to be answered elsewhere', 60_000, async () =>
     (await kubectl.list('pods', dns)).some((pod) => isConditionTrue(pod, 'Ready') && pod.spec.nodeName !== node),
   );
   await kubectl.run(['uncordon', node]);

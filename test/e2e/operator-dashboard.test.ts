@@ -7,7 +7,7 @@ import { type TestContext, test } from 'node:test';
 import { panelQueries } from '../monitoring/panel-queries.ts';
 import { Prometheus, type Target } from '../monitoring/prometheus.ts';
 import { withoutPrometheus } from '../monitoring/promtool.ts';
-import { Kubectl, until } from './kubectl.ts';
+import { eventually, Kubectl } from './kubectl.ts';
 import { operatorNamespace } from './operator.ts';
 import { forwardPort } from './port-forward.ts';
 import {
@@ -31,7 +31,7 @@ test("every panel of the operator's dashboard shows data", { skip: withoutPromet
   const prometheus = await Prometheus.start(await forwardedOperators(t, kubectl), true);
   t.after(() => prometheus.stop());
   const hasData = async (expr: string) => (await prometheus.query(expr)).length > 0;
-  await until('both operators in Prometheus', 30_000, () => hasData('count(quorate_operator_leader) > 1'));
+  await eventually('both operators in Prometheus', 30_000, () => hasData('count(quorate_operator_leader) > 1'));
 
   await kubectl.apply(volumeClaim('backups'));
   await createCluster(cluster, {
@@ -55,7 +55,7 @@ test("every panel of the operator's dashboard shows data", { skip: withoutPromet
   for (const { panel, expr } of panelQueries('operator', '1m')) {
     if (ONLY_AFTER_FAILURES.some((series) => expr.includes(series))) await prometheus.query(expr);
     else
-      await until(expr, 60_000, () => hasData(expr)).catch((error: Error) =>
+      await eventually(expr, 60_000, () => hasData(expr)).catch((error: Error) =>
         missing.push(`${panel}: ${error.message}`),
       );
   }

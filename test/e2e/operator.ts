@@ -3,7 +3,7 @@
  * two functions before the first and after the last test.
  */
 import { readEnvironment } from './environment.ts';
-import { command, Kubectl, until } from './kubectl.ts';
+import { command, eventually, Kubectl } from './kubectl.ts';
 
 export const operatorNamespace = 'quorate-system';
 export const operatorRelease = 'quorate';
@@ -77,7 +77,7 @@ export async function installOperator(
 
 /** Name of the operator's pod that acts. */
 export async function actingOperator(kubectl: Kubectl): Promise<string> {
-  return until('an operator that holds the lease', 60_000, async () => {
+  return eventually('an operator that holds the lease', 60_000, async () => {
     const leases = JSON.parse(await kubectl.run(['get', 'leases', '--namespace', operatorNamespace, '-o', 'json'])) as {
       items: { spec: { holderIdentity?: string } }[];
     };

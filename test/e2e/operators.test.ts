@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readEnvironment } from './environment.ts';
-import { type Kubectl, until } from './kubectl.ts';
+import { eventually, type Kubectl } from './kubectl.ts';
 import { actingOperator, operatorNamespace } from './operator.ts';
 import {
   changeSpec,
@@ -47,7 +47,7 @@ test('the operator is killed again and again while it forms: one cluster id, thr
     await actingOperator(kubectl).catch(() => null);
     return null;
   };
-  await until('a formed cluster', 180_000, killWhileForming, undefined, 1000);
+  await eventually('a formed cluster', 180_000, killWhileForming, undefined, 1000);
   await isSettled(cluster);
   const ids = await Promise.all(
     [0, 1, 2].map(async (ordinal) => (await memberStatus(cluster, `${name}-${ordinal}`)).cluster_id),
@@ -64,10 +64,10 @@ test('the acting operator is killed in the middle of growing', async (t) => {
   const traffic = await startTraffic(cluster, { members: 3 });
   const first = await actingOperator(kubectl);
   await changeSpec(cluster, { replicas: 3 });
-  await until('the second pod', 60_000, () => kubectl.get('pod', 'db-1'));
+  await eventually('the second pod', 60_000, () => kubectl.get('pod', 'db-1'));
   const beganMs = Date.now();
   await kubectl.run(['delete', 'pod', first, '--namespace', operatorNamespace, '--force', '--grace-period=0']);
-  const second = await until('another operator to act', 60_000, async () => {
+  const second = await eventually('another operator to act', 60_000, async () => {
     const name = await actingOperator(kubectl);
     return name !== first ? name : null;
   });
@@ -88,14 +88,14 @@ test('an acting operator that is paused and comes back when another acts ends it
   const traffic = await startTraffic(cluster, { members: 3 });
   const first = await actingOperator(kubectl);
   await changeSpec(cluster, { replicas: 3 });
-  await until('the second pod', 60_000, () => kubectl.get('pod', 'db-1'));
+  await eventually('the second pod', 60_000, () => kubectl.get('pod', 'db-1'));
   await signalOperator(kubectl, first, 'SIGSTOP');
-  await until('another operator to act', 60_000, async () => (await actingOperator(kubectl)) !== first);
+  await eventually('another operator to act', 60_000, async () => (await actingOperator(kubectl)) !== first);
   await isSettled(cluster);
 
   const before = await whatActsChange(cluster);
   await signalOperator(kubectl, first, 'SIGCONT');
-  await until('the paused operator to end', 60_000, async () => {
+  await eventually('the paused operator to end', 60_000, async () => {
     const pod = JSON.parse(await kubectl.run(['get', 'pod', first, '--namespace', operatorNamespace, '-o', 'json']));
     return pod.status.containerStatuses[0].restartCount > 0;
   });
@@ -147,7 +147,7 @@ async function signalOperator(kubectl: Kubectl, pod: string, signal: NodeJS.Sign
     `--container=${container}`,
   ];
   await kubectl.run(['debug', ...where, ...how, '--', 'node', '-e', script]);
-  await until(`${signal} in ${pod}`, 60_000, async () => {
+  await eventually(`${signal} in ${pod}`, 60_000, async () => {
     const { status } = JSON.parse(await kubectl.run(['get', 'pod', ...where, '-o', 'json']));
     const states: { name: string; state: { terminated?: { exitCode: number } } }[] =
       status.ephemeralContainerStatuses ?? [];

@@ -9,7 +9,7 @@ import { withClient } from '../../kubectl/access/client.ts';
 import { openKubernetes } from '../../kubectl/access/kubernetes.ts';
 import { chooseCluster } from '../../kubectl/clusters.ts';
 import { verifySnapshot } from '../../node/forming/restore-snapshot.ts';
-import { command, until } from './kubectl.ts';
+import { command, eventually } from './kubectl.ts';
 import { createCluster, useNamespace } from './raft-cluster.ts';
 
 const MAIN = path.join(import.meta.dirname, '../../kubectl/main.ts');
@@ -47,7 +47,7 @@ test('kubectl quorate does what it says, and its report holds no secret', async 
   const leaders = status.match(/^db-\d(?= +Leader)/m);
   const next = ['db-0', 'db-1'].find((name) => name !== leaders?.[0])!;
   // A hand-over is in vain where the next leader gets no processor for an election timeout.
-  await until(`${next} to lead`, 60_000, async () =>
+  await eventually(`${next} to lead`, 60_000, async () =>
     (await quorate('transfer-leader', '--to', next)).startsWith(`${next} (`),
   );
 

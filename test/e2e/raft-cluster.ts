@@ -4,7 +4,7 @@ import type { TestContext } from 'node:test';
 import type { ApiStatus } from '../../client/types.ts';
 import type { RaftClusterSpecInput } from '../../operator/api/types.ts';
 import { type Environment, howToRun, readEnvironment } from './environment.ts';
-import { Kubectl, type KubeJson, until } from './kubectl.ts';
+import { eventually, Kubectl, type KubeJson } from './kubectl.ts';
 import { Traffic, type TrafficOptions } from './traffic.ts';
 
 export type RaftClusterUnderTest = {
@@ -92,7 +92,7 @@ export function isConditionTrue(object: KubeJson, type: string): boolean {
  * there.
  */
 export function isSettled(cluster: RaftClusterUnderTest, timeoutMs = 180_000): Promise<KubeJson> {
-  return until(
+  return eventually(
     `RaftCluster ${cluster.name} to be whole and at rest`,
     timeoutMs,
     async () => {
@@ -117,7 +117,7 @@ export function untilCluster(
   check: (object: KubeJson) => unknown,
   timeoutMs = 120_000,
 ): Promise<KubeJson> {
-  return until(
+  return eventually(
     what,
     timeoutMs,
     async () => {
@@ -147,7 +147,7 @@ export async function runInMember(
 
 /** Name of the pod whose member leads. */
 export function leaderOf(cluster: RaftClusterUnderTest): Promise<string> {
-  return until('a leader', 60_000, async () => {
+  return eventually('a leader', 60_000, async () => {
     const { spec } = await readCluster(cluster);
     for (let ordinal = 0; ordinal < spec.replicas; ordinal++) {
       const pod = `${cluster.name}-${ordinal}`;

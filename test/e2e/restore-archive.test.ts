@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { until } from './kubectl.ts';
+import { eventually } from './kubectl.ts';
 import {
   conditionOf,
   createCluster,
@@ -40,7 +40,7 @@ test('a cluster that is gone with its volumes comes back as it was at a second, 
   await sleep(12_000);
   const deletedMs = Date.now();
   await kubectl.run(['delete', 'raftcluster', cluster.name, '--timeout=60s']);
-  await until('the volume to be gone', 60_000, async () => (await kubectl.list('pvc')).length === 1);
+  await eventually('the volume to be gone', 60_000, async () => (await kubectl.list('pvc')).length === 1);
   const written = await writtenNumbers(cluster);
   const lastBefore = (ms: number): number => written.findLast(({ acknowledgedMs }) => acknowledgedMs < ms)!.number;
 
@@ -88,7 +88,7 @@ async function startWriting({ kubectl, environment, name }: RaftClusterUnderTest
   await kubectl.apply(
     restrictedPod({ name: 'writer' }, { image: environment.image, command: ['node', '-e', program] }, {}),
   );
-  await until('a number', 60_000, async () => (await kubectl.run(['logs', 'writer'])).includes('number'));
+  await eventually('a number', 60_000, async () => (await kubectl.run(['logs', 'writer'])).includes('number'));
 }
 
 async function writtenNumbers({ kubectl }: RaftClusterUnderTest): Promise<readonly Written[]> {

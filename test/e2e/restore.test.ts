@@ -1,7 +1,7 @@
 /** Tests clusters that begin with a backup: fetched from a URL, or read from a volume. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from './kubectl.ts';
+import { eventually } from './kubectl.ts';
 import {
   createCluster,
   isSettled,
@@ -86,7 +86,7 @@ async function serveBackup({ kubectl, environment }: RaftClusterUnderTest): Prom
       { restartPolicy: 'Always', volumes: [{ name: 'backup', persistentVolumeClaim: { claimName: 'backup' } }] },
     ),
   );
-  await until('the backup to be served', 60_000, async () =>
+  await eventually('the backup to be served', 60_000, async () =>
     (await kubectl.run(['logs', 'backup'])).includes('serving'),
   );
 }

@@ -1,7 +1,7 @@
 /** Tests changes that reach the pods one by one, and changes that must not reach them. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from './kubectl.ts';
+import { eventually } from './kubectl.ts';
 import {
   changeSpec,
   conditionOf,
@@ -52,7 +52,7 @@ test('restartedAt restarts all, paused restarts none', async (t) => {
   await untilCluster(cluster, 'the pause to be seen', (object) => isConditionTrue(object, 'Paused'));
   assert.equal((await podsOf(cluster))[0]?.metadata.uid, first?.metadata.uid);
   await changeSpec(cluster, { paused: false });
-  await until('another pod', 120_000, async () => {
+  await eventually('another pod', 120_000, async () => {
     const pod = await kubectl.get('pod', 'db-0');
     return pod !== null && pod.metadata.uid !== first?.metadata.uid;
   });

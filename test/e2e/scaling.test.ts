@@ -1,7 +1,7 @@
 /** Tests a cluster that grows, shrinks, changes its mind, sleeps and wakes, under writes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from './kubectl.ts';
+import { eventually } from './kubectl.ts';
 import {
   changeSpec,
   conditionOf,
@@ -22,7 +22,7 @@ test('the wish changes half way: what has begun is finished or undone, nothing i
   await createCluster(cluster, { replicas: 3 });
   const traffic = await startTraffic(cluster, { members: 5 });
   await changeSpec(cluster, { replicas: 5 });
-  await until('the fourth pod', 60_000, () => kubectl.get('pod', `${name}-3`));
+  await eventually('the fourth pod', 60_000, () => kubectl.get('pod', `${name}-3`));
   await changeSpec(cluster, { replicas: 3 });
   await isSettled(cluster);
   assert.equal((await memberStatus(cluster, `${name}-0`)).members?.length, 3);
@@ -54,7 +54,7 @@ test('hibernated and woken, it is the same cluster with the same data', async (t
   const revision = (await memberStatus(cluster, 'db-0')).revision;
   const volumes = (await kubectl.list('pvc')).map(({ metadata }) => metadata.uid).sort();
   await changeSpec(cluster, { replicas: 0 });
-  await until('no pod', 120_000, async () => (await podsOf(cluster)).length === 0);
+  await eventually('no pod', 120_000, async () => (await podsOf(cluster)).length === 0);
   await untilCluster(
     cluster,
     'the pods to be reported as stopped',

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import type { Gap } from '../../cli/drill/gaps.ts';
 import type { News } from '../../cli/drill/news.ts';
-import { type Kubectl, until } from './kubectl.ts';
+import { eventually, type Kubectl } from './kubectl.ts';
 import { restrictedPod } from './restricted-pod.ts';
 
 export type TrafficOptions = {
@@ -61,7 +61,7 @@ export class Traffic {
       ),
     );
     const traffic = new Traffic(kubectl, pod);
-    await until(
+    await eventually(
       'the first acknowledged writes',
       // The drill gives the members a minute to be well.
       120_000,
@@ -81,7 +81,7 @@ export class Traffic {
   /** Waits until writes are acknowledged that began after this call. */
   async goesOn(timeoutMs = 60_000): Promise<void> {
     const before = await this.#writes();
-    await until('acknowledged writes', timeoutMs, async () => (await this.#writes()) > before + 20);
+    await eventually('acknowledged writes', timeoutMs, async () => (await this.#writes()) > before + 20);
   }
 
   /**
@@ -93,7 +93,7 @@ export class Traffic {
     await this.#news();
     await this.#kubectl.run(['exec', this.#pod, '--', 'node', '-e', 'process.kill(1, "SIGTERM")']);
     // A pod that is deleted while the drill tidies up leaves the lock that keeps the next drill away.
-    await until('the end of the traffic', 120_000, async () => {
+    await eventually('the end of the traffic', 120_000, async () => {
       await this.#news();
       return (await this.#kubectl.get('pod', this.#pod))?.status.phase === 'Succeeded';
     });
@@ -102,7 +102,7 @@ export class Traffic {
 
   /** Waits until the cluster refuses writes because it follows another one, and returns how many it had acknowledged. */
   async untilFollowing(): Promise<number> {
-    const report = await until('the writes to be refused', 120_000, async () =>
+    const report = await eventually('the writes to be refused', 120_000, async () =>
       (await this.#told()).find((news) => news.kind === 'Ended'),
     );
     assert.match(report.why ?? '', /^this cluster follows cluster /);

@@ -13,7 +13,7 @@ import { releases } from '../../tools/release/releases.ts';
 import { assertDataIsThere, writeData } from '../upgrade/kept-data.ts';
 import { assertUsersAreThere, enableUsers } from '../upgrade/kept-users.ts';
 import { releasedTree } from '../upgrade/released-tree.ts';
-import { type Kubectl, until } from './kubectl.ts';
+import { eventually, type Kubectl } from './kubectl.ts';
 import { installOperator } from './operator.ts';
 import { forwardPort } from './port-forward.ts';
 import {
@@ -83,7 +83,7 @@ for (const release of releases) {
     const beganMs = Date.now();
     await installOperator(context, image);
     await changeSpec(pinned, { replicas: 3 });
-    await until('both clusters to have the new image', 300_000, async () => {
+    await eventually('both clusters to have the new image', 300_000, async () => {
       // All states are of one moment.
       const states = (await first.kubectl.list('raftclusters')).filter(({ metadata }) => metadata.name !== pinned.name);
       const rolling = states.filter(
@@ -160,7 +160,7 @@ async function replaceLostMember(cluster: RaftClusterUnderTest, pod: string): Pr
   const lost = await memberStatus(cluster, pod);
   await cluster.kubectl.run(['delete', 'pvc', `data-${pod}`, '--wait=false']);
   await cluster.kubectl.run(['delete', 'pod', pod, '--force', '--grace-period=0']);
-  await until('a new member in place of the lost one', 180_000, async () => {
+  await eventually('a new member in place of the lost one', 180_000, async () => {
     const status = await memberStatus(cluster, pod);
     return status.state === 'Member' && status.incarnation !== lost.incarnation;
   });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiKeyValue } from '../../client/types.ts';
-import { type KubeJson, until } from './kubectl.ts';
+import { eventually, type KubeJson } from './kubectl.ts';
 import {
   changeSpec,
   conditionOf,
@@ -61,7 +61,7 @@ test('three teams log in with their Secrets, and reach their own keys; a wrong p
   // A new password works beside the one before, which pods have that still run.
   const before = await loginOf(cluster, 'orders');
   await kubectl.run(['delete', 'secret', 'orders-quorate']);
-  await until('another password', 60_000, async () => (await loginOf(cluster, 'orders')) !== before);
+  await eventually('another password', 60_000, async () => (await loginOf(cluster, 'orders')) !== before);
   await untilReady(cluster, 'orders', /logs in/);
   const old = { name: 'QUORATE_USER', value: before };
   assert.equal((await put(cluster, 'old', 'orders', 'orders/2', [old])).phase, 'Succeeded');
@@ -71,7 +71,7 @@ test('three teams log in with their Secrets, and reach their own keys; a wrong p
 
   await changeSpec(cluster, { authentication: 'Disabled' });
   await untilCluster(cluster, 'nothing to do', ({ status }) => status?.plan?.action === 'Steady');
-  await until('everybody to be let in again', 120_000, async () => {
+  await eventually('everybody to be let in again', 120_000, async () => {
     const pod = `again-${Date.now()}`;
     return (await put(cluster, pod, null, 'anybody', [])).phase === 'Succeeded';
   });
@@ -101,7 +101,7 @@ test('an application that shows its certificate reaches its own keys, and admini
 });
 
 function untilReady({ kubectl }: RaftClusterUnderTest, user: string, message: RegExp): Promise<KubeJson> {
-  return until(
+  return eventually(
     `the RaftUser ${user} to be ready`,
     60_000,
     async () => {
@@ -173,7 +173,7 @@ async function run(
           { volumes: [{ name: 'login', secret: { secretName: secret } }] },
         );
   await kubectl.apply(manifest);
-  const phase = await until(`the pod ${pod} to end`, 120_000, async () => {
+  const phase = await eventually(`the pod ${pod} to end`, 120_000, async () => {
     const now: string | undefined = (await kubectl.get('pod', pod))?.status?.phase;
     return now === 'Succeeded' || now === 'Failed' ? now : null;
   });

@@ -1,7 +1,7 @@
 /** Tests volumes that grow by themselves before writes are refused. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { until } from './kubectl.ts';
+import { eventually } from './kubectl.ts';
 import {
   changeSpec,
   createCluster,
@@ -30,7 +30,7 @@ test('volumes that fill up grow under writes, all of them, and a newcomer joins 
   );
 
   await changeSpec(cluster, { readReplicas: 1 });
-  await until('the newcomer', 120_000, async () => {
+  await eventually('the newcomer', 120_000, async () => {
     const { members = [] } = await memberStatus(cluster, 'db-0');
     return members.some(({ name }) => name === 'db-read-0');
   });
@@ -43,7 +43,7 @@ test('volumes that fill up grow under writes, all of them, and a newcomer joins 
 });
 
 async function untilVolumesHaveGrown(cluster: RaftClusterUnderTest, volumes: readonly string[]): Promise<void> {
-  await until('all volumes to have grown', 180_000, async () => {
+  await eventually('all volumes to have grown', 180_000, async () => {
     const capacities = await Promise.all(volumes.map((volume) => capacityOf(cluster, volume)));
     return capacities.every((capacity) => capacity === GROWN);
   });

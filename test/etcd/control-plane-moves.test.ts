@@ -8,8 +8,9 @@ import { ControlPlane } from '../../bench/operator/control-plane.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import { configMapKind } from '../../operator/kube/kinds.ts';
 import { run } from '../cli/testing/program.ts';
+import { until } from '../harness/until.ts';
 import { endProcess } from '../processes/end-process.ts';
-import { LocalCluster, until } from '../processes/local-cluster.ts';
+import { LocalCluster } from '../processes/local-cluster.ts';
 import { Relay } from '../processes/relay.ts';
 import { isOnPath } from './on-path.ts';
 

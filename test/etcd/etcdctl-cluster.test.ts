@@ -7,7 +7,8 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { VERSION } from '../../node/process/version.ts';
 import { freePorts } from '../free-ports.ts';
-import { LocalCluster, until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
+import { LocalCluster } from '../processes/local-cluster.ts';
 import { etcdctl, skipWithoutEtcdctl as skip } from './etcdctl.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/main.ts', import.meta.url));

@@ -7,7 +7,7 @@ import { GrpcClient } from '../../node/etcd/testing/grpc-client.ts';
 import { type Program, run, start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../free-ports.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 
 const hasIPv6 = networkInterfaces()['lo']?.some(({ family }) => family === 'IPv6') === true;
 const skip = !hasIPv6 && 'platform: this machine has no IPv6';

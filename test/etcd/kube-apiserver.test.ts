@@ -9,8 +9,9 @@ import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { freePorts } from '../free-ports.ts';
+import { until } from '../harness/until.ts';
 import { endProcess } from '../processes/end-process.ts';
-import { LocalCluster, until } from '../processes/local-cluster.ts';
+import { LocalCluster } from '../processes/local-cluster.ts';
 import { isOnPath } from './on-path.ts';
 
 const missing = ['kube-apiserver', 'kubectl'].filter((program) => !isOnPath(program));
@@ -61,7 +62,7 @@ before(async () => {
       if (server.exitCode !== null) throw new Error(`kube-apiserver ended with ${server.exitCode}`);
       return kubectl('get', '--raw=/readyz').catch(() => null);
     },
-    180_000,
+    { timeoutMs: 180_000 },
   );
 });
 

@@ -9,7 +9,7 @@ import { issueAuthority, issueCertificate } from '../../operator/certificates/is
 import { digest } from '../../operator/decide/digest.ts';
 import { start } from '../cli/testing/program.ts';
 import { freePorts } from '../free-ports.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 import { FakeApiServer, type ObjectJson } from './fake-api-server.ts';
 
 /** The secrets. Each stands in another place, and none of them may be in a report. */

@@ -9,7 +9,8 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { joinCluster, QuorateError } from '../../client/index.ts';
 import { issue, makeAuthority } from '../../node/transport/testing/certificates.ts';
-import { LocalCluster, type Member, until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
+import { LocalCluster, type Member } from '../processes/local-cluster.ts';
 import { panelQueries } from './panel-queries.ts';
 import { Prometheus, type Target } from './prometheus.ts';
 import { withoutPrometheus } from './promtool.ts';
@@ -37,7 +38,7 @@ describe('the dashboard of members', { skip: withoutPrometheus }, () => {
   for (const panel of new Set(queries.map((query) => query.panel))) {
     test(panel, async () => {
       for (const { expr } of queries.filter((query) => query.panel === panel)) {
-        await until(`data for ${expr}`, () => dataOf(prometheus!, expr), 20_000);
+        await until(`data for ${expr}`, () => dataOf(prometheus!, expr), { timeoutMs: 20_000 });
       }
     });
   }

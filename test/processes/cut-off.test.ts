@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { acquireLock, joinCluster, QuorateError } from '../../client/index.ts';
 import { freePorts } from '../free-ports.ts';
-import { LocalCluster, type Member, until } from './local-cluster.ts';
+import { until } from '../harness/until.ts';
+import { LocalCluster, type Member } from './local-cluster.ts';
 import { Relay } from './relay.ts';
 
 test('whoever listens to a member that is cut off hears of it, and goes on at another one without a gap', async () => {

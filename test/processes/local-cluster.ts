@@ -6,15 +6,10 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type ApiStatus, type Client, createClient, formCluster } from '../../client/index.ts';
 import { freePorts } from '../free-ports.ts';
+import { until } from '../harness/until.ts';
 import { endProcess } from './end-process.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/main.ts', import.meta.url));
-/** How long to wait for a condition that must come true on a busy machine; a test that needs all of it has failed. */
-const PATIENCE_MS = 60_000;
-export const SHORTEST_PAUSE_MS = 20;
-const LONGEST_PAUSE_MS = 200;
-/** How many times as long as a question took the pause after it is. */
-const PAUSE_PER_QUESTION = 10;
 
 export type Member = {
   readonly name: string;
@@ -143,29 +138,6 @@ export class LocalCluster {
   async remove(): Promise<void> {
     await Promise.all(this.members.map((member) => endProcess(member.process)));
     await rm(this.directory, { recursive: true, force: true });
-  }
-}
-
-/**
- * Asks again and again until there is an answer. A question that takes long is asked less often: asking three members
- * without rest takes most of a processor from those that are waited for.
- *
- * @param longestPauseMs for those who measure when the answer comes
- */
-export async function until<T>(
-  what: string,
-  ask: () => Promise<T | null>,
-  patienceMs: number = PATIENCE_MS,
-  longestPauseMs: number = LONGEST_PAUSE_MS,
-): Promise<T> {
-  const deadlineMs = performance.now() + patienceMs;
-  for (;;) {
-    const askedMs = performance.now();
-    const answer = await ask();
-    if (answer !== null) return answer;
-    if (performance.now() > deadlineMs) throw new Error(`waited ${patienceMs} ms in vain for ${what}`);
-    const pauseMs = Math.max(SHORTEST_PAUSE_MS, PAUSE_PER_QUESTION * (performance.now() - askedMs));
-    await new Promise((resolve) => setTimeout(resolve, Math.min(pauseMs, longestPauseMs)));
   }
 }
 

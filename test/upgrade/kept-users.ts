@@ -1,7 +1,7 @@
 /** Makes users with rights on members of a release. They log in and have the same rights after the upgrade. */
 import assert from 'node:assert/strict';
 import { type Client, createClient } from '../../client/index.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 
 const ROOT = { name: 'root', password: 'of the administrator' };
 const READER = { name: 'reader', password: 'of somebody who may read' };

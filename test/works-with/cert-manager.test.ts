@@ -15,7 +15,7 @@ import { start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { isOnPath } from '../etcd/on-path.ts';
 import { freePorts } from '../free-ports.ts';
-import { until } from '../processes/local-cluster.ts';
+import { until } from '../harness/until.ts';
 
 const SOURCE = fileURLToPath(new URL('cert-manager', import.meta.url));
 const EXAMPLE = new URL('../../examples/kubernetes/cert-manager.yaml', import.meta.url);

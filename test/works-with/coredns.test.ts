@@ -6,8 +6,9 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { freePorts } from '../free-ports.ts';
+import { until } from '../harness/until.ts';
 import { endProcess } from '../processes/end-process.ts';
-import { LocalCluster, until } from '../processes/local-cluster.ts';
+import { LocalCluster } from '../processes/local-cluster.ts';
 import { installed, skipWithoutConda as skip } from './conda-program.ts';
 
 /** The UDP ports of 127.0.0.1 are taken: `freePorts` reserves a number by them. */

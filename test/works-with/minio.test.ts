@@ -6,8 +6,9 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
 import { freePorts } from '../free-ports.ts';
+import { until } from '../harness/until.ts';
 import { endProcess } from '../processes/end-process.ts';
-import { LocalCluster, until } from '../processes/local-cluster.ts';
+import { LocalCluster } from '../processes/local-cluster.ts';
 import { installed, skipWithoutConda as skip } from './conda-program.ts';
 
 type User = { readonly accessKeyId: string; readonly secretAccessKey: string };

@@ -16,8 +16,9 @@ import type { KubeObject } from '../../operator/kube/types.ts';
 import { clientService } from '../../operator/resources/services.ts';
 import { clusterOf } from '../../operator/resources/testing/specs.ts';
 import { freePorts } from '../free-ports.ts';
+import { until } from '../harness/until.ts';
 import { endProcess } from '../processes/end-process.ts';
-import { LocalCluster, until } from '../processes/local-cluster.ts';
+import { LocalCluster } from '../processes/local-cluster.ts';
 import { skipWithoutConda as skip } from './conda-program.ts';
 import { installedTraefik } from './traefik-program.ts';
 

@@ -5,8 +5,9 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { freePorts } from '../free-ports.ts';
+import { until } from '../harness/until.ts';
 import { endProcess } from '../processes/end-process.ts';
-import { LocalCluster, until } from '../processes/local-cluster.ts';
+import { LocalCluster } from '../processes/local-cluster.ts';
 import { skipWithoutConda as skip } from './conda-program.ts';
 import { installedTraefik } from './traefik-program.ts';
 

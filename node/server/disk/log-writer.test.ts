@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { type AppendToLog, type Entry, EntryKind, type HardState, type SnapshotMetadata } from '../../raft/types.ts';
 import type { LogBatch, LogPosition, RaftLog } from '../../storage/types.ts';
 import type { Membership } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';
-import { ManualClock } from '../testing/manual-clock.ts';
 import { LogWriter } from './log-writer.ts';
 
 const NO_HARD_STATE = { term: 0, vote: 0, commit: 0 };

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { silentObserver } from '../observer.ts';
-import { ManualClock } from '../testing/manual-clock.ts';
 import { SpaceGuard } from './space-guard.ts';
 
 /** A disk on which growth is refused below 100 free bytes, and allowed again from 150 on. */

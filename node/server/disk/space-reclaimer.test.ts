@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { Engine, ReclaimOptions } from '../../store/engine.ts';
 import { MergesStopped } from '../../store/errors.ts';
 import { silentObserver } from '../observer.ts';
-import { ManualClock } from '../testing/manual-clock.ts';
 import { SpaceReclaimer } from './space-reclaimer.ts';
 
 const PIECES = 4;

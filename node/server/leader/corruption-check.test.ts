@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { COMMANDS } from '../../store/commands.ts';
 import type { Command, Membership } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';
-import { ManualClock } from '../testing/manual-clock.ts';
 import { CorruptionCheck } from './corruption-check.ts';
 
 const THREE: Membership = {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ManualClock } from '../testing/manual-clock.ts';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { LeaderTime } from './leader-time.ts';
 
 test('time goes on from where the store is, whatever the clock says, and stands still where nobody led', () => {

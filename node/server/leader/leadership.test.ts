@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { RaftCore } from '../../raft/types.ts';
 import { decodeProposal } from '../../store/codec/codec.ts';
 import { FORMAT } from '../../store/formats.ts';
@@ -8,7 +9,6 @@ import type { Store } from '../../store/store.ts';
 import type { CommittedEntry, Lease } from '../../store/types.ts';
 import type { Network } from '../../transport/types.ts';
 import { silentObserver } from '../observer.ts';
-import { ManualClock } from '../testing/manual-clock.ts';
 import { WritePath } from '../writes/write-path.ts';
 import type { KnownLeader } from './known-leader.ts';
 import { Leadership, type LeadershipDependencies } from './leadership.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { UnknownCall } from '../peers/calls.ts';
 import { RequestError } from '../request-error.ts';
-import { ManualClock } from '../testing/manual-clock.ts';
 import { LeaseRenewals } from './lease-renewals.ts';
 
 type Asked = { readonly method: string; readonly body: unknown; readonly timeoutMs: number };

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { Membership } from '../../store/types.ts';
 import type { Network, NetworkEvents } from '../../transport/types.ts';
-import { ManualClock } from '../testing/manual-clock.ts';
 import { Connections, type ConnectionsDependencies } from './connections.ts';
 
 async function warningsOf(listed: string): Promise<unknown[]> {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { RefusedHandshake } from '../../transport/types.ts';
-import { ManualClock } from '../testing/manual-clock.ts';
 import { RefusedByPeers } from './refused-by-peers.ts';
 
 const ELECTION_TIMEOUT_MS = 100;

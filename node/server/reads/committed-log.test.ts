@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { type Entry, EntryKind, type RaftStatus } from '../../raft/types.ts';
 import { readPieces } from '../../storage/log/piece-codec.ts';
-import { ManualClock } from '../testing/manual-clock.ts';
 import { CommittedLog } from './committed-log.ts';
 
 /** A log with entries of 100 kB, of which some are applied: some on disk, some in memory, some in both. */

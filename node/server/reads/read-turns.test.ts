@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { ManualClock } from '../testing/manual-clock.ts';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { ReadTurns } from './read-turns.ts';
 
 const MIB = 1 << 20;

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { type Entry, EntryKind } from '../../raft/types.ts';
 import type { DataDirectory, DurableConfiguration, RaftLog } from '../../storage/types.ts';
 import { encodeProposal } from '../../store/codec/codec.ts';
@@ -9,7 +10,6 @@ import { applyAll, del, entry, foundedEngine, put, STORE_OPTIONS } from '../../s
 import { LogWriter } from '../disk/log-writer.ts';
 import { type Observer, silentObserver } from '../observer.ts';
 import type { StagedSnapshot } from '../snapshots/incoming-snapshots.ts';
-import { ManualClock } from '../testing/manual-clock.ts';
 import { AppliedState } from './applied-state.ts';
 
 const NO_HARD_STATE = { term: 0, vote: 0, commit: 0 };

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { EntryKind } from '../../raft/types.ts';
 import { encodeProposal } from '../../store/codec/codec.ts';
 import { Store } from '../../store/store.ts';
 import { foundedEngine, put, range, STORE_OPTIONS, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { Txn } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';
-import { ManualClock } from '../testing/manual-clock.ts';
 import { Applier } from './applier.ts';
 
 test('after an entry that cannot be applied nothing runs any more, and nobody waits', async () => {

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { del, put, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { Command } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';
-import { ManualClock } from '../testing/manual-clock.ts';
 import { Housekeeping } from './housekeeping.ts';
 
 /** How often disk space was given back after these commands and a compaction of all that was. */

@@ -1,6 +1,7 @@
 /** Tests that no member of an older version is given an entry that it does not know, at which it would stop. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { RaftCore } from '../../raft/types.ts';
 import { decodeProposal } from '../../store/codec/codec.ts';
 import { firstFormatOf } from '../../store/commands.ts';
@@ -12,7 +13,6 @@ import type { Network } from '../../transport/types.ts';
 import type { KnownLeader } from '../leader/known-leader.ts';
 import { silentObserver } from '../observer.ts';
 import { RequestError } from '../request-error.ts';
-import { ManualClock } from '../testing/manual-clock.ts';
 import { WritePath } from './write-path.ts';
 
 const OPTIONS = { timeoutMs: 1000 };

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { RaftCore } from '../../raft/types.ts';
 import { decodeProposal, encodeProposal } from '../../store/codec/codec.ts';
 import { FORMAT } from '../../store/formats.ts';
@@ -7,7 +8,6 @@ import type { Command } from '../../store/types.ts';
 import type { Network, PeerFrame } from '../../transport/types.ts';
 import type { KnownLeader } from '../leader/known-leader.ts';
 import { silentObserver } from '../observer.ts';
-import { ManualClock } from '../testing/manual-clock.ts';
 import { WritePath } from './write-path.ts';
 
 const TERM = 3;

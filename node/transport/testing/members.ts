@@ -1,7 +1,7 @@
 /** Members for tests, with real sockets on 127.0.0.1. They write down all that they hear. */
-import assert from 'node:assert/strict';
 import type { Socket } from 'node:net';
 import type { TestContext } from 'node:test';
+import { until } from '../../../test/harness/until.ts';
 import { MESSAGE_FORMAT } from '../messages.ts';
 import { createTcpNetwork, type TcpNetwork } from '../network.ts';
 import type { TcpNetworkOptions, TransportClock } from '../options.ts';
@@ -125,14 +125,6 @@ export function allLinked(members: readonly TestMember[]): boolean {
 
 export function lastId(members: readonly TestMember[]): number {
   return Math.max(...members.map(({ id }) => id));
-}
-
-export async function until(condition: () => boolean, timeoutMs = 8000): Promise<void> {
-  const deadlineMs = performance.now() + timeoutMs;
-  while (!condition()) {
-    assert.ok(performance.now() < deadlineMs, `not within ${timeoutMs} ms: ${condition.toString()}`);
-    await new Promise((resolve) => setTimeout(resolve, 2));
-  }
 }
 
 /** Reads a socket to its end, with or without an error. */

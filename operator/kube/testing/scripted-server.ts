@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo, Socket } from 'node:net';
+import { until } from '../../../test/harness/until.ts';
 import type { ApiServer } from '../api-server.ts';
-import { until } from './until.ts';
 
 export class ScriptedServer {
   readonly #server: Server;
@@ -54,7 +54,7 @@ export class ScriptedServer {
 
   /** The oldest request that the test has not taken yet; waits until there is one. */
   async next(): Promise<Exchange> {
-    await until(() => this.#arrived.length > 0, 'a request arrived');
+    await until('a request arrived', () => this.#arrived.length > 0);
     return this.#arrived.shift()!;
   }
 

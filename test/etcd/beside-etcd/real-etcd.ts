@@ -4,8 +4,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { freePorts } from '../../free-ports.ts';
+import { until } from '../../harness/until.ts';
 import { endProcess } from '../../processes/end-process.ts';
-import { until } from '../../processes/local-cluster.ts';
 
 export class RealEtcd {
   readonly url: string;

@@ -121,7 +121,7 @@ export class WatchLog {
   }
 
   async #until<T>(what: string, look: () => T | null): Promise<T> {
-    const deadline = setTimeout(() => this.#fail(new Error(`waited in vain for ${what}`)), PATIENCE_MS);
+    const deadline = setTimeout(() => this.#fail(new Error(`timed out waiting for ${what}`)), PATIENCE_MS);
     try {
       for (;;) {
         const found = look();

@@ -3,8 +3,8 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePorts } from '../../free-ports.ts';
+import { until } from '../../harness/until.ts';
 import { endProcess } from '../../processes/end-process.ts';
-import { until } from '../../processes/local-cluster.ts';
 import { Relay } from '../../processes/relay.ts';
 
 const SIZE = 3;
@@ -98,7 +98,7 @@ export class Cluster {
       }
       return null;
     };
-    return until('a leader', ask, PATIENCE_MS);
+    return until('a leader', ask, { timeoutMs: PATIENCE_MS });
   }
 
   async followers(): Promise<Member[]> {
@@ -116,7 +116,7 @@ export class Cluster {
       const isWell = ({ leader, revision }: Status): boolean => leader === known[0]!.leader && revision >= furthest;
       return known.length === among.length && known.every(isWell) ? true : null;
     };
-    await until('all members to have caught up', haveCaughtUp, PATIENCE_MS);
+    await until('all members to have caught up', haveCaughtUp, { timeoutMs: PATIENCE_MS });
   }
 
   /** Waits until clients have made this many revisions more. */
@@ -128,7 +128,7 @@ export class Cluster {
       if (wanted === Number.POSITIVE_INFINITY && furthest > 0) wanted = furthest + revisions;
       return furthest >= wanted ? true : null;
     };
-    await until(`${revisions} more revisions`, hasCome, PATIENCE_MS);
+    await until(`${revisions} more revisions`, hasCome, { timeoutMs: PATIENCE_MS });
   }
 
   async stop(): Promise<void> {

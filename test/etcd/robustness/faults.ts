@@ -5,7 +5,7 @@
 import { rm } from 'node:fs/promises';
 import { type ApiStatus, compare, createClient, operation, QuorateError } from '../../../client/index.ts';
 import type { Release } from '../../../tools/release/releases.ts';
-import { until } from '../../processes/local-cluster.ts';
+import { until } from '../../harness/until.ts';
 import { programOf, releasedTree } from '../../upgrade/released-tree.ts';
 import { type Cluster, type Member, PATIENCE_MS } from './cluster.ts';
 import { etcd, quorate, type Store } from './stores.ts';
@@ -95,7 +95,7 @@ const ofQuorate: Readonly<Record<string, Fault>> = {
         const statuses = await Promise.all(others.map(answerOf));
         return statuses.every(({ first_index }) => first_index! > applied! + 1) ? true : null;
       };
-      await until('the log to be cut', isCut, PATIENCE_MS);
+      await until('the log to be cut', isCut, { timeoutMs: PATIENCE_MS });
       cluster.restart(follower!);
     },
   },
@@ -133,7 +133,7 @@ const ofQuorate: Readonly<Record<string, Fault>> = {
         if (await isRefused(cluster.members)) refused++;
         return refused >= REFUSED_WRITES ? true : null;
       };
-      await until('writes to be refused', wasRefusedOften, PATIENCE_MS);
+      await until('writes to be refused', wasRefusedOften, { timeoutMs: PATIENCE_MS });
       await cluster.stopCleanly(follower!);
       follower!.commandLine = commandLine;
       cluster.restart(follower!);
@@ -170,7 +170,7 @@ function answerOf({ name, url }: Member): Promise<ApiStatus> {
     createClient({ endpoints: [url] })
       .status()
       .catch(() => null);
-  return until(`${name} to answer`, ask, PATIENCE_MS);
+  return until(`${name} to answer`, ask, { timeoutMs: PATIENCE_MS });
 }
 
 async function isRefused(members: readonly Member[]): Promise<boolean> {

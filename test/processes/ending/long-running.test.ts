@@ -9,8 +9,8 @@ import { describe, test } from 'node:test';
 import { type Program, start } from '../../cli/testing/program.ts';
 import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
 import { freePorts } from '../../free-ports.ts';
+import { until } from '../../harness/until.ts';
 import { kubeconfigOf } from '../../kubectl/one-member.ts';
-import { until } from '../local-cluster.ts';
 import { LostServer } from './lost-server.ts';
 
 /** Resolves with what the program says after it was told to end. */

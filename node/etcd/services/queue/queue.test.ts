@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { until } from '../../../../test/harness/until.ts';
 import type { GrpcStream, Message } from '../../testing/grpc-client.ts';
 import { startTestEtcd, type TestEtcd } from '../../testing/start-test-etcd.ts';
 
@@ -29,10 +30,6 @@ const keys = async ({ call }: TestEtcd): Promise<string[]> => {
   const range = { key: Buffer.from('jobs/'), range_end: Buffer.from('jobs0') };
   return ((await call('KV/Range', 'RangeRequest', range))['kvs'] as Message[]).map((kv) => String(kv['key']));
 };
-
-async function until(condition: () => Promise<boolean>): Promise<void> {
-  while (!(await condition())) await new Promise((resolve) => setImmediate(resolve));
-}
 
 test('a lock has one holder at a time, in order of asking', async (t) => {
   const etcd = await startTestEtcd(t);
