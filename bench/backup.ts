@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import type { BackupRecord } from '../backup/catalog/record.ts';
 import { run, start } from '../test/cli/testing/program.ts';
-import { LocalCluster } from '../test/processes/local-cluster.ts';
+import { LocalCluster } from '../test/harness/local-cluster.ts';
 import { drive, putRequest } from './http-load.ts';
 import { usageOf } from './process-usage.ts';
 

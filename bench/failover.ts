@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
-import { LocalCluster, type Member } from '../test/processes/local-cluster.ts';
+import { LocalCluster, type Member } from '../test/harness/local-cluster.ts';
 import { HttpConnection } from './http-connection.ts';
 import { putRequest } from './http-load.ts';
 

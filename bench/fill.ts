@@ -2,7 +2,7 @@
  * `npm run bench -- fill`: writes distinct keys as fast as the cluster takes them, and shows the memory that members
  * then have.
  */
-import { LocalCluster } from '../test/processes/local-cluster.ts';
+import { LocalCluster } from '../test/harness/local-cluster.ts';
 import { HttpConnection } from './http-connection.ts';
 import { putRequest } from './http-load.ts';
 import { usageOf } from './process-usage.ts';

@@ -1,5 +1,5 @@
 /** Closed loops of clients against the leader, as etcd's published figures are measured; any member would take them. */
-import { LocalCluster } from '../test/processes/local-cluster.ts';
+import { LocalCluster } from '../test/harness/local-cluster.ts';
 import { drive, getRequest, putRequest } from './http-load.ts';
 import { type Call, InProcessMember } from './in-process.ts';
 import { usageOf } from './process-usage.ts';

@@ -5,9 +5,9 @@
 import { once } from 'node:events';
 import { type ClientHttp2Session, connect } from 'node:http2';
 import { run } from '../test/cli/testing/program.ts';
-import { RealEtcd } from '../test/etcd/beside-etcd/real-etcd.ts';
+import { LocalCluster } from '../test/harness/local-cluster.ts';
+import { RealEtcd } from '../test/harness/real-etcd.ts';
 import { until } from '../test/harness/until.ts';
-import { LocalCluster } from '../test/processes/local-cluster.ts';
 import { sendPut } from './etcd/send-put.ts';
 
 const KEYS = 10_000;

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type AddressInfo, connect, createServer } from 'node:net';
 import { test } from 'node:test';
-import { freePorts } from '../../test/free-ports.ts';
+import { freePorts } from '../../test/harness/free-ports.ts';
 import { openDelayLine } from './delay-line.ts';
 
 const DELAY_MS = 25;

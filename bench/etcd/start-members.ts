@@ -3,8 +3,8 @@ import type { ChildProcess } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../test/free-ports.ts';
-import { endProcess } from '../../test/processes/end-process.ts';
+import { endProcess } from '../../test/harness/end-process.ts';
+import { freePorts } from '../../test/harness/free-ports.ts';
 import { type DelayLine, openDelayLine } from './delay-line.ts';
 import { leaderOf, type MemberProcess, type RunningCluster, type StartOptions } from './member-process.ts';
 

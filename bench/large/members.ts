@@ -1,7 +1,7 @@
 /** What loads do to members and ask of them, whichever system they are of. */
 import { setTimeout as sleep } from 'node:timers/promises';
+import { endProcess } from '../../test/harness/end-process.ts';
 import { until } from '../../test/harness/until.ts';
-import { endProcess } from '../../test/processes/end-process.ts';
 import { EtcdClient } from '../client/etcd-client.ts';
 import { leaderOf, type MemberProcess, type RunningCluster } from '../etcd/member-process.ts';
 import { forgetPeak, peakResidentBytes, usageOf } from '../process-usage.ts';

@@ -14,9 +14,9 @@ import { systemClock } from '../../operator/kube/clock.ts';
 import { podKind } from '../../operator/kube/kinds.ts';
 import { kubeconfigApiServer } from '../../operator/kube/kubeconfig.ts';
 import type { Kind, KubeApi, KubeObject } from '../../operator/kube/types.ts';
-import { freePorts } from '../../test/free-ports.ts';
+import { endProcess } from '../../test/harness/end-process.ts';
+import { freePorts } from '../../test/harness/free-ports.ts';
 import { until } from '../../test/harness/until.ts';
-import { endProcess } from '../../test/processes/end-process.ts';
 
 type Program = 'etcd' | 'kube-apiserver' | 'kube-controller-manager';
 const always: readonly Program[] = ['etcd', 'kube-apiserver'];

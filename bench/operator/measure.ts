@@ -15,9 +15,9 @@ import {
 } from '../../operator/kube/kinds.ts';
 import type { KubeApi } from '../../operator/kube/types.ts';
 import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
-import { freePorts } from '../../test/free-ports.ts';
+import { endProcess } from '../../test/harness/end-process.ts';
+import { freePorts } from '../../test/harness/free-ports.ts';
 import { until } from '../../test/harness/until.ts';
-import { endProcess } from '../../test/processes/end-process.ts';
 import { crdFile } from '../../tools/crd.ts';
 import { type Usage, usageOf } from '../process-usage.ts';
 import { ControlPlane, isServed } from './control-plane.ts';

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
-import { freePorts } from '../../test/free-ports.ts';
+import { freePorts } from '../../test/harness/free-ports.ts';
 import { assertCanListen } from './can-listen.ts';
 
 test('one place for two listeners is refused, whatever the two call it', async () => {

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { FaultyDisk, type Survival, seededRandom } from '../../test/harness/faulty-disk.ts';
 import type { Engine, EngineReader } from '../store/engine.ts';
 import type { Membership } from '../store/types.ts';
 import { type DataDirectoryOptions, openDataDirectory, type StateOrigin } from './data-directory.ts';
 import type { Disk } from './disk.ts';
 import { DataDamaged, GrantConflict, SnapshotDamaged } from './errors.ts';
 import type { StateDescription } from './incoming-snapshot.ts';
-import { FaultyDisk, type Survival, seededRandom } from './testing/faulty-disk.ts';
 import { openRecordEngine, recordEngineFiles } from './testing/record-engine.ts';
 import type {
   DataDirectory,

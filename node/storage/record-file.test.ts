@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../../test/fast-check.ts';
+import { FaultyDisk, type Survival, seededRandom } from '../../test/harness/faulty-disk.ts';
 import { DataDamaged, NewerFormat } from './errors.ts';
 import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from './record-file.ts';
-import { FaultyDisk, type Survival, seededRandom } from './testing/faulty-disk.ts';
 
 const RECORD = { name: 'ä', numbers: [1, 2], nothing: null };
 

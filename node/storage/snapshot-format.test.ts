@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../../test/fast-check.ts';
+import { FaultyDisk } from '../../test/harness/faulty-disk.ts';
 import type { Row } from '../store/engine.ts';
 import { NEWEST_FORMAT } from '../store/formats.ts';
 import { NewerFormat, SnapshotDamaged } from './errors.ts';
@@ -8,7 +9,6 @@ import { readSnapshotFile, verifySnapshotFile } from './snapshot-file.ts';
 import { CHAIN_BEGIN, decodeChunk, encodeHeaderChunk } from './snapshot-format.ts';
 import { EngineSnapshotSource } from './snapshot-source.ts';
 import { SnapshotTrailer } from './snapshot-trailer.ts';
-import { FaultyDisk } from './testing/faulty-disk.ts';
 import { openRecordEngine } from './testing/record-engine.ts';
 import type { SnapshotHeader } from './types.ts';
 

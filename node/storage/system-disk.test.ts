@@ -4,10 +4,10 @@ import { mkdtemp, open, rm, stat } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { FaultyDisk } from '../../test/harness/faulty-disk.ts';
 import type { Disk } from './disk.ts';
 import { createSystemDisk, systemDisk } from './system-disk.ts';
 import { diskConformance } from './testing/disk-conformance.ts';
-import { FaultyDisk } from './testing/faulty-disk.ts';
 
 diskConformance('The file system', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-disk-'));

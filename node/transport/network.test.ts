@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { freePorts } from '../../test/free-ports.ts';
+import { freePorts } from '../../test/harness/free-ports.ts';
 import { until } from '../../test/harness/until.ts';
 import { allLinked, call, callsFrom, linkAll, startMember } from './testing/members.ts';
 

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect } from 'node:net';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { freePorts } from '../../test/free-ports.ts';
+import { freePorts } from '../../test/harness/free-ports.ts';
 import { until } from '../../test/harness/until.ts';
 import type { Message } from '../raft/types.ts';
 import { parseAddress } from './address.ts';

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { useS3Store } from '../../backup/destination/testing/credentials.ts';
 import { startS3Store, type Trouble } from '../../backup/destination/testing/s3-store.ts';
 import type { ApiReadiness } from '../../client/types.ts';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { start } from './testing/program.ts';

@@ -10,7 +10,7 @@ import type { BackupRecord } from '../../backup/catalog/record.ts';
 import { skipMoto, startMoto } from '../../backup/destination/testing/moto.ts';
 import type { BackupReport } from '../../backup/snapshots/report.ts';
 import { createClient } from '../../client/client.ts';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../harness/free-ports.ts';
 import { UpCluster } from './testing/cluster.ts';
 import { run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';

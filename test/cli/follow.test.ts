@@ -1,8 +1,8 @@
 /** A standby: one cluster follows another, takes over as planned, and once more when that one is lost. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { LocalCluster } from '../processes/local-cluster.ts';
 import { run, start } from './testing/program.ts';
 
 const GAP = 1_000_000_000_000;

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { type Client, createClient } from '../../client/client.ts';
 import { formCluster, foundingRecord } from '../../client/forming.ts';
 import type { ApiStatus } from '../../client/types.ts';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../harness/free-ports.ts';
 import { type Program, run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 

@@ -11,7 +11,7 @@ import { issue, makeAuthority, makeTlsPaths } from '../../node/transport/testing
 import { paths } from '../../operator/resources/member-arguments.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
 import { clusterOf, shape } from '../../operator/resources/testing/specs.ts';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../harness/free-ports.ts';
 import { run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { createClient } from '../../client/client.ts';
 import { tlsFetch } from '../../client/tls.ts';
 import { issue, makeAuthority, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../harness/free-ports.ts';
 import { run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 

@@ -5,7 +5,7 @@ import { UpCluster } from '../cli/testing/cluster.ts';
 import { start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { skipWithoutEtcdctl } from '../etcd/etcdctl.ts';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
 import { linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';

@@ -1,6 +1,6 @@
 /** Exchanges machines, and their containers, for ports of this machine, so that a test can type what a page says of them. */
 import path from 'node:path';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../harness/free-ports.ts';
 import { root } from './console-lines.ts';
 import { Shell } from './shell.ts';
 

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import type { TestContext } from 'node:test';
-import { endProcess } from '../processes/end-process.ts';
+import { endProcess } from '../harness/end-process.ts';
 import type { Kubectl } from './kubectl.ts';
 
 /** A port on loopback that leads to the pod's, as long as both test and pod run. */

@@ -7,7 +7,7 @@ import { once } from 'node:events';
 import { type ClientHttp2Session, connect, constants, type IncomingHttpHeaders } from 'node:http2';
 import { after, before, test } from 'node:test';
 import { frame } from '../../node/etcd/testing/grpc-client.ts';
-import { LocalCluster, type Member } from '../processes/local-cluster.ts';
+import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 
 const CALLS_AT_ONCE = 30;
 const ANSWERS_BEFORE = 200;

@@ -9,8 +9,8 @@ import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { LocalCluster } from '../processes/local-cluster.ts';
 import { isOnPath } from './on-path.ts';
 
 const SOURCE = fileURLToPath(new URL('clientv3', import.meta.url));

@@ -8,10 +8,10 @@ import { ControlPlane } from '../../bench/operator/control-plane.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import { configMapKind } from '../../operator/kube/kinds.ts';
 import { run } from '../cli/testing/program.ts';
+import { endProcess } from '../harness/end-process.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
+import { Relay } from '../harness/tcp-relay.ts';
 import { until } from '../harness/until.ts';
-import { endProcess } from '../processes/end-process.ts';
-import { LocalCluster } from '../processes/local-cluster.ts';
-import { Relay } from '../processes/relay.ts';
 import { isOnPath } from './on-path.ts';
 
 const missing = ['etcd', 'kube-apiserver', 'kubectl'].filter((program) => !isOnPath(program));

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, before, test } from 'node:test';
 import { Etcd3 } from 'etcd3';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { LocalCluster } from '../processes/local-cluster.ts';
 
 let cluster: LocalCluster;
 let etcd: Etcd3;

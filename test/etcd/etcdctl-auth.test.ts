@@ -1,7 +1,7 @@
 /** Tests users and roles with etcd's own command line, on three real members. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { LocalCluster } from '../processes/local-cluster.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { etcdctl, skipWithoutEtcdctl as skip } from './etcdctl.ts';
 
 let cluster: LocalCluster;

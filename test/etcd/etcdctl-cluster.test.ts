@@ -6,9 +6,9 @@ import { after, before, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { VERSION } from '../../node/process/version.ts';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { LocalCluster } from '../processes/local-cluster.ts';
 import { etcdctl, skipWithoutEtcdctl as skip } from './etcdctl.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/main.ts', import.meta.url));

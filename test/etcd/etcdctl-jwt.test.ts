@@ -7,9 +7,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { LocalCluster } from '../processes/local-cluster.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
+import { RealEtcd } from '../harness/real-etcd.ts';
 import { skipWithoutEtcd } from './beside-etcd/both-sides.ts';
-import { RealEtcd } from './beside-etcd/real-etcd.ts';
 import { Side } from './beside-etcd/side.ts';
 import { etcdctl, skipWithoutEtcdctl } from './etcdctl.ts';
 

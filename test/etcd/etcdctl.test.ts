@@ -4,7 +4,7 @@ import { execFile, spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
-import { LocalCluster } from '../processes/local-cluster.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { etcdctl as etcdctlAt, skipWithoutEtcdctl as skip } from './etcdctl.ts';
 
 let cluster: LocalCluster;

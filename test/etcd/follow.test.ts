@@ -4,10 +4,10 @@ import { test } from 'node:test';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
 import { run, start } from '../cli/testing/program.ts';
 import fc from '../fast-check.ts';
-import { LocalCluster } from '../processes/local-cluster.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
+import { RealEtcd } from '../harness/real-etcd.ts';
 import { until } from '../harness/until.ts';
 import { seed, skipWithoutEtcd as skip } from './beside-etcd/both-sides.ts';
-import { RealEtcd } from './beside-etcd/real-etcd.ts';
 import { bytes, keyRequest, leaseRequest } from './beside-etcd/requests.ts';
 import { Side } from './beside-etcd/side.ts';
 

@@ -11,8 +11,8 @@ import { createClient } from '../../client/client.ts';
 import { tlsFetch } from '../../client/tls.ts';
 import { issue, makeAuthority, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { start } from '../cli/testing/program.ts';
-import { freePorts } from '../free-ports.ts';
-import { LocalCluster } from '../processes/local-cluster.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { isOnPath } from './on-path.ts';
 
 const SOURCE = fileURLToPath(new URL('h2spec', import.meta.url));

@@ -6,7 +6,7 @@ import { createClient } from '../../client/client.ts';
 import { GrpcClient } from '../../node/etcd/testing/grpc-client.ts';
 import { type Program, run, start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
 
 const hasIPv6 = networkInterfaces()['lo']?.some(({ family }) => family === 'IPv6') === true;

@@ -8,10 +8,10 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
-import { freePorts } from '../free-ports.ts';
+import { endProcess } from '../harness/end-process.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { endProcess } from '../processes/end-process.ts';
-import { LocalCluster } from '../processes/local-cluster.ts';
 import { isOnPath } from './on-path.ts';
 
 const missing = ['kube-apiserver', 'kubectl'].filter((program) => !isOnPath(program));

@@ -8,7 +8,7 @@ import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { LocalCluster } from '../processes/local-cluster.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 
 const SOURCE = fileURLToPath(new URL('python', import.meta.url));
 const hasPython = spawnSync('python3', ['-c', 'import venv, ensurepip']).status === 0;

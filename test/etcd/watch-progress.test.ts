@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { type IncomingMessage, request } from 'node:http';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
-import { LocalCluster } from '../processes/local-cluster.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 
 type Line = { readonly result: { readonly created?: boolean; readonly events?: unknown[]; readonly header: unknown } };
 

@@ -8,7 +8,7 @@ import { podHost } from '../../operator/api/names.ts';
 import { issueAuthority, issueCertificate } from '../../operator/certificates/issue.ts';
 import { digest } from '../../operator/decide/digest.ts';
 import { start } from '../cli/testing/program.ts';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
 import { FakeApiServer, type ObjectJson } from './fake-api-server.ts';
 

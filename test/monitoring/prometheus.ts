@@ -4,9 +4,9 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { stringify } from 'yaml';
-import { freePorts } from '../free-ports.ts';
+import { endProcess } from '../harness/end-process.ts';
+import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
-import { endProcess } from '../processes/end-process.ts';
 
 /** A member or operator to scrape. `labels` are those that Kubernetes' service discovery would add. */
 export type Target = { readonly address: string; readonly labels: Readonly<Record<string, string>> };

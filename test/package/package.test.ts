@@ -6,7 +6,7 @@ import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { packPackages, type Tarballs } from '../../tools/package/pack.ts';
 import { Program } from '../cli/testing/program.ts';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../harness/free-ports.ts';
 import { Project } from './installed.ts';
 
 const root = path.join(import.meta.dirname, '../..');

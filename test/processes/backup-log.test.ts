@@ -14,8 +14,8 @@ import { readBack } from '../../backup/snapshots/read-back.ts';
 import type { StoredSnapshot } from '../../backup/snapshots/read-snapshot.ts';
 import { takeBackup } from '../../backup/snapshots/take.ts';
 import { type VerifiedChunk, verifiedChunks } from '../../node/storage/verified-chunks.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { LocalCluster } from './local-cluster.ts';
 
 test('the archive leads from a backup to each revision after it, with the keys that members had then', async (t) => {
   const cluster = await LocalCluster.form(3, ['--auto-compaction-retention=0']);

@@ -7,8 +7,8 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { memberNodeFlags } from '../../cli/small-memory.ts';
-import { freePorts } from '../free-ports.ts';
-import { endProcess } from './end-process.ts';
+import { endProcess } from '../harness/end-process.ts';
+import { freePorts } from '../harness/free-ports.ts';
 
 const CLI = join(import.meta.dirname, '../../cli/main.ts');
 

@@ -5,8 +5,8 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { openRocksDbEngine } from '../../node/storage/rocksdb-engine.ts';
 import { currentKey } from '../../node/store/rows/row-keys.ts';
+import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { LocalCluster, type Member } from './local-cluster.ts';
 
 type Alarm = { readonly memberID?: string; readonly alarm: string };
 

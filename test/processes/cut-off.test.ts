@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { acquireLock, joinCluster, QuorateError } from '../../client/index.ts';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { LocalCluster, type Member } from '../harness/local-cluster.ts';
+import { Relay } from '../harness/tcp-relay.ts';
 import { until } from '../harness/until.ts';
-import { LocalCluster, type Member } from './local-cluster.ts';
-import { Relay } from './relay.ts';
 
 test('whoever listens to a member that is cut off hears of it, and goes on at another one without a gap', async () => {
   const cluster = await LocalCluster.form(2, ['--election-timeout=500ms', '--heartbeat-interval=50ms']);

@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { LocalCluster } from './local-cluster.ts';
 
 const MIB = 1024 * 1024;
 

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import { after, before, test } from 'node:test';
 import type { Report } from '../../cli/drill/news.ts';
 import { run, start } from '../cli/testing/program.ts';
-import { LocalCluster } from './local-cluster.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { type Lie, LyingRelay } from './lying-relay.ts';
 
 let cluster: LocalCluster;

@@ -6,9 +6,9 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { NEWEST_FORMAT } from '../../node/store/formats.ts';
 import { run } from '../cli/testing/program.ts';
+import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { buildOfFormat } from './build-of-format.ts';
-import { LocalCluster, type Member } from './local-cluster.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 

@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Client, type KeyValue, QuorateError, type RangePage } from '../../client/index.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { LocalCluster } from './local-cluster.ts';
 
 const KEYS = Array.from({ length: 12 }, (_, n) => `key/${n % 3}/${n}`);
 const PREFIXES = ['', 'key/', 'key/1/', 'none/'];

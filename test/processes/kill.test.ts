@@ -1,8 +1,8 @@
 /** Tests members that die at once (kill -9), or stand still, under load. */
 import { after, afterEach, before, beforeEach, test } from 'node:test';
+import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { Load } from './load.ts';
-import { LocalCluster, type Member } from './local-cluster.ts';
 
 const ROUNDS = 5;
 const ACKNOWLEDGED_BETWEEN = 100;

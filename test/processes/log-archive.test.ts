@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { createHash, randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { readPieces } from '../../node/storage/log/piece-codec.ts';
-import { LocalCluster } from './local-cluster.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 
 const MIB = 1024 * 1024;
 

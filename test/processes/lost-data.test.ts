@@ -7,9 +7,9 @@ import { test } from 'node:test';
 import { joinCluster } from '../../client/index.ts';
 import { readDirectoryRecord } from '../../node/storage/directory-record.ts';
 import { systemDisk } from '../../node/storage/system-disk.ts';
+import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { Load } from './load.ts';
-import { LocalCluster, type Member } from './local-cluster.ts';
 
 test('a member that lost its data does not act under its old id, and takes its place again when told to', async () => {
   const cluster = await LocalCluster.form(3);

@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { joinCluster } from '../../client/index.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { Load } from './load.ts';
-import { LocalCluster } from './local-cluster.ts';
 
 test('1 → 3 → 5 → 3 → 1 members under load: nothing acknowledged is lost, reads never go back', async () => {
   const cluster = await LocalCluster.form(1);

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { joinCluster } from '../../client/index.ts';
 import { run } from '../cli/testing/program.ts';
+import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { LocalCluster, type Member } from './local-cluster.ts';
 
 const NEW_CLUSTER = 'a1b2c3d4e5f60718';
 const REVISION_GAP = 1_000_000_000_000;

@@ -7,8 +7,8 @@ import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { foundingRecord } from '../../client/forming.ts';
 import type { ApiBootstrap } from '../../client/types.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { LocalCluster } from './local-cluster.ts';
 
 type FileServer = { readonly url: string; content: Buffer };
 

@@ -8,10 +8,10 @@ import { FORMAT } from '../../node/store/formats.ts';
 import { releases } from '../../tools/release/releases.ts';
 import { Program, run, start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { buildOfFormat, formatsFile } from '../processes/build-of-format.ts';
-import { LocalCluster, type Member } from '../processes/local-cluster.ts';
 import { assertDataIsThere, assertNewestDataIsThere, type KeptData, writeData } from './kept-data.ts';
 import { releasedTree, withoutHistory as skip } from './released-tree.ts';
 

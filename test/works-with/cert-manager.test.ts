@@ -14,7 +14,7 @@ import type { RaftCluster } from '../../operator/api/types.ts';
 import { start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { isOnPath } from '../etcd/on-path.ts';
-import { freePorts } from '../free-ports.ts';
+import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
 
 const SOURCE = fileURLToPath(new URL('cert-manager', import.meta.url));

@@ -5,10 +5,10 @@ import { Resolver } from 'node:dns/promises';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { freePorts } from '../free-ports.ts';
+import { endProcess } from '../harness/end-process.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { endProcess } from '../processes/end-process.ts';
-import { LocalCluster } from '../processes/local-cluster.ts';
 import { installed, skipWithoutConda as skip } from './conda-program.ts';
 
 /** The UDP ports of 127.0.0.1 are taken: `freePorts` reserves a number by them. */

@@ -5,10 +5,10 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { ListBucketsCommand, S3Client } from '@aws-sdk/client-s3';
-import { freePorts } from '../free-ports.ts';
+import { endProcess } from '../harness/end-process.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { endProcess } from '../processes/end-process.ts';
-import { LocalCluster } from '../processes/local-cluster.ts';
 import { installed, skipWithoutConda as skip } from './conda-program.ts';
 
 type User = { readonly accessKeyId: string; readonly secretAccessKey: string };

@@ -15,10 +15,10 @@ import { issueAuthority, issueCertificate } from '../../operator/certificates/is
 import type { KubeObject } from '../../operator/kube/types.ts';
 import { clientService } from '../../operator/resources/services.ts';
 import { clusterOf } from '../../operator/resources/testing/specs.ts';
-import { freePorts } from '../free-ports.ts';
+import { endProcess } from '../harness/end-process.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { endProcess } from '../processes/end-process.ts';
-import { LocalCluster } from '../processes/local-cluster.ts';
 import { skipWithoutConda as skip } from './conda-program.ts';
 import { installedTraefik } from './traefik-program.ts';
 

@@ -4,10 +4,10 @@ import { spawn } from 'node:child_process';
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
-import { freePorts } from '../free-ports.ts';
+import { endProcess } from '../harness/end-process.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { endProcess } from '../processes/end-process.ts';
-import { LocalCluster } from '../processes/local-cluster.ts';
 import { skipWithoutConda as skip } from './conda-program.ts';
 import { installedTraefik } from './traefik-program.ts';
 

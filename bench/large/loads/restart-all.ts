@@ -1,5 +1,5 @@
 /** Kills all members with -9 at once and starts them again, as after a loss of power: they start, read their logs, and elect. */
-import { endProcess } from '../../../test/processes/end-process.ts';
+import { endProcess } from '../../../test/harness/end-process.ts';
 import type { Load } from '../load.ts';
 import { cpuSecondsOf, secondsSince, waitFor, withEtcdClient } from '../members.ts';
 import { fillStore, KEYS_PREFIX, keyOf } from '../store/fill-store.ts';

@@ -1,5 +1,5 @@
 /** The member that many watches hang on is killed while others write, and the watches go on at the other members. */
-import { endProcess } from '../../../test/processes/end-process.ts';
+import { endProcess } from '../../../test/harness/end-process.ts';
 import { endOf } from '../../client/etcd-client.ts';
 import type { Load } from '../load.ts';
 import { followerOf, killAndRestart, secondsSince, waitFor, withClients } from '../members.ts';

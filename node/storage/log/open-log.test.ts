@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { FaultyDisk, type Survival, seededRandom } from '../../../test/harness/faulty-disk.ts';
 import type { Disk } from '../disk.ts';
 import { DataDamaged, LogFailed } from '../errors.ts';
-import { FaultyDisk, type Survival, seededRandom } from '../testing/faulty-disk.ts';
 import { afterStep, FRESH_LOG, lastIndexOf, randomStep, runStep } from '../testing/model-log.ts';
 import type { RestoredLog } from '../types.ts';
 import { openLog } from './open-log.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { FaultyDisk, seededRandom } from '../../../test/harness/faulty-disk.ts';
 import type { Entry } from '../../raft/types.ts';
 import type { Disk } from '../disk.ts';
-import { FaultyDisk, seededRandom } from '../testing/faulty-disk.ts';
 import { afterStep, FRESH_LOG, type LogStep, randomStep, runStep } from '../testing/model-log.ts';
 import type { RestoredLog } from '../types.ts';
 import { openLog } from './open-log.ts';

@@ -1,6 +1,6 @@
 /** A cluster from `quorate up`, on free ports and in a temporary folder. */
 import { type Client, createClient } from '../../../client/client.ts';
-import { freePorts } from '../../free-ports.ts';
+import { freePorts } from '../../harness/free-ports.ts';
 import { type Finished, type Program, run, start } from './program.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 

@@ -1,7 +1,7 @@
 /** An etcd and a member, each with a caller of its own, for the tests of one file. */
-import { LocalCluster } from '../../processes/local-cluster.ts';
+import { LocalCluster } from '../../harness/local-cluster.ts';
+import { RealEtcd } from '../../harness/real-etcd.ts';
 import { isOnPath } from '../on-path.ts';
-import { RealEtcd } from './real-etcd.ts';
 import { Side } from './side.ts';
 
 export const skipWithoutEtcd: string | false = !isOnPath('etcd') && 'platform: etcd is not on PATH';

@@ -2,10 +2,10 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync } from 'node:fs';
 import { join } from 'node:path';
-import { freePorts } from '../../free-ports.ts';
+import { endProcess } from '../../harness/end-process.ts';
+import { freePorts } from '../../harness/free-ports.ts';
+import { Relay } from '../../harness/tcp-relay.ts';
 import { until } from '../../harness/until.ts';
-import { endProcess } from '../../processes/end-process.ts';
-import { Relay } from '../../processes/relay.ts';
 
 const SIZE = 3;
 /** On a machine with much else to do, three members may take more than a minute to start, and clients get on slowly. */

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { endProcess } from '../../processes/end-process.ts';
+import { endProcess } from '../../harness/end-process.ts';
 
 const SOURCE = fileURLToPath(new URL('etcd-tests', import.meta.url));
 

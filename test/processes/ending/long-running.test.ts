@@ -8,7 +8,7 @@ import { readFile } from 'node:fs/promises';
 import { describe, test } from 'node:test';
 import { type Program, start } from '../../cli/testing/program.ts';
 import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
-import { freePorts } from '../../free-ports.ts';
+import { freePorts } from '../../harness/free-ports.ts';
 import { until } from '../../harness/until.ts';
 import { kubeconfigOf } from '../../kubectl/one-member.ts';
 import { LostServer } from './lost-server.ts';

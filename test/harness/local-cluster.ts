@@ -5,9 +5,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { type ApiStatus, type Client, createClient, formCluster } from '../../client/index.ts';
-import { freePorts } from '../free-ports.ts';
-import { until } from '../harness/until.ts';
 import { endProcess } from './end-process.ts';
+import { freePorts } from './free-ports.ts';
+import { until } from './until.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/main.ts', import.meta.url));
 

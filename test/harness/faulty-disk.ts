@@ -3,7 +3,7 @@
  * sector by sector; changes of names survive one at a time. Operations of a dead machine are never answered.
  */
 import { dirname } from 'node:path';
-import type { Disk, DiskFile } from '../disk.ts';
+import type { Disk, DiskFile } from '../../node/storage/disk.ts';
 
 /** How much survives of the writes that were not synced. */
 export type Survival = 'None' | 'All' | 'Prefix' | 'Some';

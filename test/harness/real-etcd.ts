@@ -3,9 +3,9 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { freePorts } from '../../free-ports.ts';
-import { until } from '../../harness/until.ts';
-import { endProcess } from '../../processes/end-process.ts';
+import { endProcess } from './end-process.ts';
+import { freePorts } from './free-ports.ts';
+import { until } from './until.ts';
 
 export class RealEtcd {
   readonly url: string;
