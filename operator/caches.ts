@@ -32,7 +32,7 @@ import { type RaftUserObject, raftUserKind } from './observe/user-kind.ts';
 import { grafanaDashboardKind } from './resources/grafana-dashboard.ts';
 import { podMonitorKind } from './resources/pod-monitor.ts';
 import { prometheusRuleKind } from './resources/prometheus-rule.ts';
-import { slimApi, slimNode, slimPersistentVolume, slimPod } from './slim-api.ts';
+import { slimApi, slimNode, slimPersistentVolume, slimPod } from './trim-objects.ts';
 
 export type OperatorCaches = Caches & {
   readonly secrets: Cache<Secret>;

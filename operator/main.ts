@@ -4,9 +4,10 @@ import { hostname } from 'node:os';
 import { ConfigError, type Environment, type Flags } from '../node/config/parse-config.ts';
 import { VERSION } from '../node/process/version.ts';
 import { type OperatorCaches, startCaches } from './caches.ts';
-import { collectCaches, collectClusters } from './collect.ts';
+import { collectCaches, collectClusters } from './collect-metrics.ts';
 import { type OperatorConfig, parseOperatorConfig } from './config.ts';
 import { type HealthServer, startHealthServer } from './health-server.ts';
+import { cacheObserver, electionObserver, eventsObserver, requestObserver } from './instrumentation.ts';
 import { HttpKubeApi } from './kube/api.ts';
 import type { ApiServer } from './kube/api-server.ts';
 import { pause, systemClock } from './kube/clock.ts';
@@ -19,7 +20,6 @@ import { LeaderElection } from './kube/leader-election.ts';
 import type { KubeApi, Leadership, ObjectName } from './kube/types.ts';
 import { createLog, type Log } from './logging.ts';
 import { createOperatorMetrics, type OperatorMetrics } from './metrics.ts';
-import { cacheObserver, electionObserver, eventsObserver, requestObserver } from './observers.ts';
 import { Operator } from './operator.ts';
 
 /** Exit codes, for whoever supervises the process. */

@@ -8,7 +8,7 @@ import { MemberConnections, type MemberTls } from './members/connections.ts';
 import { adminTokenIn, memberTlsIn } from './members/credentials.ts';
 import { httpMembers } from './members/http-members.ts';
 import type { Members } from './members/types.ts';
-import type { ClusterMemories } from './pass/cluster-memory.ts';
+import type { ClusterMemories } from './reconcile/cluster-memory.ts';
 import { clientScheme, prestopKey } from './resources/member-arguments.ts';
 
 /** How long a user's own Secret is remembered: it carries no label of ours, so no cache has it. */

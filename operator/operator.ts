@@ -2,22 +2,22 @@
 import { randomBytes } from 'node:crypto';
 import { VERSION } from '../node/process/version.ts';
 import type { RaftCluster } from './api/types.ts';
-import { BackupKeeper } from './backup-keeper.ts';
+import { BackupKeeper } from './backup-controller.ts';
 import { type OperatorCaches, onBackupChange, onClusterChange, onUserChange } from './caches.ts';
 import { decide } from './decide/decide.ts';
+import { queueObserver } from './instrumentation.ts';
 import type { Events } from './kube/events.ts';
 import type { Clock, KubeApi, Leadership, Random } from './kube/types.ts';
 import { WorkQueue } from './kube/work-queue.ts';
+import { Pulse } from './leader-poller.ts';
 import type { Log } from './logging.ts';
 import { MemberAccess } from './member-access.ts';
 import type { OperatorMetrics } from './metrics.ts';
-import { queueObserver } from './observers.ts';
-import { ClusterMemories } from './pass/cluster-memory.ts';
-import { Reconciler } from './pass/reconcile.ts';
-import { Pulse } from './pulse.ts';
+import { ClusterMemories } from './reconcile/cluster-memory.ts';
+import { Reconciler } from './reconcile/reconciler.ts';
 import { templateHash } from './resources/pod-template.ts';
 import { statusOf } from './status/status-of.ts';
-import { UserKeeper } from './user-keeper.ts';
+import { UserKeeper } from './user-controller.ts';
 
 export type OperatorParts = {
   readonly api: KubeApi;

@@ -107,17 +107,17 @@ export const rooms: Readonly<Record<string, Room>> = {
       // Users read of the same things that the operator acts on: who leads, who is lost, which version is refused.
       'operator/decide/cluster-view.ts',
       'operator/decide/begin-upgrade.ts',
-      'operator/decide/lost.ts',
-      'operator/decide/moved.ts',
-      'operator/decide/restore-hindered.ts',
+      'operator/decide/lost-members.ts',
+      'operator/decide/moved-cluster.ts',
+      'operator/decide/restore-conflict.ts',
       'operator/decide/upgrade-path.ts',
       'operator/decide/volume-size.ts',
-      'operator/decide/why-silent.ts',
+      'operator/decide/pod-diagnosis.ts',
       'client/types.ts',
     ],
     packages: pureNode,
   },
-  'operator/act/': {
+  'operator/actions/': {
     may: [
       'operator/api/',
       'operator/kube/',
@@ -178,7 +178,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       'node/storage/sync-file.ts',
       'node/storage/verified-chunks.ts',
       'node/process/version.ts',
-      'operator/act/merge-patch.ts',
+      'operator/actions/merge-patch.ts',
       'operator/api/',
       'operator/decide/',
       'operator/kube/',

@@ -14,7 +14,7 @@ import { operatorPresence } from '../access/operator-presence.ts';
 import { chooseCluster } from '../clusters.ts';
 import type { CommonOptions } from '../common-options.ts';
 import { type ClusterReport, drillCluster } from '../drill/cluster-report.ts';
-import { lastingObstacles, unrest } from '../drill/obstacles.ts';
+import { lastingObstacles, unrest } from '../drill/preconditions.ts';
 import { parseDurationMs } from '../duration.ts';
 import { untilInterrupted } from '../interrupt.ts';
 

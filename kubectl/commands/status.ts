@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { printJson, printLines } from '../../cli/output.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
-import { askMember } from '../../operator/observe/ask-members.ts';
+import { askMember } from '../../operator/observe/query-members.ts';
 import type { MemberReport } from '../../operator/observe/types.ts';
 import { type Kubernetes, openKubernetes } from '../access/kubernetes.ts';
 import { openMembers } from '../access/members.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { drillCluster } from './cluster-report.ts';
-import { ModelledKubernetes } from './testing/modelled-kubernetes.ts';
+import { ModelledKubernetes } from './testing/fake-kubernetes.ts';
 
 test('a fault that the API server refuses ends the drill with a report', async () => {
   const model = new ModelledKubernetes({ endAt: 9, evictionFailures: ['Forbidden'] });

@@ -3,8 +3,8 @@ import type { Report } from '../../cli/drill/news.ts';
 import { UserError } from '../../cli/user-error.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
-import type { Endured } from './break-in-turn.ts';
 import { type DrillInJob, drillInJob } from './drill-in-job.ts';
+import type { Endured } from './inject-faults.ts';
 
 export type ClusterReport = {
   readonly verdict: Report['verdict'];

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { breakInTurn, type Endured } from './break-in-turn.ts';
 import { drillInJob } from './drill-in-job.ts';
-import { ModelledKubernetes, type Script } from './testing/modelled-kubernetes.ts';
-import { Witness } from './witness.ts';
+import { breakInTurn, type Endured } from './inject-faults.ts';
+import { ModelledKubernetes, type Script } from './testing/fake-kubernetes.ts';
+import { Witness } from './workload-progress.ts';
 
 const HOUR_MS = 3_600_000;
 

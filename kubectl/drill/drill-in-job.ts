@@ -8,10 +8,10 @@ import type { Stored } from '../../operator/kube/types.ts';
 import { type DrillRequest, drillJob, restoringContainers } from '../../operator/resources/drill-job.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import { warn } from '../common-options.ts';
-import { breakInTurn, type Endured } from './break-in-turn.ts';
 import type { Target } from './faults.ts';
 import { lastLineOf, linesOf, startedPod } from './follow-job.ts';
-import { Witness } from './witness.ts';
+import { breakInTurn, type Endured } from './inject-faults.ts';
+import { Witness } from './workload-progress.ts';
 
 export type DrillInJob = {
   readonly kubernetes: Kubernetes;

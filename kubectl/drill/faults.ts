@@ -8,8 +8,8 @@ import { type Pod, podKind } from '../../operator/kube/kinds.ts';
 import type { KubeApi, Stored } from '../../operator/kube/types.ts';
 import { raftClusterKind, readCluster } from '../../operator/observe/cluster-kind.ts';
 import { podView } from '../../operator/observe/pod-view.ts';
-import { unrest } from './obstacles.ts';
-import { ifPassing } from './passing.ts';
+import { unrest } from './preconditions.ts';
+import { ifPassing } from './transient-errors.ts';
 
 export type Target = {
   readonly api: KubeApi;

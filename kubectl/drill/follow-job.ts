@@ -7,7 +7,7 @@ import type { KubeApi, ObjectName, Stored } from '../../operator/kube/types.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import { podLog } from '../access/pod-logs.ts';
 import { parseLogLine } from '../logs/log-line.ts';
-import { ifPassing } from './passing.ts';
+import { ifPassing } from './transient-errors.ts';
 
 /** An image may have to be pulled, and a node to be found. */
 const PATIENCE_MS = 120_000;

@@ -5,7 +5,7 @@
 import { parseAllDocuments } from 'yaml';
 import { readInput } from '../../cli/input.ts';
 import { UserError } from '../../cli/user-error.ts';
-import { mergePatch } from '../../operator/act/merge-patch.ts';
+import { mergePatch } from '../../operator/actions/merge-patch.ts';
 import { apiVersion, kind } from '../../operator/api/types.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import { collectionPath, objectPath } from '../../operator/kube/paths.ts';

@@ -1,6 +1,6 @@
 /** Writes a forecast as lines: numbered steps, then how it ends. */
 import type { Act } from '../../operator/decide/types.ts';
-import { describeAct } from './describe-act.ts';
+import { describeAct } from './describe-action.ts';
 import type { Forecast, Step } from './forecast.ts';
 
 export function forecastLines(cluster: string, { steps, end, plan }: Forecast): string[] {

@@ -9,7 +9,7 @@ import { viewOf } from '../../operator/decide/cluster-view.ts';
 import { decide } from '../../operator/decide/decide.ts';
 import type { Act, Plan } from '../../operator/decide/types.ts';
 import type { Observed } from '../../operator/observe/types.ts';
-import { afterAct } from './after-act.ts';
+import { afterAct } from './after-action.ts';
 import { settle } from './settle.ts';
 
 export type Step = { readonly act: Act; readonly subject: string; readonly reason: string };

@@ -9,7 +9,7 @@ import { type RaftClusterObject, readCluster } from '../../operator/observe/clus
 import { observe } from '../../operator/observe/observe.ts';
 import { clustersOf, type Found, ownObjects, type Source } from '../../operator/observe/source.ts';
 import type { Observed } from '../../operator/observe/types.ts';
-import { Warnings } from '../../operator/observe/warnings.ts';
+import { Warnings } from '../../operator/observe/warning-events.ts';
 import { templateHash } from '../../operator/resources/pod-template.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import { findOperatorPods, imageOf } from '../access/operator-pods.ts';

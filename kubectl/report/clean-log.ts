@@ -4,7 +4,7 @@
  * only the place in the code stays. Pure.
  */
 import { parseLogLine } from '../logs/log-line.ts';
-import { scrubbed } from './kept-fields.ts';
+import { scrubbed } from './allowed-fields.ts';
 import { type Scrub, withoutQuotes } from './scrub.ts';
 
 export type LogSource = 'Member' | 'Operator';

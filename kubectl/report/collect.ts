@@ -24,9 +24,9 @@ import { forecast } from '../forecast/forecast.ts';
 import { forecastLines } from '../forecast/forecast-lines.ts';
 import { observeNow } from '../forecast/observe-now.ts';
 import { clusterLines } from '../status/cluster-lines.ts';
+import { keptFields, scrubbed } from './allowed-fields.ts';
 import type { ReportFile } from './archive.ts';
 import { cleanLogLine, type LogSource } from './clean-log.ts';
-import { keptFields, scrubbed } from './kept-fields.ts';
 import { secretsIn } from './known-secrets.ts';
 import { type Scrub, scrubber } from './scrub.ts';
 

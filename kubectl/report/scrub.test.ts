@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { keptFields } from './allowed-fields.ts';
 import { cleanLogLine } from './clean-log.ts';
-import { keptFields } from './kept-fields.ts';
 import { secretsIn } from './known-secrets.ts';
 import { REMOVED, scrubber } from './scrub.ts';
 

@@ -11,9 +11,9 @@ import {
   pendingVoters,
   placesOf,
 } from './cluster-view.ts';
+import { whySilent } from './pod-diagnosis.ts';
 import { act, firstOf, note, type Outcome, pass, type Rule, SOON_MS } from './rule.ts';
 import { isTooSmallToJoin, wantedSizeIn } from './volume-size.ts';
-import { whySilent } from './why-silent.ts';
 
 export const addMembers: Rule<ConfiguredView> = (view) => firstOf([addVoter(view), addReader(view)]);
 

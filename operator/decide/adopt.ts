@@ -4,8 +4,8 @@
  * forms, whatever is lost.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
+import { clusterIdClaims } from './cluster-id.ts';
 import { type ClusterView, endOfData } from './cluster-view.ts';
-import { clusterIdClaims } from './identity.ts';
 import { pass, type Rule, record } from './rule.ts';
 
 export const adopt: Rule = (view) => {

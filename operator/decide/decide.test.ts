@@ -4,11 +4,11 @@ import { raftClusterSpec } from '../api/spec.ts';
 import type { RaftClusterSpec, RaftClusterSpecInput } from '../api/types.ts';
 import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
-import { bugs } from './testing/bugs.ts';
-import { faultMoves, isWhole, loseStatus, type Move, progressMoves } from './testing/moves.ts';
+import { bugs } from './testing/injected-bugs.ts';
+import { isRecovering } from './testing/invariants.ts';
+import { type Decide, explore, pass, seeded, untilQuiet, Violation, walk } from './testing/model-checker.ts';
 import { observeWorld } from './testing/observe-world.ts';
-import { isRecovering } from './testing/promises.ts';
-import { type Decide, explore, pass, seeded, untilQuiet, Violation, walk } from './testing/runs.ts';
+import { faultMoves, isWhole, loseStatus, type Move, progressMoves } from './testing/transitions.ts';
 import { newWorld, type World } from './testing/world.ts';
 
 const specOf = (spec: RaftClusterSpecInput): RaftClusterSpec => raftClusterSpec.parse({ image: 'a', ...spec });

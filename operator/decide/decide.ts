@@ -3,10 +3,10 @@
  * gives the same decision, whoever asks and however often, so an operator that is killed anywhere goes on where it was.
  */
 import { type ClusterView, isConfigured } from './cluster-view.ts';
+import { shapeOf } from './desired-state.ts';
 import { refusedWrites } from './refused-writes.ts';
 import { type Outcome, sooner } from './rule.ts';
 import { rules, rulesWithConfiguration, rulesWithoutConfiguration } from './rules.ts';
-import { shapeOf } from './shape.ts';
 import type { Decision, Plan } from './types.ts';
 
 /** How often a quiet cluster is looked at, since members fail without telling Kubernetes. */

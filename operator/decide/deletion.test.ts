@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { observedCluster } from '../act/testing/observed.ts';
+import { observedCluster } from '../actions/testing/observed.ts';
 import { finalizer } from '../api/types.ts';
 import type { Observed } from '../observe/types.ts';
 import { configurationOf, podOf, slotOf, volumeOf, votersSet } from '../status/testing/healthy.ts';
 import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
-import { isLost } from './lost.ts';
+import { isLost } from './lost-members.ts';
 
 function deleted(change: Partial<Observed>): Observed {
   const observed = observedCluster(change);

@@ -5,9 +5,9 @@
 import { heldBack, isHeldBack } from '../api/deletion.ts';
 import { finalizer, foregroundFinalizer, orphanFinalizer } from '../api/types.ts';
 import type { SetView } from '../observe/types.ts';
+import { unshieldedVolumes } from './argocd-protection.ts';
 import { type ClusterView, ref, setNames } from './cluster-view.ts';
 import { act, leftToOthers, type Outcome, pass, type Rule, wait } from './rule.ts';
-import { unshieldedVolumes } from './shield-volumes.ts';
 
 export const deletion: Rule = (view) => {
   const { metadata } = view.cluster;

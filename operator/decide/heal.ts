@@ -14,10 +14,10 @@ import {
   objectionToRemoval,
   type Place,
 } from './cluster-view.ts';
-import { lostForMs, patienceMs } from './lost.ts';
+import { lostForMs, patienceMs } from './lost-members.ts';
+import { eventsOfSet, lacksObject, whySilent } from './pod-diagnosis.ts';
 import { firstOf, note, type Outcome, pass, type Rule, record } from './rule.ts';
 import { howToProve } from './stuck-pods.ts';
-import { eventsOfSet, lacksObject, whySilent } from './why-silent.ts';
 
 const HOUR_MS = 3_600_000;
 

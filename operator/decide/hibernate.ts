@@ -5,7 +5,7 @@
 import type { SetName } from '../api/names.ts';
 import { type ClusterView, endOfData } from './cluster-view.ts';
 import { act, note, type Outcome, pass, type Rule, record, SOON_MS, wait } from './rule.ts';
-import { scaleSet } from './scale-set.ts';
+import { scaleSet } from './scale-statefulset.ts';
 
 export const hibernate: Rule = (view) => {
   const { spec, status } = view;

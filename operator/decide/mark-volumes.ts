@@ -3,8 +3,8 @@
  * anywhere: without a mark nothing is ever deleted, and a volume that is found later could not be told from another.
  */
 import { type Place, ref } from './cluster-view.ts';
-import { homeOf } from './moved.ts';
-import { originIn } from './restore-hindered.ts';
+import { homeOf } from './moved-cluster.ts';
+import { originIn } from './restore-conflict.ts';
 import { act, pass, type Rule } from './rule.ts';
 
 export const markVolumes: Rule = (view) => {

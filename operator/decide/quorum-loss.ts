@@ -8,11 +8,11 @@ import type { RaftClusterStatus } from '../api/types.ts';
 import { verb } from '../api/verb.ts';
 import { type ClusterView, type ConfiguredView, isoTime, type Place, placeNamed, quorumOf } from './cluster-view.ts';
 import { digest } from './digest.ts';
-import { lostForMs, patienceMs } from './lost.ts';
-import { formerHome, movedHere, wayHome } from './moved.ts';
+import { lostForMs, patienceMs } from './lost-members.ts';
+import { formerHome, movedHere, wayHome } from './moved-cluster.ts';
+import { troublesOf } from './pod-diagnosis.ts';
 import { type Outcome, pass, type Rule, record, SOON_MS, wait } from './rule.ts';
-import { runAllWithData } from './run-all-with-data.ts';
-import { troublesOf } from './why-silent.ts';
+import { runAllWithData } from './start-members-with-data.ts';
 
 export const quorumBack: Rule<ConfiguredView> = ({ status, cluster }) => {
   if (status.quorumRecovery?.step !== 'Offered') return pass;

@@ -6,8 +6,8 @@
 import type { RaftClusterStatus } from '../api/types.ts';
 import { type ClusterView, holds, type Place, placeNamed, ref } from './cluster-view.ts';
 import { act, type Outcome, pass, type Rule, record, SOON_MS, wait } from './rule.ts';
-import { runAllWithData } from './run-all-with-data.ts';
-import { scaleSet } from './scale-set.ts';
+import { scaleSet } from './scale-statefulset.ts';
+import { runAllWithData } from './start-members-with-data.ts';
 
 type Recovery = NonNullable<RaftClusterStatus['quorumRecovery']>;
 

@@ -7,7 +7,7 @@ import type { Members } from '../members/types.ts';
 import { readCluster } from './cluster-kind.ts';
 import { type ObserverParts, observe } from './observe.ts';
 import type { Source } from './source.ts';
-import type { WarningsOf } from './warnings.ts';
+import type { WarningsOf } from './warning-events.ts';
 
 const name = { namespace: 'ns', name: 'db' };
 const meta = (object: string, more: object = {}) => ({

@@ -10,14 +10,14 @@ import { deepFreeze } from '../kube/freeze.ts';
 import type { PersistentVolumeClaim, Pod, StatefulSet } from '../kube/kinds.ts';
 import type { Clock, ObjectName, Stored } from '../kube/types.ts';
 import type { Members } from '../members/types.ts';
-import { askMembers, readConfiguration } from './ask-members.ts';
 import { readCluster } from './cluster-kind.ts';
-import { comparisonOf } from './comparison.ts';
 import { crowdedNode, nodesFor } from './critical-node.ts';
 import { type NodeLabel, nodeOfDisk } from './disk.ts';
+import { comparisonOf } from './hash-check.ts';
+import { rollingElsewhere } from './other-rollouts.ts';
 import { nodeView, podView } from './pod-view.ts';
+import { askMembers, readConfiguration } from './query-members.ts';
 import { restorerPod, restorerView } from './restorer-view.ts';
-import { rollingElsewhere } from './rolling-elsewhere.ts';
 import { slotsOf } from './slots.ts';
 import type { Source } from './source.ts';
 import type {
@@ -32,7 +32,7 @@ import type {
   VolumeView,
 } from './types.ts';
 import { setView, volumeView } from './volume-view.ts';
-import type { WarningsOf } from './warnings.ts';
+import type { WarningsOf } from './warning-events.ts';
 
 export type ObserverParts = {
   readonly clock: Pick<Clock, 'wallMs'>;

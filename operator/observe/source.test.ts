@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemoryApi } from '../act/testing/memory-api.ts';
+import { MemoryApi } from '../actions/testing/memory-api.ts';
 import { labels } from '../api/names.ts';
 import { type Caches, freshSource } from './source.ts';
 

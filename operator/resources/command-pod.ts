@@ -7,7 +7,7 @@ import type { RaftCluster } from '../api/types.ts';
 import type { Pod } from '../kube/kinds.ts';
 import { podVariables } from './member-arguments.ts';
 import { type Container, heapVariable, quorateContainer, type Variables } from './quorate-container.ts';
-import { restrictedPod } from './restricted.ts';
+import { restrictedPod } from './security-context.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;
 

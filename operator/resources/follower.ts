@@ -7,7 +7,7 @@ import type { Deployment } from '../kube/kinds.ts';
 import { memberParts, scratch, scratchVolume } from './backup-pod.ts';
 import { commandPod } from './command-pod.ts';
 import { paths } from './member-arguments.ts';
-import { onePodDeployment } from './one-pod.ts';
+import { onePodDeployment } from './single-pod-deployment.ts';
 
 const MODES: Readonly<Record<SourceToFollow['mode'], readonly string[]>> = {
   Follow: [],

@@ -5,7 +5,7 @@ import type { RaftCluster } from '../api/types.ts';
 import type { Shape } from '../decide/types.ts';
 import type { Deployment } from '../kube/kinds.ts';
 import { backupPod, scratch } from './backup-pod.ts';
-import { onePodDeployment } from './one-pod.ts';
+import { onePodDeployment } from './single-pod-deployment.ts';
 
 export const archiverPort = 8080;
 

@@ -25,8 +25,8 @@ import {
   type Variables,
 } from './quorate-container.ts';
 import { nothingToRestore, type RestoreParts, restoreParts } from './restore.ts';
-import { restrictedPod } from './restricted.ts';
 import { scheduling } from './scheduling.ts';
+import { restrictedPod } from './security-context.ts';
 
 export type PodTemplate = NonNullable<StatefulSet['spec']>['template'];
 type PodSpec = NonNullable<PodTemplate['spec']>;

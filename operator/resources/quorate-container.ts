@@ -3,7 +3,7 @@ import type { RaftCluster } from '../api/types.ts';
 import type { Pod } from '../kube/kinds.ts';
 import { heapOptions } from './heap.ts';
 import { paths } from './member-arguments.ts';
-import { restrictedContainer } from './restricted.ts';
+import { restrictedContainer } from './security-context.ts';
 
 export type Container = NonNullable<Pod['spec']>['containers'][number];
 export type Variables = NonNullable<Container['env']>;

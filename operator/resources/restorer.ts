@@ -12,7 +12,7 @@ import { adminTokenFile, adminTokenMount, adminTokenVolume } from './admin-token
 import { destinationParts } from './backup-destination.ts';
 import { clusterLabels } from './child-meta.ts';
 import { commandPod } from './command-pod.ts';
-import { onePodDeployment } from './one-pod.ts';
+import { onePodDeployment } from './single-pod-deployment.ts';
 
 const volume = 'quorate-restore';
 

@@ -6,7 +6,7 @@
 import type { ApiMember } from '../../client/types.ts';
 import type { MemberStatus, RaftClusterStatus } from '../api/types.ts';
 import type { ClusterView, Place } from '../decide/cluster-view.ts';
-import { isLost } from '../decide/lost.ts';
+import { isLost } from '../decide/lost-members.ts';
 
 export function memberStatuses(view: ClusterView, previous: RaftClusterStatus): readonly MemberStatus[] {
   return view.places

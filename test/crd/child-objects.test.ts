@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { alteredFields, childWrites } from '../../operator/act/children.ts';
+import { mutatedFields, childWrites } from '../../operator/actions/children.ts';
 import { backupSpec } from '../../operator/api/backup.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { deploymentKind, jobKind, podKind, type StatefulSet } from '../../operator/kube/kinds.ts';
@@ -29,7 +29,7 @@ test('the API server takes the child objects of any spec, and keeps what they sa
       const wanted = childObjects(inNamespace({ ...clusterOf(), spec }), shape, context);
       for (const write of childWrites(wanted, [], () => null)) {
         const stored = (await dry.apply(write.kind, write.object)) as Stored<KubeObject>;
-        assert.deepEqual(alteredFields({ write, stored }), [], JSON.stringify(write.object));
+        assert.deepEqual(mutatedFields({ write, stored }), [], JSON.stringify(write.object));
       }
     }),
     { numRuns: 15 },
@@ -60,7 +60,7 @@ test('it takes what backups any spec leads to, and keeps what that says', { skip
       const job = { kind: jobKind, object: backupJob(cluster, backup, shape.image, run) };
       for (const write of childWrites([archiver, job], [], () => null)) {
         const stored = (await dry.apply(write.kind, write.object)) as Stored<KubeObject>;
-        assert.deepEqual(alteredFields({ write, stored }), [], JSON.stringify(write.object));
+        assert.deepEqual(mutatedFields({ write, stored }), [], JSON.stringify(write.object));
       }
     }),
     { numRuns: 15 },

@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BackupKeeper } from '../../operator/backup-keeper.ts';
+import { BackupKeeper } from '../../operator/backup-controller.ts';
 import { jobKind, podKind } from '../../operator/kube/kinds.ts';
 import { createOperatorMetrics } from '../../operator/metrics.ts';
 import { type RaftBackupObject, raftBackupKind } from '../../operator/observe/backup-runs.ts';

@@ -14,7 +14,7 @@ import { ModelUsers } from '../../operator/members/testing/model-users.ts';
 import type { Members } from '../../operator/members/types.ts';
 import { type RaftClusterObject, raftClusterKind } from '../../operator/observe/cluster-kind.ts';
 import { type RaftUserObject, raftUserKind } from '../../operator/observe/user-kind.ts';
-import { UserKeeper } from '../../operator/user-keeper.ts';
+import { UserKeeper } from '../../operator/user-controller.ts';
 import { ObjectStore } from './simulation/object-store.ts';
 import { type Fault, Gate, SimApi } from './simulation/sim-api.ts';
 import { StaleCache } from './simulation/stale-cache.ts';

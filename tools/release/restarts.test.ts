@@ -15,7 +15,7 @@ test('a pod template that the operator makes otherwise restarts members, and one
   symlinkSync(path.join(root, 'node_modules'), path.join(copy, 'node_modules'));
   assert.equal(await haveOtherTemplates(root, root), false);
 
-  const file = path.join(copy, 'operator/resources/restricted.ts');
+  const file = path.join(copy, 'operator/resources/security-context.ts');
   const source = readFileSync(file, 'utf8');
   const changed = source.replace('runAsUser: 65532', 'runAsUser: 65533');
   assert.notEqual(changed, source);

@@ -1,6 +1,6 @@
 /**
  * A small model of a RaftCluster's world as one plain value: StatefulSets, pods, volumes, the folders in them and what
- * the members have agreed on. Its moves (moves.ts) are what Kubernetes and the members do; decisions change it (enact.ts).
+ * the members have agreed on. Its moves (transitions.ts) are what Kubernetes and the members do; decisions change it (apply-decision.ts).
  */
 import type { ApiBootstrap, ApiMember } from '../../../client/types.ts';
 import type { SetName } from '../../api/names.ts';

@@ -3,7 +3,7 @@
 import { listed } from '../../api/listed.ts';
 import { wholeSentence } from '../../api/sentence.ts';
 import { verb } from '../../api/verb.ts';
-import { troublesOf } from '../../decide/why-silent.ts';
+import { troublesOf } from '../../decide/pod-diagnosis.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
 export const available: Finder = ({ view, observed, cluster, voters, previous, members }) => {

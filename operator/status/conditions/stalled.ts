@@ -4,10 +4,10 @@
  */
 import { isHeldBack, isLeaving } from '../../api/deletion.ts';
 import type { Facts } from '../facts.ts';
+import { clusterIdConsistent } from './cluster-id.ts';
 import { dataConsistent } from './data-consistent.ts';
 import { quorumLost } from './degraded.ts';
 import { becauseOf, type Finder, type Finding, no, yes } from './finding.ts';
-import { clusterIdConsistent } from './identity.ts';
 import { progressing } from './progressing.ts';
 import { restoreFailed } from './restore.ts';
 import { storageReady } from './storage-ready.ts';

@@ -2,7 +2,7 @@
  * Models members as the operator meets them: folders on volumes, what they were told, and what they have agreed on.
  * Consensus is one shared value for each cluster id, which a quorum of its voters can read and change.
  *
- * What an act leads to is modelled here a second time, beside operator/decide/consequence.ts: there an act succeeds as a
+ * What an act leads to is modelled here a second time, beside operator/decide/action-effect.ts: there an act succeeds as a
  * whole, here its calls arrive one by one, late or twice, and members refuse them as the real ones do.
  */
 import { isDeepStrictEqual } from 'node:util';

@@ -3,7 +3,7 @@ import { raftClusterSpec } from '../../../operator/api/spec.ts';
 import { orphanFinalizer, type RaftClusterSpecInput } from '../../../operator/api/types.ts';
 import type { OperatorCaches } from '../../../operator/caches.ts';
 import { decide as realDecide } from '../../../operator/decide/decide.ts';
-import { type Decide, seeded } from '../../../operator/decide/testing/runs.ts';
+import { type Decide, seeded } from '../../../operator/decide/testing/model-checker.ts';
 import {
   endpointSliceKind,
   namespaceKind,
@@ -22,8 +22,8 @@ import type { Kind, KubeObject, Leadership } from '../../../operator/kube/types.
 import type { Log } from '../../../operator/logging.ts';
 import { createOperatorMetrics } from '../../../operator/metrics.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
-import { ClusterMemories } from '../../../operator/pass/cluster-memory.ts';
-import { Reconciler } from '../../../operator/pass/reconcile.ts';
+import { ClusterMemories } from '../../../operator/reconcile/cluster-memory.ts';
+import { Reconciler } from '../../../operator/reconcile/reconciler.ts';
 import { templateHash } from '../../../operator/resources/pod-template.ts';
 import { statusOf } from '../../../operator/status/status-of.ts';
 import { BROKEN, Controllers } from './controllers.ts';
@@ -39,7 +39,7 @@ import {
   waitsForRestart,
 } from './disk-growth.ts';
 import { EventAudit } from './event-audit.ts';
-import { Judge } from './judge.ts';
+import { Judge } from './invariant-checker.ts';
 import { ModelMembers } from './model-members.ts';
 import { Nodes, nodeOf } from './nodes.ts';
 import { copy, type Fields, ObjectStore } from './object-store.ts';

@@ -1,0 +1,83 @@
+/**
+ * Breaks a cluster in one way after the other, again and again while there is time, and waits after each until all is well. So no
+ * two faults come together, and none comes once something was found.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Gap } from '../../cli/drill/gaps.ts';
+import { UserError } from '../../cli/user-error.ts';
+import type { Pod } from '../../operator/kube/kinds.ts';
+import type { Stored } from '../../operator/kube/types.ts';
+import { type Fault, faults, type Target, unhealed } from './faults.ts';
+import { isPassing } from './transient-errors.ts';
+import type { Witness } from './workload-progress.ts';
+
+export type Endured = {
+  readonly fault: string;
+  /** Until all was well again. */
+  readonly took_ms: number;
+  /** Null when none was worth telling. */
+  readonly longest_gap: Gap | null;
+};
+
+export type Course = {
+  readonly target: Target;
+  readonly voters: number;
+  readonly witness: Witness;
+  /** How long the writers go on. */
+  readonly forMs: number;
+  readonly onEndured: (endured: Endured) => void;
+  /** How long a fault may take for each pod. */
+  readonly patienceMs?: number;
+};
+
+/** @throws UserError when a fault does not heal */
+export async function breakInTurn(course: Course): Promise<void> {
+  const { target, voters, witness, forMs, onEndured } = course;
+  const endMs = performance.now() + forMs;
+  const tookMs = new Map<Fault, number>();
+  for (let turn = 0; ; turn++) {
+    target.signal.throwIfAborted();
+    const fault = faults[turn % faults.length]!;
+    const beganMs = performance.now();
+    if (witness.isOver || beganMs + (tookMs.get(fault) ?? fault.usuallyMs(voters)) > endMs) return;
+    witness.takeLongestGap();
+    await endure(fault, course);
+    // What the writers have found is told by their report; what came of this fault is not known.
+    if (witness.isOver) return;
+    const took_ms = Math.round(performance.now() - beganMs);
+    tookMs.set(fault, took_ms);
+    onEndured({ fault: fault.name, took_ms, longest_gap: witness.takeLongestGap() });
+  }
+}
+
+async function endure(fault: Fault, course: Course): Promise<void> {
+  const { target, voters, witness, patienceMs = 300_000 } = course;
+  const { lookEveryMs } = target;
+  const patience = AbortSignal.timeout(patienceMs * voters);
+  const signal = AbortSignal.any([target.signal, patience]);
+  let trouble: string | null = 'it is refused or not answered again and again';
+  try {
+    const replaced = await fault.inflict({ ...target, signal });
+    while (trouble !== null && !witness.isOver) {
+      await sleep(lookEveryMs, undefined, { signal });
+      trouble = await troubleNow(target, replaced);
+    }
+    trouble = 'nothing is written';
+    // What is told after this belongs to the next fault.
+    for (const { writes } = witness; !witness.isOver && witness.writes === writes; )
+      await sleep(lookEveryMs, undefined, { signal });
+  } catch (error) {
+    if (!patience.aborted || target.signal.aborted) throw error;
+    throw new UserError(`${fault.name}: given up after ${(patienceMs * voters) / 60_000} minutes, since ${trouble}`);
+  }
+}
+
+/** An API server that is away for a moment is a trouble like others. */
+async function troubleNow(target: Target, replaced: readonly Stored<Pod>[]): Promise<string | null> {
+  try {
+    return await unhealed(target, replaced);
+  } catch (error) {
+    if (!isPassing(error)) throw error;
+    return error.message;
+  }
+}

@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { viewOf } from '../../operator/decide/cluster-view.ts';
+import { decide } from '../../operator/decide/decide.ts';
+import type { Observed } from '../../operator/observe/types.ts';
+import { statusOf } from '../../operator/status/status-of.ts';
+import { settledOf } from '../../operator/status/testing/healthy.ts';
+import { unrest } from './preconditions.ts';
+
+function unrestIn(change: Partial<Observed>): string | null {
+  const maintenance = { windows: [{ start: '0 2 * * 6', durationMinutes: 60 }] };
+  const view = viewOf(settledOf({ maintenance }, {}, change));
+  return unrest({ ...view.cluster, status: statusOf(view, decide(view), view.status) });
+}
+
+test('a drill may begin while an upgrade waits for its maintenance window, and not while more is to be done', () => {
+  assert.equal(unrestIn({}), null);
+  assert.equal(unrestIn({ operatorImage: 'quorate:2' }), null);
+  const templateHashes = { Voters: 'next', Readers: 'next' };
+  assert.match(unrestIn({ operatorImage: 'quorate:2', templateHashes }) ?? '', /^not ready/);
+});

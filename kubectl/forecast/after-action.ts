@@ -1,0 +1,95 @@
+/** Shows what an act leads to when it succeeds, as the next pass of the operator would see it. Pure. */
+import type { ApiStatus } from '../../client/types.ts';
+import { finalizer, type RaftClusterStatus } from '../../operator/api/types.ts';
+import { consequenceOf } from '../../operator/decide/action-effect.ts';
+import type { Act } from '../../operator/decide/types.ts';
+import type { Observed, Slot } from '../../operator/observe/types.ts';
+
+/** The observation after an act; null where nobody can tell what comes of it. */
+export function afterAct(now: Observed, act: Act): Observed | null {
+  const { cluster, configuration } = now;
+  const consequence = consequenceOf(act, cluster.metadata);
+  switch (consequence.kind) {
+    case 'StatusWritten': {
+      const merged = Object.entries({ ...cluster.status, ...consequence.fields });
+      const status = Object.fromEntries(merged.filter(([, value]) => value !== undefined)) as RaftClusterStatus;
+      return { ...now, cluster: { ...cluster, status } };
+    }
+    case 'FinalizerAdded': {
+      const finalizers = [...(cluster.metadata.finalizers ?? []), finalizer];
+      return { ...now, cluster: { ...cluster, metadata: { ...cluster.metadata, finalizers } } };
+    }
+    case 'Formed': {
+      const { record, members } = consequence;
+      return { ...now, configuration: { cluster_id: record.cluster_id, config_index: 1, members: [...members] } };
+    }
+    case 'MembersChanged': {
+      if (configuration === null) return null;
+      const { members, config_index } = configuration;
+      const after = consequence.after(members, Math.max(...members.map(({ id }) => id)) + 1);
+      return { ...now, configuration: { ...configuration, config_index: config_index + 1, members: [...after] } };
+    }
+    // `settle` has the member take part as soon as its volume is marked with its id.
+    case 'Joined':
+      return now;
+    case 'LeaderChanged':
+      return ledBy(now, consequence.to);
+    case 'AuthenticationSet':
+      return withSlots(now, (slot) => saying(slot, { auth_enabled: consequence.isEnabled }));
+    case 'VolumesChanged': {
+      const { names, fields } = consequence;
+      return withSlots(now, (slot) =>
+        slot.volume !== null && names.includes(slot.volume.name)
+          ? { ...withRoom(slot, fields.capacityBytes), volume: { ...slot.volume, ...fields } }
+          : slot,
+      );
+    }
+    case 'SetScaled': {
+      const { set, replicas, start } = consequence;
+      const live = now.sets[set];
+      return live === null ? null : { ...now, sets: { ...now.sets, [set]: { ...live, replicas, start } } };
+    }
+    case 'PodStopped':
+      return withSlots(now, (slot) => (slot.name === consequence.name ? { ...slot, pod: null, report: null } : slot));
+    case 'LeftServices':
+      return withSlots(now, (slot) =>
+        slot.name !== consequence.name || slot.pod === null ? slot : { ...slot, pod: { ...slot.pod, isReady: false } },
+      );
+    case 'ClusterGone':
+    case 'QuorumRecovered':
+    case 'Open':
+      return null;
+  }
+}
+
+/** The slot once its volume has this capacity: the member says that all that is more of it is free. */
+function withRoom(slot: Slot, capacityBytes: number | null = null): Slot {
+  const { volume, report } = slot;
+  if (capacityBytes === null || report?.kind !== 'Answered') return slot;
+  const { disk_free_bytes: free, disk_size_bytes: size } = report.status;
+  if (free === undefined || size === undefined) return slot;
+  const moreBytes = capacityBytes - (volume?.capacityBytes ?? 0);
+  return saying(slot, { disk_free_bytes: free + moreBytes, disk_size_bytes: size + moreBytes });
+}
+
+/** The observation with another leader. `settle` then has the other members follow it. */
+function ledBy(now: Observed, leader: number): Observed {
+  return withSlots(now, (slot) => {
+    if (slot.report?.kind !== 'Answered' || slot.report.status.state !== 'Member') return slot;
+    const { member_id: id, role: before } = slot.report.status;
+    const role = id === leader ? 'Leader' : before === 'Leader' ? 'Follower' : before;
+    return saying(slot, { leader, ...(role === undefined ? {} : { role }) });
+  });
+}
+
+/** The slot whose member says this of itself, if it answers. */
+function saying(slot: Slot, fields: Partial<ApiStatus>): Slot {
+  const { report } = slot;
+  return report?.kind === 'Answered'
+    ? { ...slot, report: { kind: 'Answered', status: { ...report.status, ...fields } } }
+    : slot;
+}
+
+function withSlots(now: Observed, change: (slot: Slot) => Slot): Observed {
+  return { ...now, slots: now.slots.map(change) };
+}

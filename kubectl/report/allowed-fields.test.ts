@@ -1,0 +1,16 @@
+import assert from 'node:assert/strict';
+import test from 'node:test';
+import { keptFields } from './allowed-fields.ts';
+
+test('a report tells when a cluster may be upgraded and how it is backed up, and none of the user’s own texts', () => {
+  const told = {
+    maintenance: { windows: [{ start: '0 2 * * 6', durationMinutes: 60 }] },
+    backup: { schedule: '0 * * * *' },
+    authentication: 'Required',
+  };
+  const spec = { ...told, podTemplate: { env: 'secret' }, services: { client: 'secret' }, unheardOf: 'secret' };
+  assert.deepEqual(
+    keptFields('RaftCluster', { spec }, (text) => text),
+    { kind: 'RaftCluster', spec: told },
+  );
+});

@@ -1,0 +1,107 @@
+/**
+ * Writes the Kubernetes events by which the user learns of the upkeep: one sentence a pass for each kind of write,
+ * whatever the number of objects. Pure.
+ */
+
+import { listed } from '../api/listed.ts';
+import { type RefusedWrite, refusalWithAdvice } from '../api/refused-write.ts';
+import { sentence } from '../api/sentence.ts';
+import type { RaftClusterStatus } from '../api/types.ts';
+import { verb } from '../api/verb.ts';
+import type { ActEvent } from '../decide/types.ts';
+import { endpointSliceKind } from '../kube/kinds.ts';
+import type { ChildWrite } from './children.ts';
+import { objectOf, type RoleLabel, type SecretIssue, type Upkeep } from './resource-writes.ts';
+
+/** The events of what was written, in the order in which it was written. */
+export function upkeepNotes(done: readonly Upkeep[]): readonly ActEvent[] {
+  const byVerb = Map.groupBy(done, (upkeep) => upkeep.verb);
+  return [...byVerb].flatMap(([of, writes]) => {
+    const tell = tellings[of] as (writes: readonly Upkeep[]) => ActEvent | null;
+    return tell(writes) ?? [];
+  });
+}
+
+/** The event of a write that the API server refuses, with its words and with what there is to do. */
+export function refusedWriteNote(refused: RefusedWrite): ActEvent {
+  return { type: 'Warning', reason: 'WriteRefused', message: refusalWithAdvice(refused) };
+}
+
+/** The event of objects in which others have the last word while they are written. */
+export function alteredNote(writes: readonly ChildWrite[]): ActEvent {
+  const message = `Otherwise than the operator writes it, by an admission webhook or policy, and left so: ${listed(writes.map(withFields))}`;
+  return { type: 'Warning', reason: 'ObjectsAltered', message: sentence(message) };
+}
+
+/**
+ * The event of a new leader. It holds the name alone, so that leadership that goes to and fro is counted in one event
+ * for each member.
+ */
+export function leaderNote(leader: string): ActEvent {
+  return normal('LeaderChanged', `${leader} leads`);
+}
+
+/** Reasons that are not told here: the act that notes them in the status tells them. */
+const toldByAct: readonly string[] = ['QuorumLost', 'MembersDiffer', 'NoQuorumAgrees'];
+
+/** The event of a cluster that stays as it is until its user does something; null unless that, or its cause, is new. */
+export function stalledNote(before: RaftClusterStatus, after: RaftClusterStatus): ActEvent | null {
+  const [was, is] = [before, after].map(({ conditions }) =>
+    conditions?.find(({ type, status }) => type === 'Stalled' && status === 'True'),
+  );
+  if (is === undefined || is.reason === was?.reason || toldByAct.includes(is.reason)) return null;
+  return { type: 'Warning', reason: is.reason, message: is.message };
+}
+
+type WriteOf<Verb extends Upkeep['verb']> = Verb extends ChildWrite['verb']
+  ? ChildWrite
+  : Extract<Upkeep, { verb: Verb }>;
+
+/** A sentence for each kind of write; one without a sentence does not compile. */
+const tellings: { readonly [Verb in Upkeep['verb']]: (writes: readonly WriteOf<Verb>[]) => ActEvent | null } = {
+  Issue: (writes) => normal('SecretsIssued', `Wrote ${listed(writes.flatMap(secretsOf))}`),
+  Create: (writes) => normal('ObjectsCreated', `Created ${listed(writes.map(nameOf))}`),
+  // A change of the leader's Service is left out: it follows an election, which is told as LeaderChanged.
+  Change: (writes) => {
+    const told = writes.filter(({ kind }) => kind.kind !== endpointSliceKind.kind);
+    return told.length === 0 ? null : normal('ObjectsChanged', `Changed ${listed(told.map(withFields))}`);
+  },
+  PutBack: (writes) => ({
+    type: 'Warning',
+    reason: 'ObjectsPutBack',
+    message: sentence(`Put back what others had changed in ${listed(writes.map(withFields))}`),
+  }),
+  Delete: (writes) => normal('ObjectsDeleted', `Deleted ${listed(writes.map(nameOf))}, wanted no more`),
+  Label: (writes) => normal('PodsLabelled', `Labelled for the disruption budget: ${listed(rolesOf(writes))}`),
+};
+
+function normal(reason: string, text: string): ActEvent {
+  return { type: 'Normal', reason, message: sentence(text) };
+}
+
+function nameOf(write: ChildWrite): string {
+  const { kind, name } = objectOf(write);
+  return `the ${kind} ${name}`;
+}
+
+function secretsOf({ names }: SecretIssue): readonly string[] {
+  return names.map((name) => `the Secret ${name}`);
+}
+
+/** The most fields that are named: more say no more to a reader. */
+const MOST_FIELDS = 3;
+
+/** The object with the fields that differ. One without a field to name has something that shall be removed. */
+function withFields(write: ChildWrite): string {
+  const { fields } = write;
+  if (fields.length === 0) return nameOf(write);
+  const more = fields.length - MOST_FIELDS;
+  return `${nameOf(write)} (${fields.slice(0, MOST_FIELDS).join(', ')}${more > 0 ? ` and ${more} more` : ''})`;
+}
+
+function rolesOf(writes: readonly RoleLabel[]): readonly string[] {
+  return [...Map.groupBy(writes, ({ role }) => role)].map(([role, pods]) => {
+    const names = pods.map(({ pod }) => pod.name);
+    return `${names.join(', ')} as ${role === null ? 'no member' : verb(names, `a ${role}`, `${role}s`)}`;
+  });
+}

@@ -1,0 +1,245 @@
+/**
+ * Carries out what is decided about the backups of each RaftCluster. It has a queue of its own, so that a bucket that is
+ * away never keeps members waiting.
+ */
+import { type Fence, fenceOf } from './actions/fence.ts';
+import { isRefusal } from './actions/refusal.ts';
+import { writeStatus } from './actions/write-status.ts';
+import { labels } from './api/names.ts';
+import { sentence } from './api/sentence.ts';
+import { stableMessage } from './api/stable-message.ts';
+import type { BackupStatus, RaftCluster, RaftClusterStatus } from './api/types.ts';
+import { type BackupStep, type BackupTelling, decideBackups, decideOrphans } from './backups/decide-backups.ts';
+import { isOver } from './backups/run-status.ts';
+import type { BackupCaches } from './caches.ts';
+import type { ActEvent } from './decide/types.ts';
+import { controllerOf } from './kube/controller-of.ts';
+import { isKubeError, isOldView } from './kube/errors.ts';
+import { type Deployment, jobKind, type Pod, podKind, serviceAccountKind } from './kube/kinds.ts';
+import type { Cache, Clock, EventRecorder, KubeApi, Leadership, ObjectName } from './kube/types.ts';
+import type { Work } from './kube/work-queue.ts';
+import { stateOfLog } from './log-archive-status.ts';
+import type { Log } from './logging.ts';
+import type { OperatorMetrics } from './metrics.ts';
+import { backupRun, hasEnded, raftBackupKind } from './observe/backup-runs.ts';
+import {
+  clusterEventSubject,
+  isOfAnother,
+  type RaftClusterObject,
+  readCluster,
+  SpecNotUnderstood,
+} from './observe/cluster-kind.ts';
+import type { BackupJob, BackupRun, RefusedJob } from './observe/types.ts';
+import { Warnings } from './observe/warning-events.ts';
+import { RefusedJobs } from './refused-jobs.ts';
+import { backupJob, scheduledBackup } from './resources/backup-job.ts';
+import { backupAccount } from './resources/backup-pod.ts';
+import { childMeta } from './resources/child-meta.ts';
+
+export type BackupKeeperParts = {
+  readonly api: KubeApi;
+  readonly clusters: Cache<RaftClusterObject>;
+  /** Null where the API server does not have the kind, or the operator may not use it. */
+  readonly backups: BackupCaches | null;
+  readonly deployments: Cache<Deployment> | null;
+  readonly leadership: Leadership;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly events: EventRecorder;
+  readonly image: string;
+  readonly operatorName: string;
+  readonly metrics: Pick<OperatorMetrics, 'backupRuns'>;
+  /** Reaches pods. */
+  readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
+};
+
+const KIND_MISSING =
+  'the API server has no kind RaftBackup, or the operator may not use it: apply the kinds and roles of this version, then restart the operator';
+/** How soon it is looked at again what others have changed meanwhile. */
+const OLD_VIEW_MS = 1000;
+/** How often it is looked why the log is not archived: pods tell nobody. */
+const LOG_AGAIN_MS = 10_000;
+
+export class BackupKeeper {
+  readonly #parts: BackupKeeperParts;
+  readonly #refused = new RefusedJobs();
+  readonly #warnings: Warnings;
+
+  constructor(parts: BackupKeeperParts) {
+    this.#parts = parts;
+    this.#warnings = new Warnings(parts.api, parts.clock);
+  }
+
+  /** @param key `NAMESPACE/NAME` of a RaftCluster, which need not be there */
+  async pass(key: string): Promise<Work> {
+    const { leadership, clock } = this.#parts;
+    if (!leadership.isLeader) return {};
+    const [namespace = '', name = ''] = key.split('/');
+    try {
+      return await this.#pass({ namespace, name }, fenceOf(leadership, clock));
+    } catch (error) {
+      if (isOldView(error) || isKubeError(error, 'TooLate')) return { againAfterMs: OLD_VIEW_MS };
+      // The members' own passes tell of such a spec.
+      if (error instanceof SpecNotUnderstood) return {};
+      throw error;
+    }
+  }
+
+  async #pass({ namespace, name }: ObjectName, fence: Fence): Promise<Work> {
+    const { clusters, backups, clock, operatorName } = this.#parts;
+    const object = clusters.get(namespace, name);
+    if (isOfAnother(object, operatorName)) return {};
+    const cluster = object === null ? null : readCluster(object);
+    if (backups === null) {
+      if (cluster?.spec.backup === undefined) return {};
+      await writeStatus(
+        cluster,
+        withBackup(cluster, { failure: { name: '', message: KIND_MISSING } }),
+        this.#parts.api,
+        fence,
+      );
+      return {};
+    }
+    const runs = await this.#runsOf({ namespace, name }, backups);
+    if (cluster === null) {
+      for (const telling of decideOrphans(name, runs, clock.wallMs())) await this.#tell(namespace, telling, fence);
+      return {};
+    }
+    if (cluster.spec.backup === undefined && cluster.status.backup === undefined && runs.length === 0) return {};
+    const { steps, summary, againAfterMs } = decideBackups(cluster, runs, clock.wallMs());
+    for (const step of steps) await this.#run(step, cluster, fence);
+    const told =
+      summary === undefined ? undefined : withLog(summary, await stateOfLog(cluster, this.#parts, this.#warnings.of));
+    await writeStatus(cluster, withBackup(cluster, told), this.#parts.api, fence);
+    const isRefused = ({ uid, refused }: BackupRun): boolean =>
+      refused === null && this.#refused.of(`${namespace}/${name}`, uid) !== null;
+    if (runs.some(isRefused)) return { againAfterMs: OLD_VIEW_MS };
+    return { againAfterMs: told?.log?.archived === false ? Math.min(againAfterMs, LOG_AGAIN_MS) : againAfterMs };
+  }
+
+  async #runsOf({ namespace, name }: ObjectName, { runs, jobs }: BackupCaches): Promise<readonly BackupRun[]> {
+    const ofCluster = runs.list(namespace).filter(({ spec }) => spec?.clusterName === name);
+    const key = `${namespace}/${name}`;
+    const uids = ofCluster.map(({ metadata }) => metadata.uid);
+    this.#refused.keepOnly(
+      key,
+      uids.filter((uid) => jobs.ownedBy(uid).length === 0),
+    );
+    return Promise.all(
+      ofCluster.map(async (object) => {
+        const [job = null] = jobs.ownedBy(object.metadata.uid);
+        const isDone = job === null || (isOver(object.status ?? {}) && hasEnded(job));
+        const pods = isDone ? [] : await this.#podsOf(namespace, object.metadata.name);
+        const run = backupRun(object, job, pods, this.#refused.of(key, object.metadata.uid));
+        return isDone || run.job === null ? run : { ...run, job: await this.#explained(namespace, run.job) };
+      }),
+    );
+  }
+
+  /** A Job whose pod is refused, or waits for a Secret or a volume: neither of the two says that. */
+  async #explained(namespace: string, job: BackupJob): Promise<BackupJob> {
+    if (job.hasStarted || job.waitingFor !== null || job.outcome !== null) return job;
+    const [warning = null] = await this.#warnings.of({ namespace, by: { uid: job.newestUid } });
+    return { ...job, waitingFor: warning };
+  }
+
+  async #podsOf(namespace: string, run: string): Promise<readonly Pod[]> {
+    return (await this.#parts.api.list(podKind, { namespace, labelSelector: `${labels.backup}=${run}` })).items;
+  }
+
+  async #run(step: BackupStep, cluster: RaftCluster, fence: Fence): Promise<void> {
+    const { api, log } = this.#parts;
+    const { namespace } = cluster.metadata;
+    const name = step.kind === 'Schedule' ? step.name : step.run.name;
+    log.write('info', 'backup_step', { cluster: `${namespace}/${cluster.metadata.name}`, kind: step.kind, name });
+    switch (step.kind) {
+      case 'Schedule':
+        await api.create(raftBackupKind, scheduledBackup(cluster, name, step.dueMs), fence.options);
+        return;
+      case 'Start':
+        return this.#start(step.run, cluster, fence);
+      case 'Tell': {
+        await this.#tell(namespace, step, fence);
+        const { event } = step;
+        if (event === null) return;
+        this.#record(cluster, event);
+        this.#parts.metrics.backupRuns.inc({
+          namespace,
+          name: cluster.metadata.name,
+          outcome: step.status.id === undefined ? 'Failed' : 'Proved',
+        });
+        return;
+      }
+      case 'GiveUp':
+        await api.delete(jobKind, { namespace, name }, { uid: step.run.job!.uid, ...fence.options });
+        return;
+      case 'Forget':
+        await api.delete(raftBackupKind, { namespace, name }, { uid: step.run.uid, ...fence.options });
+    }
+  }
+
+  /** Makes the Job. A run of a user's becomes the cluster's own first, so that it goes with it. */
+  async #start(run: BackupRun, cluster: RaftCluster, fence: Fence): Promise<void> {
+    const { api, image } = this.#parts;
+    const { name, uid, resourceVersion } = run;
+    const { namespace } = cluster.metadata;
+    if (!run.isOwned) {
+      const { ownerReferences } = childMeta(cluster, name);
+      const version = { uid, resourceVersion, ...fence.options };
+      await api.patch(raftBackupKind, { namespace, name }, { metadata: { ownerReferences } }, version);
+    }
+    const ownImage = cluster.status.image ?? cluster.spec.image ?? image;
+    try {
+      await api.apply(serviceAccountKind, backupAccount(cluster), fence.options);
+      await api.create(jobKind, backupJob(cluster, cluster.spec.backup!, ownImage, { name, uid }), fence.options);
+    } catch (error) {
+      const refusal = isKubeError(error, 'AlreadyExists')
+        ? await this.#whyTaken({ namespace, name }, uid)
+        : isRefusal(error)
+          ? { words: stableMessage(error), isNameTaken: false }
+          : null;
+      if (refusal === null) throw error;
+      this.#refused.note(`${namespace}/${cluster.metadata.name}`, uid, refusal, this.#parts.clock.wallMs());
+      const message = sentence(`Backup ${name} cannot begin: ${refusal.words}`);
+      this.#record(cluster, { type: 'Warning', reason: 'BackupFailed', message });
+      return;
+    }
+    this.#record(cluster, { type: 'Normal', reason: 'BackupStarted', message: `Started the backup ${name}.` });
+  }
+
+  /** Whose Job has the name already; null when it is this run's own, which the cache does not have yet. */
+  async #whyTaken(
+    { namespace, name }: ObjectName,
+    run: string,
+  ): Promise<Pick<RefusedJob, 'words' | 'isNameTaken'> | null> {
+    const fieldSelector = `metadata.name=${name}`;
+    const jobs = (await this.#parts.api.list(jobKind, { namespace, fieldSelector })).items;
+    const present = jobs.find(({ metadata }) => metadata.name === name);
+    const owner = present === undefined ? undefined : controllerOf(present.metadata);
+    if (present === undefined || owner?.uid === run) return null;
+    if (owner?.kind === raftBackupKind.kind || present.metadata.deletionTimestamp !== undefined) {
+      return { words: `a Job ${name} of before is still being deleted`, isNameTaken: false };
+    }
+    const words = `the Job ${name} is not of this RaftBackup: delete it, or give the RaftBackup another name`;
+    return { words, isNameTaken: true };
+  }
+
+  async #tell(namespace: string, { run, status }: BackupTelling, fence: Fence): Promise<void> {
+    const { name, uid, resourceVersion } = run;
+    const options = { subresource: 'status', uid, resourceVersion, ...fence.options } as const;
+    await this.#parts.api.patch(raftBackupKind, { namespace, name }, { status }, options);
+  }
+
+  #record(cluster: RaftCluster, event: ActEvent): void {
+    this.#parts.events.record(clusterEventSubject(cluster.metadata), { ...event, action: 'Backup' });
+  }
+}
+
+function withLog({ log: _, ...others }: BackupStatus, log: BackupStatus['log'] | null): BackupStatus {
+  return log == null ? others : { ...others, log };
+}
+
+function withBackup({ status }: RaftCluster, backup: BackupStatus | undefined): RaftClusterStatus {
+  const { backup: _, ...others } = status;
+  return backup === undefined ? others : { ...others, backup };
+}

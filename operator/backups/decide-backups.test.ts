@@ -1,0 +1,243 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RaftBackupStatus } from '../api/backup.ts';
+import type { RaftClusterSpecInput, RaftClusterStatus } from '../api/types.ts';
+import type { BackupJob, BackupRun } from '../observe/types.ts';
+import { clusterOf } from '../status/testing/healthy.ts';
+import { type BackupPlan, decideBackups, decideOrphans } from './decide-backups.ts';
+
+const at = (time: string): number => Date.parse(`2026-03-${time}Z`);
+const nowMs = at('10T12:00:00');
+const backup = { destination: { volume: { claimName: 'backups' } }, schedule: '0 3 * * *', keep: 2 } as const;
+
+const runOf = (name: string, change: Partial<BackupRun> = {}): BackupRun => ({
+  name,
+  uid: `uid-${name}`,
+  resourceVersion: '1',
+  createdMs: nowMs,
+  dueMs: nowMs,
+  isOwned: true,
+  isTerminating: false,
+  status: {},
+  job: null,
+  refused: null,
+  ...change,
+});
+
+const jobOf = (change: Partial<BackupJob> = {}): BackupJob => ({
+  uid: 'job',
+  createdMs: nowMs,
+  outcome: null,
+  isActive: true,
+  hasStarted: true,
+  startingSinceMs: nowMs,
+  newestUid: 'pod',
+  lastWords: null,
+  report: null,
+  waitingFor: null,
+  givenUpFor: null,
+  ...change,
+});
+
+const reportOf = (takenAt: string) => ({
+  backup: {
+    id: 'i',
+    cluster_id: 'aa',
+    revision: 7,
+    taken_at: takenAt,
+    stored_bytes: 9,
+    proof: { kind: 'compared', reason: '' },
+  },
+  oldest_taken_at: '2026-03-01T03:00:00Z',
+  every_revision_since: '2026-03-02T03:00:00Z',
+});
+
+const overAs = (reason: 'Proved' | 'Failed', more: Partial<RaftBackupStatus> = {}): RaftBackupStatus => ({
+  ...more,
+  conditions: [
+    { type: 'Complete', status: reason === 'Proved' ? 'True' : 'False', reason, message: 'M.', lastTransitionTime: '' },
+  ],
+});
+const proved = (createdMs: number): Partial<BackupRun> => ({
+  createdMs,
+  dueMs: createdMs,
+  status: overAs('Proved', { id: 'i', takenAt: new Date(createdMs).toISOString(), revision: 1, proof: 'Compared' }),
+});
+
+function decide(
+  runs: readonly BackupRun[],
+  now = nowMs,
+  spec: RaftClusterSpecInput = {},
+  status: RaftClusterStatus = {},
+): BackupPlan {
+  return decideBackups(clusterOf({ backup, ...spec }, status), runs, now);
+}
+const kinds = ({ steps }: BackupPlan): string[] =>
+  steps.map((step) => `${step.kind} ${step.kind === 'Schedule' ? step.name : step.run.name}`);
+
+test('the first backup is due at once, the next ones by schedule, and what was missed is made up for once', () => {
+  assert.deepEqual(kinds(decide([])), ['Schedule db-20260310-1200']);
+  const last = runOf('last', proved(nowMs));
+  const waiting = decide([last]);
+  assert.deepEqual(kinds(waiting), []);
+  assert.equal(waiting.againAfterMs, 60_000);
+  assert.equal(decide([last], at('11T02:59:50')).againAfterMs, 10_000);
+  assert.deepEqual(kinds(decide([last], at('20T12:00:00'))), ['Schedule db-20260311-0300']);
+  const madeUp = runOf('made-up', { ...proved(at('20T12:00:00')), dueMs: at('11T03:00:00') });
+  assert.deepEqual(kinds(decide([last, madeUp], at('20T12:00:01'))), []);
+});
+
+test('a run of which the API server says that it was made before it was due does not come again', () => {
+  const early = runOf('early', { ...proved(at('11T02:59:30')), dueMs: at('11T03:00:00') });
+  assert.deepEqual(kinds(decide([early], at('11T03:00:01'))), []);
+});
+
+test('a run that a wrong clock dated holds up no later one', () => {
+  const ahead = runOf('ahead', { ...proved(nowMs), dueMs: at('30T12:00:00') });
+  assert.deepEqual(kinds(decide([ahead], at('11T03:00:00'))), ['Schedule db-20260311-0300']);
+});
+
+test('times are those of the time zone, with its summer time', () => {
+  const inBerlin = { backup: { ...backup, timeZone: 'Europe/Berlin' } };
+  const last = runOf('last', proved(at('28T12:00:00')));
+  assert.deepEqual(kinds(decide([last], at('29T00:59:59'), inBerlin)), []);
+  assert.deepEqual(kinds(decide([last], at('29T01:00:00'), inBerlin)), ['Schedule db-20260329-0100']);
+});
+
+test('one backup after the other, the oldest first', () => {
+  const first = runOf('first', { createdMs: nowMs - 1 });
+  const second = runOf('second', { dueMs: null });
+  assert.deepEqual(kinds(decide([second, first])), ['Tell second', 'Start first']);
+  const running = decide([{ ...first, job: jobOf() }, second]);
+  assert.deepEqual(kinds(running), ['Tell first', 'Tell second']);
+  assert.equal(running.againAfterMs, 10_000);
+});
+
+test('nothing begins for a cluster that is paused, stopped, deleted, not formed, or says no place; each is told why', () => {
+  const run = runOf('mine', { dueMs: null });
+  const cases: readonly (readonly [RegExp, RaftClusterSpecInput, RaftClusterStatus?])[] = [
+    [/is paused/, { paused: true }],
+    [/replicas is 0/, { replicas: 0 }],
+    [/has not formed yet/, {}, { hasFormed: false }],
+    [/has no spec\.backup/, { backup: undefined }],
+  ];
+  for (const [why, spec, status] of cases) {
+    const { steps } = decide([run], nowMs, spec, status);
+    assert.equal(steps.length, 1);
+    const [step] = steps;
+    assert.match((step?.kind === 'Tell' && step.status.conditions?.[0]?.message) || '', why);
+  }
+  const [orphan] = decideOrphans('typo', [run], nowMs);
+  assert.match(orphan?.status.conditions?.[0]?.message ?? '', /there is no RaftCluster typo in this namespace/i);
+});
+
+test('a RaftCluster that is deleted and protected has its backups as before', () => {
+  const plain = clusterOf({ backup, deletionProtection: true });
+  const deletionTimestamp = '2026-03-10T00:00:00Z';
+  const cluster = { ...plain, metadata: { ...plain.metadata, deletionTimestamp } };
+  assert.deepEqual(kinds(decideBackups(cluster, [], nowMs)), ['Schedule db-20260310-1200']);
+  const leaving = { ...cluster, spec: { ...cluster.spec, deletionProtection: false } };
+  assert.deepEqual(kinds(decideBackups(leaving, [], nowMs)), []);
+});
+
+test('a proved backup is told with what it holds, and the cluster says from when until when one can go back', () => {
+  const takenAt = '2026-03-10T12:00:00Z';
+  const done = runOf('done', { job: jobOf({ outcome: 'Complete', isActive: false, report: reportOf(takenAt) }) });
+  const { steps, summary } = decide([done], nowMs + 5000);
+  const [step] = steps;
+  assert.ok(step?.kind === 'Tell');
+  assert.deepEqual([step.status.revision, step.status.proof, step.event?.reason], [7, 'Compared', 'BackupProved']);
+  const provedAt = new Date(nowMs + 5000).toISOString();
+  const lastProved = { name: 'done', revision: 7, takenAt, provedAt, proof: 'Compared' };
+  const [restorableFrom, everyRevisionSince] = ['2026-03-01T03:00:00Z', '2026-03-02T03:00:00Z'];
+  assert.deepEqual(summary, { restorableFrom, restorableUntil: takenAt, everyRevisionSince, lastProved });
+});
+
+test('a failure is told in the last words of the program, and stays until a later backup succeeds', () => {
+  const words = 's3://no-such-bucket/: The specified bucket does not exist (NoSuchBucket)';
+  const failed = runOf('failed', { job: jobOf({ outcome: 'Failed', isActive: false, lastWords: words }) });
+  const before = runOf('before', proved(nowMs - 1000));
+  const { steps, summary } = decide([before, failed]);
+  assert.ok(steps[0]?.kind === 'Tell');
+  assert.equal(steps[0].event?.reason, 'BackupFailed');
+  assert.deepEqual(summary?.failure, { name: 'failed', message: `${words}.` });
+  assert.equal(summary?.lastProved?.name, 'before');
+  const after = runOf('after', proved(nowMs + 1000));
+  const mended = decide(
+    [before, { ...failed, status: overAs('Failed') }, after],
+    nowMs + 2000,
+    {},
+    { backup: summary },
+  );
+  assert.equal(mended.summary?.failure, undefined);
+});
+
+test('a pod that waits for a Secret is told at once, and gives its turn up after a while', () => {
+  const waitingFor = 'CreateContainerConfigError: secret "typo" not found';
+  const run = runOf('stuck', { job: jobOf({ hasStarted: false, waitingFor }) });
+  const early = decide([run]).steps[0];
+  assert.match((early?.kind === 'Tell' && early.status.conditions?.[0]?.message) || '', /secret "typo" not found/);
+  assert.deepEqual(kinds(decide([run], nowMs + 16 * 60_000)), ['Tell stuck', 'GiveUp stuck']);
+});
+
+test('a run whose Job is refused says why at once, lets others go first, and fails in the end', () => {
+  const words = 'exceeded quota: jobs';
+  const refused = { words, isNameTaken: false, sinceMs: nowMs, triedMs: nowMs };
+  const first = runOf('first', { createdMs: nowMs - 1, refused });
+  const { steps, summary, againAfterMs } = decide([first, runOf('second')]);
+  assert.deepEqual(kinds({ steps } as BackupPlan), ['Tell first', 'Start second']);
+  assert.deepEqual(summary?.failure, { name: 'first', message: `Its Job cannot be made: ${words}.` });
+  assert.equal(againAfterMs, 10_000);
+  assert.deepEqual(kinds(decide([first], nowMs + 10_000)), ['Start first']);
+  const [inTheEnd] = decide([first], nowMs + 16 * 60_000).steps;
+  assert.equal(inTheEnd?.kind === 'Tell' && inTheEnd.event?.reason, 'BackupFailed');
+});
+
+test('a pod that was made anew, as when its node has died, has as long to start as the first', () => {
+  const job = jobOf({ hasStarted: false, startingSinceMs: nowMs + 3_600_000, lastWords: null });
+  assert.deepEqual(kinds(decide([runOf('moved', { job })], nowMs + 3_600_000 + 16 * 60_000)), [
+    'Tell moved',
+    'GiveUp moved',
+  ]);
+});
+
+test('the cluster tells within minutes what keeps its backup from being taken, and no longer than it does', () => {
+  const before = runOf('before', proved(nowMs - 1000));
+  const failureOf = (job: Partial<BackupJob>, afterMs: number, runs: readonly BackupRun[] = []) => {
+    const stuck = runOf('stuck', { job: jobOf(job) });
+    const told = { backup: { failure: { name: 'stuck', message: 'Old.' } } };
+    return decide([...runs, stuck], nowMs + afterMs, {}, told).summary?.failure?.message;
+  };
+  const noSecret = { hasStarted: false, waitingFor: 'secret "typo" not found' };
+  assert.equal(failureOf(noSecret, 10_000), undefined);
+  assert.equal(failureOf(noSecret, 61_000), 'Its pod does not start: secret "typo" not found.');
+  assert.equal(failureOf({ lastWords: 'no such bucket' }, 61_000, [before]), 'Tried again after: no such bucket.');
+  assert.match(failureOf({ hasStarted: false }, 61_000) ?? '', /has not started yet: its events say why/);
+  assert.equal(failureOf({}, 61_000), undefined);
+});
+
+test('objects of runs go with their backups, but for those that users have made', () => {
+  const runs = [1, 2, 3, 4].map((day) => runOf(`run-${day}`, proved(nowMs - day)));
+  const mine = runOf('mine', { ...proved(nowMs - 9), dueMs: null });
+  const failed = Array.from({ length: 7 }, (_, at) =>
+    runOf(`failed-${at}`, { createdMs: nowMs - 100 - at, status: overAs('Failed') }),
+  );
+  assert.deepEqual(kinds(decide([...runs, mine, ...failed])), [
+    'Forget run-3',
+    'Forget run-4',
+    'Forget failed-5',
+    'Forget failed-6',
+  ]);
+  assert.deepEqual(kinds(decide(runs, nowMs, { backup: undefined })), []);
+});
+
+test('what was proved is still said when somebody has deleted every RaftBackup', () => {
+  const before = { restorableFrom: 'a', restorableUntil: 'b' };
+  assert.deepEqual(decide([], nowMs, {}, { backup: before }).summary, before);
+});
+
+test('a schedule that never comes, or is none, makes no backup', () => {
+  for (const schedule of ['0 3 31 2 *', '0 3 * * XYZ']) {
+    assert.deepEqual(kinds(decide([], nowMs, { backup: { ...backup, schedule } })), []);
+  }
+});

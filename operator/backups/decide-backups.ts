@@ -1,0 +1,124 @@
+/**
+ * Decides about the backups of one RaftCluster: which run is due, which one has its turn, what is to be told, and which
+ * objects are to go. Pure. These are no rules of `decide`: backups neither wait for the members' upkeep nor hold it up.
+ *
+ * Everything is named after what it is for, so a step that is carried out twice, or on an old view, does nothing more.
+ */
+import type { RaftBackupStatus } from '../api/backup.ts';
+import { isLeaving } from '../api/deletion.ts';
+import type { BackupStatus, RaftCluster } from '../api/types.ts';
+import type { ActEvent } from '../decide/types.ts';
+import type { BackupRun } from '../observe/types.ts';
+import { dueTimeMs } from './due-time.ts';
+import { oldRuns } from './expired-runs.ts';
+import { isOver, nextStatus } from './run-status.ts';
+import { summaryOf } from './summary.ts';
+
+export type BackupStep =
+  /** Makes the RaftBackup that the schedule asks for. */
+  | { readonly kind: 'Schedule'; readonly name: string; readonly dueMs: number }
+  /** Makes the Job of a run. */
+  | { readonly kind: 'Start'; readonly run: BackupRun }
+  | BackupTelling
+  /** Deletes the Job of a run that is over, when it never began or a sidecar keeps it from ending. */
+  | { readonly kind: 'GiveUp'; readonly run: BackupRun }
+  /** Deletes the RaftBackup of a run that is over; the backup itself stays where it is. */
+  | { readonly kind: 'Forget'; readonly run: BackupRun };
+
+/** Writes down how far a run has come. */
+export type BackupTelling = {
+  readonly kind: 'Tell';
+  readonly run: BackupRun;
+  readonly status: RaftBackupStatus;
+  readonly event: ActEvent | null;
+};
+
+export type BackupPlan = {
+  readonly steps: readonly BackupStep[];
+  /** What `status.backup` of the RaftCluster shall say; undefined for nothing. */
+  readonly summary: BackupStatus | undefined;
+  readonly againAfterMs: number;
+};
+
+/** How often a Job is looked at that runs, since its pods tell nobody why they wait, and one tried again that was refused. */
+const RUNNING_MS = 10_000;
+/** The longest that a time is waited for at once: the wall clock may be set. */
+const LONGEST_WAIT_MS = 60_000;
+
+/** @param runs those that name this RaftCluster */
+export function decideBackups(cluster: RaftCluster, runs: readonly BackupRun[], nowMs: number): BackupPlan {
+  const hindrance = hindranceOf(cluster);
+  const told = runs
+    .filter(({ isTerminating }) => !isTerminating)
+    .map((run) => ({ ...run, next: nextStatus(run, hindrance, nowMs) }));
+  const open = told.filter(({ next }) => !isOver(next)).sort((a, b) => a.createdMs - b.createdMs);
+  const isBusy = open.some(({ job }) => job !== null);
+  const next = hindrance === null && !isBusy ? open.find((run) => mayStart(run, nowMs)) : undefined;
+  const dueMs = hindrance === null ? dueTimeMs(cluster, runs, nowMs) : null;
+  const isDue = dueMs !== null && dueMs <= nowMs && open.every((run) => run.dueMs === null);
+  const steps: BackupStep[] = [
+    ...told.flatMap((run): BackupStep[] => [
+      ...(isSame(run.status, run.next) || run === next
+        ? []
+        : [{ kind: 'Tell' as const, run, status: run.next, event: eventOf(run.name, run.next) }]),
+      ...(isOver(run.next) && run.job?.isActive ? [{ kind: 'GiveUp' as const, run }] : []),
+    ]),
+    ...(next === undefined ? [] : [{ kind: 'Start' as const, run: next }]),
+    ...(isDue ? [{ kind: 'Schedule' as const, name: nameOf(cluster, dueMs), dueMs }] : []),
+    ...oldRuns(told, cluster).map((run) => ({ kind: 'Forget' as const, run })),
+  ];
+  return {
+    steps,
+    summary: cluster.spec.backup === undefined ? undefined : summaryOf(told, cluster.status.backup ?? {}, nowMs),
+    againAfterMs: open.some(({ job, refused }) => job !== null || refused !== null)
+      ? RUNNING_MS
+      : Math.min(Math.max((dueMs ?? nowMs + LONGEST_WAIT_MS) - nowMs, 1000), LONGEST_WAIT_MS),
+  };
+}
+
+/** One whose Job is refused lets others go first: a quota or a policy may mean it alone. */
+function mayStart({ refused }: BackupRun, nowMs: number): boolean {
+  return refused === null || nowMs - refused.triedMs >= RUNNING_MS;
+}
+
+/** What is told of runs whose RaftCluster is not there. */
+export function decideOrphans(
+  clusterName: string,
+  runs: readonly BackupRun[],
+  nowMs: number,
+): readonly BackupTelling[] {
+  const hindrance = `there is no RaftCluster ${clusterName} in this namespace`;
+  return runs.flatMap((run) => {
+    const status = nextStatus({ ...run, job: null }, hindrance, nowMs);
+    return run.isTerminating || isSame(run.status, status) ? [] : [{ kind: 'Tell', run, status, event: null }];
+  });
+}
+
+/** Why no backup of this RaftCluster can begin, for the reader; null when one can. */
+function hindranceOf(cluster: RaftCluster): string | null {
+  const { metadata, spec, status } = cluster;
+  const { name } = metadata;
+  if (spec.backup === undefined) return `the RaftCluster ${name} has no spec.backup, which says where backups go`;
+  if (isLeaving(cluster)) return `the RaftCluster ${name} is being deleted`;
+  if (spec.paused) return `the RaftCluster ${name} is paused`;
+  if (spec.replicas === 0) return `the RaftCluster ${name} is stopped: replicas is 0`;
+  return status.hasFormed === true ? null : `the RaftCluster ${name} has not formed yet`;
+}
+
+/** NAME-20261223-0300: the minute that it is due at, in UTC. */
+function nameOf({ metadata }: RaftCluster, dueMs: number): string {
+  const [date = '', time = ''] = new Date(dueMs).toISOString().split('T');
+  return `${metadata.name}-${date.replaceAll('-', '')}-${time.slice(0, 5).replace(':', '')}`;
+}
+
+function isSame(a: RaftBackupStatus, b: RaftBackupStatus): boolean {
+  const [[before], [after]] = [a.conditions ?? [], b.conditions ?? []];
+  return before?.reason === after?.reason && before?.message === after?.message;
+}
+
+function eventOf(name: string, { conditions = [], revision }: RaftBackupStatus): ActEvent | null {
+  const [{ reason, message } = { reason: '', message: '' }] = conditions;
+  if (reason === 'Failed') return { type: 'Warning', reason: 'BackupFailed', message: `Backup ${name}: ${message}` };
+  if (reason !== 'Proved') return null;
+  return { type: 'Normal', reason: 'BackupProved', message: `Backup ${name}, revision ${revision}: ${message}` };
+}

@@ -1,0 +1,69 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RaftClusterSpecInput, RaftClusterStatus } from '../api/types.ts';
+import type { FetchedSnapshot } from '../observe/fetched-snapshot.ts';
+import { clusterOf, observedOf, podOf, slotOf } from '../status/testing/healthy.ts';
+import { viewOf } from './cluster-view.ts';
+import { noteRestored } from './record-restore.ts';
+
+type Restore = NonNullable<RaftClusterSpecInput['bootstrap']>['restore'];
+const fetched: FetchedSnapshot = {
+  cluster_id: 'aa',
+  revision: 4711,
+  backup: 'b',
+  as_of: '2026-12-24T06:47:43Z',
+  is_target: true,
+};
+
+function noted(restore: Restore | null, said: FetchedSnapshot | null, status: RaftClusterStatus = {}) {
+  const slots = [slotOf(0, { pod: podOf(0, { fetched: said }) })];
+  const spec = { replicas: 1, ...(restore === null ? {} : { bootstrap: { restore } }) };
+  const view = viewOf(observedOf({ cluster: clusterOf(spec, status), slots }));
+  const outcome = noteRestored(view, view.places);
+  return outcome.kind === 'Act' && outcome.act.kind === 'Record' ? outcome.act : null;
+}
+
+const archive = { destination: { s3: { bucket: 'backups', prefix: 'quorate' } }, time: '2026-12-25T00:00:00Z' };
+
+test('what was restored, from where and as of when is in the status and an event, once', () => {
+  const act = noted({ archive }, fetched);
+  const { restored } = act!.status;
+  assert.deepEqual(restored, {
+    from: 's3://backups/quorate',
+    clusterID: 'aa',
+    revision: 4711,
+    backup: 'b',
+    asOf: '2026-12-24T06:47:43Z',
+  });
+  const what = 'revision 4711 of cluster aa, as of 2026-12-24T06:47:43Z, from the backup b in s3://backups/quorate';
+  assert.deepEqual(act!.event, { type: 'Normal', reason: 'Restored', message: `The cluster begins with ${what}` });
+  // The API server hands fields out in order of their names.
+  const stored = Object.fromEntries(Object.entries(restored!).sort(([a], [b]) => (a < b ? -1 : 1))) as typeof restored;
+  assert.equal(noted({ archive }, fetched, { restored: stored }), null);
+});
+
+test('nothing is said to be restored once that was taken out before the cluster has formed', () => {
+  assert.deepEqual(noted(null, null, { restored: { from: 'backups' } })?.status, { restored: undefined });
+  assert.equal(noted(null, null), null);
+});
+
+test('a time after the end of the archive says so', () => {
+  const { type, message } = noted({ archive }, { ...fetched, is_target: false })!.event;
+  assert.equal(type, 'Warning');
+  assert.match(message, /This is as near to 2026-12-25T00:00:00Z as the backups lead$/);
+});
+
+test('a URL is told without its secrets, and what an earlier release does not say is left out', () => {
+  const { restored } = noted({ url: 'https://me:secret@backups/1?signature=abc' }, null)!.status;
+  assert.deepEqual(restored, { from: 'https://backups/1' });
+});
+
+test('each place of backups is named', () => {
+  for (const [destination, from] of [
+    [{ s3: { bucket: 'backups' } }, 's3://backups/'],
+    [{ azure: { account: 'mine', container: 'backups', prefix: 'a/b' } }, 'azure://backups/a/b'],
+    [{ volume: { claimName: 'backups', path: 'a/b' } }, 'backups/a/b'],
+  ] as const) {
+    assert.deepEqual(noted({ archive: { destination } }, null)!.status.restored, { from });
+  }
+});

@@ -1,0 +1,91 @@
+/**
+ * Brings outdated pods up to date, one at a time; each has to be back, caught up and ready for a while before the next.
+ * Pods without a vote come first, then followers from the highest ordinal down, and the leader last, after it has
+ * handed over. Healthy voters go through the Eviction API, so that the API server arbitrates between this and a drain.
+ */
+import type { PodView, VolumeView } from '../observe/types.ts';
+import { type ClusterView, type ConfiguredView, objectionToRestart, type Place, ref } from './cluster-view.ts';
+import { troubleOf } from './pod-diagnosis.ts';
+import { objectionToRestartUnprotected } from './refused-writes.ts';
+import { canBeUpdated } from './replace-broken-pods.ts';
+import { act, firstOf, leftToOthers, note, type Outcome, pass, type Rule, SOON_MS } from './rule.ts';
+import { handOver } from './transfer-leadership.ts';
+import { otherVersion } from './upgrade-path.ts';
+
+const RESIZE_PATIENCE_MS = 300_000;
+
+export const roll: Rule<ConfiguredView> = (view) => {
+  const outdated = view.places.filter((place) => needsRestart(view, place));
+  if (outdated.length === 0) {
+    const mismatches = view.places.flatMap((place) => otherVersion(view, place) ?? []);
+    return mismatches[0] === undefined ? pass : leftToOthers(mismatches[0]);
+  }
+  const names = outdated.map(({ name }) => name).join(', ');
+  if (view.spec.updateStrategy.type === 'Manual') {
+    return leftToOthers(`outdated, and left to you since spec.updateStrategy.type is Manual: delete pod ${names}`);
+  }
+  const unsettled = firstOf(view.places.filter(({ isWanted }) => isWanted).map((place) => settled(view, place)));
+  if (unsettled.kind !== 'Pass') return unsettled;
+  const next = [...outdated].sort((a, b) => rank(view, a) - rank(view, b) || b.ordinal - a.ordinal)[0]!;
+  const reason = canBeUpdated(view, next)
+    ? 'its template is outdated'
+    : 'its disk has grown, and its file system only grows with a restart';
+  return restart(view, next, reason);
+};
+
+function needsRestart(view: ClusterView, place: Place): boolean {
+  const { pod, volume } = place;
+  if (pod === null || pod.deletionDueMs !== null) return false;
+  return canBeUpdated(view, place) || (volume !== null && !volume.isTerminating && isResizeStuck(view, volume, pod));
+}
+
+/**
+ * Whether a volume's file system does not grow while the pod runs. Most do so within a minute or two. One that has not
+ * grown as a newer pod started would not with the next either.
+ */
+function isResizeStuck({ nowMs }: ClusterView, { resizePendingSinceMs }: VolumeView, { createdMs }: PodView): boolean {
+  if (resizePendingSinceMs === null || createdMs > resizePendingSinceMs) return false;
+  return nowMs - resizePendingSinceMs >= RESIZE_PATIENCE_MS;
+}
+
+/** Waits until this member is well, and has been for long enough to go on to the next. */
+function settled(view: ClusterView, place: Place): Outcome {
+  const { pod, name, isHealthy, member, status } = place;
+  const { minReadySeconds } = view.spec.updateStrategy;
+  if (pod === null || pod.deletionDueMs !== null) return note(`the rollout waits for pod ${name}`, SOON_MS);
+  const trouble = troubleOf(pod);
+  if (trouble !== null) return note(trouble);
+  // A member that is to join, or is parked, has no vote, and another rule deals with it.
+  if (member === null && status?.state === 'Parked') return pass;
+  if (place.differs) return note(`the rollout waits until ${name} holds the same keys as a quorum`, null);
+  if (!isHealthy) return note(`the rollout waits until ${name} takes part and has caught up`, SOON_MS);
+  if (!pod.isReady) return note(`the rollout waits until pod ${name} is ready`, SOON_MS);
+  const readyMs = view.nowMs - (pod.readyChangedMs ?? view.nowMs);
+  if (readyMs < minReadySeconds * 1000) {
+    return note(
+      `the rollout waits until ${name} has been ready for ${minReadySeconds} s`,
+      minReadySeconds * 1000 - readyMs,
+    );
+  }
+  const mismatch = otherVersion(view, place);
+  return mismatch === null ? pass : leftToOthers(`the rollout stops: ${mismatch}`);
+}
+
+function rank({ leader }: ClusterView, { member, name }: Place): number {
+  if (member?.role !== 'Voter') return 0;
+  return leader?.name === name ? 2 : 1;
+}
+
+/** Restarts a member: by the Eviction API where there is a budget, and only while the others are a healthy quorum. */
+export function restart(view: ClusterView, place: Place, reason: string): Outcome {
+  const pod = place.pod!;
+  const { name, member } = place;
+  if (member?.role !== 'Voter') return act({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
+  const objection = objectionToRestartUnprotected(view) ?? objectionToRestart(view, place);
+  if (objection !== null) return note(`${name} is not restarted now: ${objection}`);
+  if (view.leader?.name === name && view.voters.length > 1) return handOver(view, place, reason);
+  const { pdb } = view.observed;
+  if (pdb === null) return act({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
+  if (pdb.disruptionsAllowed === 0) return note(`the PodDisruptionBudget allows no eviction of ${name} now`, SOON_MS);
+  return act({ kind: 'EvictPod', pod: ref(pod) }, name, reason);
+}

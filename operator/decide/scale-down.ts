@@ -1,0 +1,103 @@
+/**
+ * Removes one member when there are more than wanted, the highest ordinal first: leadership moves away, then the member
+ * goes. Its ordinal and its volume go only once a linearizable read has shown that it is gone (sizeSets,
+ * disposeVolumes).
+ *
+ * A member that is away goes before all others: while it counts, the others could be too few to let any go. A healthy
+ * one waits until those that stay are healthy: a cluster of five that tolerates one more failure must not become one of
+ * three that tolerates none. Only for one that no node takes it makes room, since that one could wait for ever.
+ */
+import assert from 'node:assert/strict';
+import type { ApiMember } from '../../client/types.ts';
+import {
+  type ClusterView,
+  type ConfiguredView,
+  isoTime,
+  objectionToRemoval,
+  type Place,
+  placesOf,
+  setNames,
+} from './cluster-view.ts';
+import { lostForMs } from './lost-members.ts';
+import { lacksRoom } from './pod-diagnosis.ts';
+import { act, firstOf, note, type Outcome, pass, type Rule, record } from './rule.ts';
+import { handOver } from './transfer-leadership.ts';
+
+/**
+ * How long a member is given to leave the Services. A kubelet notices within four seconds that it is not ready; one
+ * that has not by now does not look.
+ */
+const LEAVING_MS = 15_000;
+
+export const shrink: Rule<ConfiguredView> = (view) =>
+  firstOf(
+    setNames.map((set) => {
+      const surplus = placesOf(view, set).filter(({ isWanted, member }) => !isWanted && member !== null);
+      const victim = surplus.sort((a, b) => Number(a.isHealthy) - Number(b.isHealthy) || b.ordinal - a.ordinal)[0];
+      return victim === undefined ? pass : remove(view, victim);
+    }),
+  );
+
+function remove(view: ConfiguredView, victim: Place): Outcome {
+  const { configuration, leader } = view;
+  const { member, name } = victim;
+  if (member === null) return pass;
+  assert(view.target.Voters > 0, 'a cluster is never shrunk to nothing');
+  const objection = objectionToRemoval(view, member) ?? (victim.isHealthy ? objectionToFewer(view, member) : null);
+  if (objection !== null) return note(`${name} is not scaled away now: ${objection}`);
+  if (leader?.name === name && member.role === 'Voter') return handOver(view, victim, 'it is scaled away');
+  const leaving = leaveServices(view, victim, member);
+  if (leaving !== null) return leaving;
+  return act(
+    {
+      kind: 'RemoveMember',
+      memberId: member.id,
+      name,
+      incarnation: member.incarnation,
+      expectedConfigIndex: configuration.config_index,
+    },
+    name,
+    'it is scaled away',
+  );
+}
+
+/**
+ * Takes a member out of the Services before it is removed, because otherwise the clients that it still gets would be
+ * left without an answer. Null once no Service sends clients to it, or it was told for long enough.
+ */
+function leaveServices(view: ClusterView, { name, pod }: Place, { incarnation }: ApiMember): Outcome | null {
+  if (pod === null || !pod.isReady || pod.deletionDueMs !== null) return null;
+  const { leaving } = view.status;
+  if (leaving?.incarnation !== incarnation) {
+    const message = `${name} leaves the Services before it is scaled away`;
+    const since = isoTime(view.nowMs);
+    return record({ leaving: { name, incarnation, since } }, 'Normal', 'LeavingServices', message, name);
+  }
+  if (view.nowMs - Date.parse(leaving.since) >= LEAVING_MS) return null;
+  return act({ kind: 'LeaveServices', slot: name }, name, 'it is scaled away');
+}
+
+/**
+ * Why a healthy member must not be removed yet; null when the voters that stay are all healthy or wait for room, and as
+ * many as there shall be.
+ */
+function objectionToFewer(view: ClusterView, { role }: ApiMember): string | null {
+  if (role !== 'Voter') return null;
+  const staying = placesOf(view, 'Voters').filter(({ isWanted }) => isWanted);
+  const away = staying.find(
+    (place) => place.member?.role === 'Voter' && !place.isHealthy && !isRoomNeeded(view, place),
+  );
+  if (away !== undefined) return `first ${away.name}, which stays, must be healthy again`;
+  const left = view.voters.length - 1;
+  return left >= view.target.Voters ? null : `it would leave ${left} voters, and ${view.target.Voters} are wanted`;
+}
+
+/**
+ * Whether no node has had room for the pod for as long as a member may be away, and no pod is about to make room already. Until then
+ * a new node may come, of an autoscaler for instance.
+ */
+function isRoomNeeded(view: ClusterView, { name, pod }: Place): boolean {
+  const isRoomComing = view.places.some((place) => !place.isWanted && place.member === null && place.pod !== null);
+  const patienceMs = view.spec.healing.notReadyAfterSeconds * 1000;
+  return pod !== null && lacksRoom(pod) && (lostForMs(view, name) ?? 0) >= patienceMs && !isRoomComing;
+}

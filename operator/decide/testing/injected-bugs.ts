@@ -1,0 +1,184 @@
+/** Deliberate bugs, each a `decide` that is wrong in one way. They show that the checks of invariants.ts bite. */
+import type { Observed, Slot } from '../../observe/types.ts';
+import { viewOf } from '../cluster-view.ts';
+import { decide } from '../decide.ts';
+import type { Act } from '../types.ts';
+import type { Decide } from './model-checker.ts';
+
+export type Bug = {
+  readonly name: string;
+  /** Makes the wrong `decide` anew for every run, because some remember. */
+  readonly make: () => Decide;
+  /** The failure that the checks must report. */
+  readonly caught: RegExp;
+};
+
+export const bugs: readonly Bug[] = [
+  {
+    name: 'decides on a configuration that it remembers',
+    make: () => {
+      let kept: Observed['configuration'] = null;
+      return ({ observed }) => {
+        kept ??= observed.configuration;
+        return decide(viewOf({ ...observed, configuration: kept }));
+      };
+    },
+    caught: /old view|without a quorum|counts/,
+  },
+  {
+    name: 'forms again when status is empty, whatever volumes and members say',
+    make:
+      () =>
+      ({ observed }) =>
+        decide(
+          viewOf(
+            observed.cluster.status.hasFormed === true
+              ? observed
+              : { ...observed, configuration: null, slots: observed.slots.map(withoutClusterId) },
+          ),
+        ),
+    caught: /formed beside|no rest/,
+  },
+  {
+    name: 'takes the ordinal before the member',
+    make: () =>
+      changing((act, observed) => {
+        const live = observed.sets.Voters;
+        if (act.kind !== 'RemoveMember' || live === null || observed.cluster.status.replacing !== undefined) return act;
+        const { resourceVersion } = live;
+        return { kind: 'ScaleSet', set: 'Voters', replicas: live.replicas - 1, start: 0, resourceVersion };
+      }),
+    caught: /ordinal of member|takes the quorum/,
+  },
+  {
+    name: 'destroys the volume before the member is removed',
+    make: () =>
+      changing((act, observed) => {
+        const volume = observed.slots.find((slot) => act.kind === 'RemoveMember' && slot.name === act.name)?.volume;
+        if (act.kind !== 'RemoveMember' || volume?.incarnation !== act.incarnation) return act;
+        return { kind: 'DeleteVolume', volume, incarnation: act.incarnation, clusterId: '' };
+      }),
+    caught: /destroyed, whose member counts/,
+  },
+  {
+    name: 'does not wait for a member to be back before the next restarts',
+    make: () => (view) => {
+      const { observed } = view;
+      const decision = decide(view);
+      const next = observed.slots.find(
+        ({ pod, set }) =>
+          set === 'Voters' && pod?.isReady === true && pod.templateHash !== observed.templateHashes.Voters,
+      );
+      const isWaiting =
+        decision.act === null && decision.plan.blockers.some((blocker) => /rollout waits/.test(blocker));
+      return isWaiting && next?.pod != null ? { ...decision, act: { kind: 'DeletePod', pod: next.pod } } : decision;
+    },
+    caught: /takes the quorum/,
+  },
+  {
+    name: 'scales a healthy member away while one that stays is down',
+    make: () => (view) => {
+      const { observed } = view;
+      const decision = decide(view);
+      const { configuration } = observed;
+      const name = /(\S+) is not scaled away now: first/.exec(decision.plan.blockers.join('; '))?.[1];
+      const member = configuration?.members.find((one) => one.name === name);
+      if (decision.act !== null || configuration === null || member === undefined) return decision;
+      const { id: memberId, incarnation } = member;
+      const expectedConfigIndex = configuration.config_index;
+      return {
+        ...decision,
+        act: { kind: 'RemoveMember', memberId, name: member.name, incarnation, expectedConfigIndex },
+      };
+    },
+    caught: /is scaled away, though|the leader is removed/,
+  },
+  {
+    name: 'does not count the learners that it has added',
+    make:
+      () =>
+      ({ observed }) =>
+        decide(
+          viewOf({
+            ...observed,
+            configuration:
+              observed.configuration === null
+                ? null
+                : {
+                    ...observed.configuration,
+                    members: observed.configuration.members.filter(({ role }) => role === 'Voter'),
+                  },
+          }),
+        ),
+    caught: /learners are being added|name is held/,
+  },
+  {
+    name: 'sends the founding record without writing it down',
+    make: () =>
+      changing((act, observed) =>
+        act.kind === 'Record' && act.status.founding !== undefined
+          ? {
+              kind: 'Bootstrap',
+              record: { ...act.status.founding, cluster_id: '1' } as never,
+              slots: observed.slots.map(({ name }) => name),
+            }
+          : act,
+      ),
+    caught: /not written down/,
+  },
+  {
+    name: 'recovers beside others that may still run',
+    make: () => (view) => {
+      const { observed } = view;
+      const survivor = observed.cluster.status.quorumRecovery?.survivor;
+      if (survivor === undefined) return decide(view);
+      return decide(
+        viewOf({
+          ...observed,
+          slots: observed.slots.map((slot) => (slot.name === survivor ? slot : { ...slot, pod: null, report: null })),
+        }),
+      );
+    },
+    caught: /may still run/,
+  },
+  {
+    name: 'takes a member whose keys differ for a healthy one',
+    make:
+      () =>
+      ({ observed }) =>
+        decide(viewOf({ ...observed, comparison: { kind: 'Equal' } })),
+    caught: /one that differs|keys differ|keys are right|takes the quorum/,
+  },
+  {
+    name: 'does the same for ever',
+    make: () => (view) => ({
+      ...decide(view),
+      act: {
+        kind: 'Record',
+        status: { learners: Number(view.status.learners ?? 0) + 1 },
+        event: { type: 'Normal', reason: 'Again', message: 'The same once more' },
+      },
+    }),
+    caught: /no rest/,
+  },
+];
+
+function changing(change: (act: Act, observed: Observed) => Act): Decide {
+  return (view) => {
+    const { observed } = view;
+    const decision = decide(view);
+    return decision.act === null ? decision : { ...decision, act: change(decision.act, observed) };
+  };
+}
+
+function withoutClusterId(slot: Slot): Slot {
+  const { report, volume } = slot;
+  const marked = volume === null ? null : { ...volume, clusterId: null, memberId: null };
+  if (report?.kind !== 'Answered') return { ...slot, volume: marked };
+  const { cluster_id: _, founding: __, member_id: ___, ...status } = report.status;
+  return {
+    ...slot,
+    volume: marked,
+    report: { kind: 'Answered', status: { ...status, state: 'Parked', reason: 'NoData' } },
+  };
+}

@@ -1,0 +1,303 @@
+/**
+ * The moves that the modelled world makes by itself: Kubernetes' controllers, members, faults, users. Each is one small
+ * step.
+ */
+import { sourceToFollow } from '../../api/follow.ts';
+import { podName } from '../../api/names.ts';
+import { CLUSTER } from './observe-world.ts';
+import {
+  BROKEN,
+  clusterIdOf,
+  directoryOf,
+  isAlive,
+  leaderIn,
+  runs,
+  templateOf,
+  votersOf,
+  type World,
+} from './world.ts';
+
+export type Move = { readonly name: string; readonly apply: (world: World) => void };
+
+/** The id of the cluster that is followed. */
+const SOURCE = '00000000000000ff';
+
+/** Moves that must happen sooner or later. */
+export function progressMoves(world: World): Move[] {
+  const moves: Move[] = [];
+  for (const set of ['Voters', 'Readers'] as const) {
+    const live = world.sets[set];
+    for (let ordinal = 0; ordinal < 10; ordinal++) {
+      const name = podName(CLUSTER, set, ordinal);
+      const isAsked = live !== null && !world.isGone && ordinal >= live.start && ordinal < live.start + live.replicas;
+      const pod = world.pods[name];
+      const volume = world.volumes[`data-${name}`];
+      if (isAsked && pod === undefined && volume?.isTerminating !== true)
+        moves.push({ name: `make ${name}`, apply: makePod(name) });
+      if (!isAsked && pod !== undefined && pod.phase !== 'Terminating') {
+        moves.push({
+          name: `stop ${name}`,
+          apply: (w) => {
+            w.pods[name]!.phase = 'Terminating';
+          },
+        });
+      }
+      if (pod === undefined && volume?.isTerminating === true) {
+        moves.push({ name: `drop volume of ${name}`, apply: (w) => void delete w.volumes[`data-${name}`] });
+      }
+      if (pod === undefined) continue;
+      const { replicas = 0, readReplicas = 0 } = world.status.target ?? {};
+      if (pod.hasLeft === true && ordinal < (set === 'Voters' ? replicas : readReplicas))
+        moves.push({ name: `${name} is ready again`, apply: (w) => void delete w.pods[name]!.hasLeft });
+      const isNodeUp = world.deadNodes[name] === undefined;
+      // Where no kubelet answers, Kubernetes' pod garbage collector ends the pod, once the node is out of service.
+      if (pod.phase === 'Terminating' && (isNodeUp || world.deadNodes[name] === 'OutOfService'))
+        moves.push({ name: `end ${name}`, apply: (w) => void delete w.pods[name] });
+      if (pod.phase === 'Starting' && isNodeUp && !pod.template.includes(BROKEN))
+        moves.push({ name: `start ${name}`, apply: startPod(name) });
+      const directory = directoryOf(world, name);
+      const clusterId = directory === null ? null : clusterIdOf(directory);
+      const isJoining = directory?.grant?.kind === 'Joiner' && !directory.hasState && clusterId !== null;
+      if (
+        isJoining &&
+        runs(world, name) &&
+        leaderIn(world, clusterId) !== 0 &&
+        isListed(world, clusterId, directory.incarnation)
+      ) {
+        moves.push({
+          name: `catch up ${name}`,
+          apply: (w) => {
+            directoryOf(w, name)!.hasState = true;
+          },
+        });
+      }
+    }
+  }
+  for (const [id, raft] of Object.entries(world.rafts)) {
+    const leader = leaderIn(world, id);
+    if (leader !== 0 && leader !== raft.leader)
+      moves.push({
+        name: `elect ${leader}`,
+        apply: (w) => {
+          w.rafts[id]!.leader = leader;
+        },
+      });
+  }
+  moves.push(...followMoves(world));
+  for (const name of changedLosses(world)) moves.push({ name: `note ${name}`, apply: noteLoss(name) });
+  for (const [name, how] of Object.entries(world.lost)) {
+    if (how === 'Short')
+      moves.push({
+        name: `wait for ${name}`,
+        apply: (w) => {
+          w.lost[name] = 'Long';
+        },
+      });
+  }
+  return moves;
+}
+
+/** What the pod of `quorate follow` does. */
+function followMoves(world: World): Move[] {
+  const source = sourceToFollow(world);
+  const id = world.status.clusterID ?? '';
+  const raft = world.rafts[id];
+  if (source === null || raft === undefined || leaderIn(world, id) === 0) return [];
+  if (raft.following === undefined) {
+    const begin = (w: World): void => void Object.assign(w.rafts[id]!, { following: SOURCE, hasKeys: true });
+    return raft.hasKeys === true ? [] : [{ name: 'begin to follow', apply: begin }];
+  }
+  if (source.mode === 'Follow') return [];
+  return [{ name: 'take over', apply: (w) => void delete w.rafts[id]!.following }];
+}
+
+function isListed(world: World, clusterId: string, incarnation: string): boolean {
+  return world.rafts[clusterId]?.members.some((member) => member.incarnation === incarnation) === true;
+}
+
+function makePod(name: string): (world: World) => void {
+  return (world) => {
+    world.volumes[`data-${name}`] ??= {
+      id: `v${world.counter++}`,
+      isTerminating: false,
+      incarnation: null,
+      clusterId: null,
+      memberId: null,
+      ownerUid: world.uid,
+      isReleased: false,
+      directory: null,
+    };
+    const volume = world.volumes[`data-${name}`]!.id;
+    world.pods[name] = {
+      id: `p${world.counter++}`,
+      volume,
+      template: templateOf(world),
+      phase: 'Starting',
+      role: null,
+    };
+    delete world.deadNodes[name];
+  };
+}
+
+function startPod(name: string): (world: World) => void {
+  return (world) => {
+    world.pods[name]!.phase = 'Running';
+    const volume = world.volumes[`data-${name}`];
+    if (volume === undefined) return;
+    volume.directory ??= { incarnation: `i${world.counter++}`, grant: null, hasState: false, isDamaged: false };
+  };
+}
+
+/** Whether the time until this member is replaced runs, as lost-members.ts judges it. */
+function isLostNow(world: World, name: string): boolean {
+  const id = world.status.clusterID;
+  const member = id === undefined ? undefined : world.rafts[id]?.members.find((one) => one.name === name);
+  if (member === undefined || id === undefined || world.spec.replicas === 0) return false;
+  const directory = directoryOf(world, name);
+  return (
+    !runs(world, name) ||
+    directory === null ||
+    directory.isDamaged ||
+    directory.incarnation !== member.incarnation ||
+    directory.grant === null
+  );
+}
+
+function changedLosses(world: World): string[] {
+  const names = new Set([
+    ...Object.keys(world.lost),
+    ...Object.values(world.rafts).flatMap(({ members }) => members.map(({ name }) => name)),
+  ]);
+  return [...names].filter((name) => isLostNow(world, name) !== (world.lost[name] !== undefined));
+}
+
+function noteLoss(name: string): (world: World) => void {
+  return (world) => {
+    if (isLostNow(world, name)) world.lost[name] = 'Short';
+    else delete world.lost[name];
+  };
+}
+
+/** Faults that may happen, a few times. */
+export function faultMoves(world: World): Move[] {
+  const moves: Move[] = [];
+  for (const name of Object.keys(world.pods)) {
+    const pod = world.pods[name]!;
+    const directory = directoryOf(world, name);
+    if (pod.phase === 'Running')
+      moves.push({
+        name: `delete pod ${name}`,
+        apply: (w) => {
+          w.pods[name]!.phase = 'Terminating';
+        },
+      });
+    if (directory !== null && !directory.isDamaged && directory.grant !== null) {
+      moves.push({
+        name: `damage ${name}`,
+        apply: (w) => {
+          directoryOf(w, name)!.isDamaged = true;
+        },
+      });
+    }
+    moves.push({
+      name: `lose volume of ${name}`,
+      apply: (w) => {
+        delete w.volumes[`data-${name}`];
+        delete w.pods[name];
+      },
+    });
+    if (world.deadNodes[name] === undefined) {
+      moves.push({
+        name: `stop node of ${name}`,
+        apply: (w) => {
+          w.deadNodes[name] = 'Silent';
+        },
+      });
+      moves.push({
+        name: `take node of ${name} out of service`,
+        apply: (w) => {
+          w.deadNodes[name] = 'OutOfService';
+        },
+      });
+    }
+  }
+  moves.push(...markMoves(world));
+  return moves.map(({ name, apply }) => ({
+    name,
+    apply: (w) => {
+      apply(w);
+      w.faultsLeft -= 1;
+    },
+  }));
+}
+
+/**
+ * A comparison that finds different keys: either one member differs from a quorum, or nobody knows whose keys are
+ * wrong.
+ */
+function markMoves(world: World): Move[] {
+  const id = world.status.clusterID ?? '';
+  const raft = world.rafts[id];
+  if (raft === undefined || leaderIn(world, id) === 0 || raft.members.length < 2) return [];
+  const voters = votersOf(raft);
+  const agreeing = voters.filter((voter) => !raft.marks.includes(voter.id));
+  const marking = (name: string, mark: number): Move => ({ name, apply: (w) => void w.rafts[id]!.marks.push(mark) });
+  const found = raft.members.filter((member) => {
+    const left = agreeing.filter((voter) => voter.id !== member.id).length;
+    return !raft.marks.includes(member.id) && left * 2 > voters.length;
+  });
+  return [
+    ...found.map((member) => marking(`find other keys in ${member.name}`, member.id)),
+    ...(raft.marks.length === 0 ? [marking('find other keys, nobody knows whose', 0)] : []),
+  ];
+}
+
+/**
+ * Lifts the marks of members that differ. The user does this after mending what was wrong, and a quorum must agree to
+ * it. Null when there is nothing to lift.
+ */
+export function liftMarks(world: World): Move | null {
+  const id = world.status.clusterID ?? '';
+  const raft = world.rafts[id];
+  if (raft === undefined || raft.marks.length === 0 || leaderIn(world, id) === 0) return null;
+  return {
+    name: 'user: lifts the alarm',
+    apply: (w) => {
+      w.rafts[id]!.marks = [];
+    },
+  };
+}
+
+/** Loses the status, as when the RaftCluster is restored from a backup of the API server, or applied anew. */
+export const loseStatus: Move = {
+  name: 'lose status',
+  apply: (world) => {
+    world.status = {};
+    world.lost = {};
+    world.faultsLeft -= 1;
+  },
+};
+
+/** Whether every voter that the cluster in the status shall have is there, and nobody else. */
+export function isWhole(world: World): boolean {
+  const id = world.status.clusterID ?? '';
+  const raft = world.rafts[id];
+  if (raft === undefined) return false;
+  const wanted = [
+    ...Array.from(
+      { length: world.spec.replicas },
+      (_, ordinal) => [podName(CLUSTER, 'Voters', ordinal), 'Voter'] as const,
+    ),
+    ...Array.from(
+      { length: world.spec.readReplicas },
+      (_, ordinal) => [podName(CLUSTER, 'Readers', ordinal), 'Learner'] as const,
+    ),
+  ];
+  return (
+    raft.members.length === wanted.length &&
+    wanted.every(([name, role]) =>
+      raft.members.some((member) => member.name === name && member.role === role && isAlive(world, id, member)),
+    ) &&
+    Object.values(world.pods).every(({ template, phase }) => phase === 'Running' && template === templateOf(world))
+  );
+}

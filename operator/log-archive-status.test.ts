@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RaftCluster } from './api/types.ts';
+import type { Pod } from './kube/kinds.ts';
+import type { KubeApi } from './kube/types.ts';
+import { stateOfLog } from './log-archive-status.ts';
+import type { Warned } from './observe/warning-events.ts';
+import { clusterOf } from './status/testing/healthy.ts';
+
+const { metadata, spec, status } = clusterOf({}, { backup: { lastProved: { id: '1' } } } as object);
+const cluster = { metadata, status, spec: { ...spec, backup: { continuous: true } } } as unknown as RaftCluster;
+
+type Answers = {
+  readonly pods: readonly object[];
+  readonly warnings?: readonly string[];
+  /** What the archiver answers on `/readyz`. */
+  readonly readiness?: object;
+};
+
+/** What is told of a log whose archiver is not available, and the objects whose warnings were read for that. */
+async function told({ pods, warnings = [], readiness }: Answers) {
+  const asked: Warned['by'][] = [];
+  const list = async () => ({ items: pods as readonly Pod[], resourceVersion: '1' });
+  const fetch = async (): Promise<Response> =>
+    readiness === undefined
+      ? Promise.reject(new Error('connection refused'))
+      : Response.json(readiness, { status: 503 });
+  const state = await stateOfLog(
+    cluster,
+    { api: { list } as unknown as KubeApi, deployments: null, fetch },
+    async ({ by }) => {
+      asked.push(by);
+      return warnings;
+    },
+  );
+  return { message: state?.message, asked };
+}
+
+const podOf = (more: object) => ({ metadata: { name: 'x', uid: 'u' }, status: more });
+
+test('why the log is not archived is told in the words of the archiver, as long as it runs', async () => {
+  const readiness = { ready: false, checks: [{ name: 'archive', ok: false, message: 'the bucket refuses the key' }] };
+  const pods = [podOf({ phase: 'Running', podIP: '10.0.0.1' })];
+  assert.equal((await told({ pods, readiness })).message, 'the bucket refuses the key');
+  assert.equal((await told({ pods })).message, 'its pod is not ready yet');
+});
+
+test('an archiver that does not start has the warning of Kubernetes', async () => {
+  const secret = 'MountVolume.SetUp failed for volume "encryption": secret "typo" not found';
+  const { message, asked } = await told({ pods: [podOf({ phase: 'Pending' })], warnings: [secret] });
+  assert.equal(message, secret);
+  assert.deepEqual(asked, [{ name: 'x', uid: 'u' }]);
+});
+
+test('an archiver whose pod is refused has the warning of the set that may not make it', async () => {
+  const quota = `Error creating: pods "${metadata.name}-log-archiver-1-x" is forbidden: exceeded quota`;
+  const { message, asked } = await told({ pods: [], warnings: ['pods "other-log-archiver-1" is forbidden', quota] });
+  assert.equal(message, quota);
+  assert.deepEqual(asked, ['ReplicaSets']);
+  assert.equal((await told({ pods: [] })).message, 'its pod is not there yet');
+});

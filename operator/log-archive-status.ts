@@ -1,0 +1,50 @@
+/** Tells whether the log of a RaftCluster is archived, and otherwise why not. */
+import { archivesLog } from './api/archived-log.ts';
+import { labels, logArchiver } from './api/names.ts';
+import type { BackupStatus, RaftCluster } from './api/types.ts';
+import { type Deployment, type Pod, podKind } from './kube/kinds.ts';
+import type { Cache, KubeApi } from './kube/types.ts';
+import { archiverTrouble } from './observe/archiver-health.ts';
+import { whyNotReady } from './observe/backup-runs.ts';
+import type { WarningsOf } from './observe/warning-events.ts';
+import { archiverPort } from './resources/log-archiver.ts';
+
+export type LogStateParts = {
+  readonly api: KubeApi;
+  readonly deployments: Cache<Deployment> | null;
+  /** Reaches pods. */
+  readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
+};
+
+/** Null when that is not asked for, or nothing is written. */
+export async function stateOfLog(
+  cluster: RaftCluster,
+  { api, deployments, fetch }: LogStateParts,
+  warningsOf: WarningsOf,
+): Promise<BackupStatus['log'] | null> {
+  const { metadata, spec } = cluster;
+  const { namespace } = metadata;
+  if (spec.backup?.continuous !== true || spec.replicas === 0) return null;
+  if (!archivesLog(cluster)) return { archived: false, message: 'it begins once there is a backup' };
+  const name = logArchiver(metadata.name);
+  if ((deployments?.get(namespace, name)?.status?.availableReplicas ?? 0) > 0) return { archived: true };
+  const labelSelector = `${labels.instance}=${metadata.name},${labels.task}=archive-log`;
+  const pods = (await api.list(podKind, { namespace, labelSelector })).items;
+  // One on a node that has died goes on ending for long after another has taken its place.
+  const pod = pods.find(({ metadata: { deletionTimestamp } }) => deletionTimestamp === undefined);
+  if (pod === undefined) {
+    const warnings = await warningsOf({ namespace, by: 'ReplicaSets' });
+    const refusal = warnings.find((warning) => warning.includes(`"${name}-`));
+    return { archived: false, message: refusal ?? 'its pod is not there yet' };
+  }
+  const why = (await saidBy(pod, fetch)) ?? whyNotReady(pod);
+  if (why !== null || pod.status?.phase !== 'Pending')
+    return { archived: false, message: why ?? 'its pod is not ready yet' };
+  const [warning] = await warningsOf({ namespace, by: pod.metadata });
+  return { archived: false, message: warning ?? 'its pod has not started yet' };
+}
+
+async function saidBy({ status }: Pod, fetch: LogStateParts['fetch']): Promise<string | null> {
+  const ip = status?.podIP;
+  return ip === undefined ? null : archiverTrouble(ip, archiverPort, fetch);
+}

@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { archiverTrouble } from './archiver-health.ts';
+
+const answering = (body: string) => async (url: string) => {
+  assert.equal(url, 'http://[fd00::7]:8080/readyz');
+  return new Response(body, { status: 503 });
+};
+
+test('why the log is not archived is told in the words of whoever archives it', async () => {
+  const checks = [
+    { name: 'log', ok: true },
+    { name: 'backup', ok: false, message: 'connect ECONNREFUSED' },
+  ];
+  const answer = JSON.stringify({ ready: false, checks });
+  assert.equal(await archiverTrouble('fd00::7', 8080, answering(answer)), 'connect ECONNREFUSED');
+});
+
+test('one that does not say why, or does not answer, is no failure', async () => {
+  assert.equal(await archiverTrouble('fd00::7', 8080, answering('')), null);
+  assert.equal(await archiverTrouble('10.0.0.7', 8080, () => Promise.reject(new Error('no route'))), null);
+});

@@ -1,0 +1,48 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { KubeError } from '../kube/errors.ts';
+import type { KubeApi, Scope } from '../kube/types.ts';
+import { Warnings } from './warning-events.ts';
+
+const nowMs = Date.parse('2026-01-02T12:00:00Z');
+const minutesAgo = (minutes: number): string => new Date(nowMs - minutes * 60_000).toISOString();
+
+function reading(answer: () => readonly object[]) {
+  const asked: Scope[] = [];
+  const clock = { ms: nowMs };
+  const list = async (_: unknown, scope: Scope) => {
+    asked.push(scope);
+    return { items: answer(), resourceVersion: '1' };
+  };
+  const warnings = new Warnings({ list } as unknown as Pick<KubeApi, 'list'>, { wallMs: () => clock.ms });
+  return { asked, warnings, clock };
+}
+
+const event = (note: string, first: number, last: number) => ({
+  metadata: { creationTimestamp: minutesAgo(first) },
+  note,
+  deprecatedLastTimestamp: minutesAgo(last),
+});
+const pod = { namespace: 'apps', by: { uid: 'u' } } as const;
+
+test('the first warning that is still given comes first, so that a status that tells it stays the same', async () => {
+  const { warnings, asked, clock } = reading(() => [
+    event('secret "b" not found', 5, 0),
+    event('secret "a" not found', 6, 1),
+    event('long over', 60, 30),
+  ]);
+  assert.deepEqual(await warnings.of(pod), ['secret "a" not found', 'secret "b" not found']);
+  assert.deepEqual(asked, [{ namespace: 'apps', fieldSelector: 'type=Warning,regarding.uid=u' }]);
+  await warnings.of(pod);
+  assert.equal(asked.length, 1, 'passes come faster than Kubernetes warns');
+  clock.ms += 10_000;
+  await warnings.of(pod);
+  assert.equal(asked.length, 2);
+});
+
+test('an operator that may not read events goes on without', async () => {
+  const { warnings } = reading(() => {
+    throw new KubeError('Forbidden', 'events are forbidden');
+  });
+  assert.deepEqual(await warnings.of(pod), []);
+});

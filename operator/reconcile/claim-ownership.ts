@@ -1,0 +1,52 @@
+/** Sees to it that the status names this operator before it does anything for a cluster, or stands by. */
+import type { Fence } from '../actions/fence.ts';
+import { writeStatus } from '../actions/write-status.ts';
+import type { OperatorCaches } from '../caches.ts';
+import type { Clock, KubeApi, ObjectName, Stored } from '../kube/types.ts';
+import type { Work } from '../kube/work-queue.ts';
+import type { Log } from '../logging.ts';
+import { type RaftClusterObject, raftClusterKind, readCluster } from '../observe/cluster-kind.ts';
+import type { ClusterMemory } from './cluster-memory.ts';
+import type { Turn } from './sole-operator.ts';
+
+export type ChargeParts = {
+  readonly api: KubeApi;
+  readonly caches: Pick<OperatorCaches, 'clusters'>;
+  readonly clock: Pick<Clock, 'nowMs'>;
+  /** The name of this operator, which all its processes have: the namespace and the name of its Lease. */
+  readonly operatorName: string;
+  readonly memory: Pick<ClusterMemory, 'soleOperator'>;
+  readonly fence: Fence;
+  readonly log: Log;
+};
+
+/**
+ * @returns null when this operator may act; otherwise when to ask again for the cluster
+ * @throws KubeError, SpecNotUnderstood: an operator that does not understand the spec neither takes it nor keeps it
+ */
+export async function takeCharge(
+  name: ObjectName,
+  { api, caches, clock, operatorName, memory: { soleOperator }, fence, log }: ChargeParts,
+): Promise<Work | null> {
+  const turnOf = ({ status }: Stored<RaftClusterObject>): Turn =>
+    soleOperator.turnOf(status?.operator, operatorName, clock.nowMs());
+  const cached = caches.clusters.get(name.namespace, name.name);
+  if (cached === null) return null;
+  let turn = turnOf(cached);
+  if (turn.write !== null) {
+    const fresh = await api.get(raftClusterKind, name);
+    if (fresh === null) return {};
+    turn = turnOf(fresh);
+    if (turn.write !== null) {
+      const cluster = readCluster(fresh);
+      const written = await writeStatus(cluster, { ...cluster.status, operator: turn.write }, api, fence);
+      if (written !== null) soleOperator.noteWritten(written.status.operator, clock.nowMs());
+    }
+  }
+  if (turn.kind === 'Ours') return null;
+  log.write(turn.write === null ? 'debug' : 'warn', 'other_operator', {
+    in_charge: turn.inCharge,
+    message: 'this operator does nothing for the cluster, as long as the other one answers; uninstall one of the two',
+  });
+  return { againAfterMs: turn.againAfterMs };
+}

@@ -1,0 +1,83 @@
+/** Looks at one RaftCluster: observes it, decides, and finds which writes are due. Writes nothing. */
+import { roleLabels, type Upkeep } from '../actions/resource-writes.ts';
+import type { OperatorCaches } from '../caches.ts';
+import { type ClusterView, viewOf } from '../decide/cluster-view.ts';
+import type { Decision } from '../decide/types.ts';
+import type { StatefulSet } from '../kube/kinds.ts';
+import type { Clock, ObjectName, Stored } from '../kube/types.ts';
+import { type ObserverParts, observe } from '../observe/observe.ts';
+import type { Source } from '../observe/source.ts';
+import type { Observed } from '../observe/types.ts';
+import type { ClusterMemory } from './cluster-memory.ts';
+import { dueChildren } from './pending-children.ts';
+import { dueSecrets } from './pending-secrets.ts';
+
+/** A view of a RaftCluster, and the decision on it: the status tells of the same view that was decided on. */
+export type Judged = { readonly view: ClusterView; readonly decision: Decision };
+
+export type Look = Judged & {
+  /** The writes that are due, but for those that were refused a moment ago. */
+  readonly upkeep: readonly Upkeep[];
+};
+
+export type LookParts = {
+  readonly caches: OperatorCaches;
+  readonly clock: Clock;
+  readonly clusterDomain: string;
+  /** The namespace in which the operator runs. */
+  readonly operatorNamespace: string;
+  readonly observer: Omit<ObserverParts, 'refused'>;
+  readonly decide: (view: ClusterView) => Decision;
+};
+
+/**
+ * @returns null when there is no RaftCluster of this name
+ * @throws KubeError, SpecNotUnderstood
+ */
+export async function look(
+  name: ObjectName,
+  source: Source,
+  memory: ClusterMemory,
+  parts: LookParts,
+): Promise<Look | null> {
+  let sets: readonly Stored<StatefulSet>[] = [];
+  // They are read after the RaftCluster: one that has let them go says so as long as any still names it as its owner.
+  const statefulSets = async (): Promise<typeof sets> => {
+    sets = await source.statefulSets(name);
+    return sets;
+  };
+  const refused = () => memory.refusals.all;
+  const observed = await observe(name, { ...source, statefulSets }, { ...parts.observer, refused });
+  if (observed === null) return null;
+  const judged = judge(observed, parts);
+  const due = dueUpkeep(observed, judged.decision, sets, memory, parts);
+  const upkeep = due.filter((one) => !memory.refusals.isHeldBack(one, parts.clock.nowMs()));
+  return { ...(memory.refusals.keepOnly(due) ? judgeAnew(observed, memory, parts) : judged), upkeep };
+}
+
+/** Judges the same observation once more, with the refusals that are known by now. */
+export function judgeAnew(observed: Observed, memory: ClusterMemory, parts: Pick<LookParts, 'decide'>): Judged {
+  return judge({ ...observed, refused: memory.refusals.all }, parts);
+}
+
+function judge(observed: Observed, { decide }: Pick<LookParts, 'decide'>): Judged {
+  const view = viewOf(observed);
+  return { view, decision: decide(view) };
+}
+
+function dueUpkeep(
+  observed: Observed,
+  { shape }: Decision,
+  sets: readonly Stored<StatefulSet>[],
+  memory: ClusterMemory,
+  parts: LookParts,
+): readonly Upkeep[] {
+  if (!shape.mayApply) return [];
+  const children = dueChildren(observed, shape, sets, parts.caches, parts.operatorNamespace);
+  return [
+    // Secrets come first, because pods refer to them.
+    ...dueSecrets(observed.cluster, memory, parts).map((due): Upkeep => ({ verb: 'Issue', ...due })),
+    ...children.filter((write) => !memory.alterations.isKnown(write)),
+    ...roleLabels(observed, shape),
+  ];
+}

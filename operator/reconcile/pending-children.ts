@@ -1,0 +1,89 @@
+/** Compares the child objects that a RaftCluster shall have with those that it has. */
+
+import { type ChildWrite, childWrites, type OwnedChild } from '../actions/children.ts';
+import type { SetName } from '../api/names.ts';
+import { annotations, setName } from '../api/names.ts';
+import type { RaftCluster } from '../api/types.ts';
+import type { OperatorCaches } from '../caches.ts';
+import type { Shape } from '../decide/types.ts';
+import type { StatefulSet } from '../kube/kinds.ts';
+import type { Cache, KubeObject, Stored } from '../kube/types.ts';
+import type { Observed } from '../observe/types.ts';
+import { childObjects } from '../resources/child-objects.ts';
+import type { ChildObject, LeaderAddress, LiveSet } from '../resources/types.ts';
+
+/**
+ * The writes after which the child objects are as they shall be.
+ *
+ * @param sets from the same reading as `observed`
+ * @param operatorNamespace the namespace in which the operator runs
+ */
+export function dueChildren(
+  observed: Observed,
+  shape: Shape,
+  sets: readonly Stored<StatefulSet>[],
+  caches: OperatorCaches,
+  operatorNamespace: string,
+): readonly ChildWrite[] {
+  const owned = ownedChildren(observed.cluster, caches);
+  return childWrites(wantedChildren(observed, shape, sets, caches, operatorNamespace), owned, (kind, name) => {
+    if (kind.kind === 'StatefulSet') return sets.find(({ metadata }) => metadata.name === name) ?? null;
+    return owned.find((child) => child.kind.kind === kind.kind && child.object.metadata.name === name)?.object ?? null;
+  });
+}
+
+function wantedChildren(
+  { cluster, hasPodMonitors, hasPrometheusRules, hasGrafanaDashboards, chartBringsAlerts }: Observed,
+  shape: Shape,
+  sets: readonly Stored<StatefulSet>[],
+  caches: OperatorCaches,
+  operatorNamespace: string,
+): readonly ChildObject[] {
+  return childObjects(cluster, shape, {
+    sets: { Voters: liveSet(cluster, sets, 'Voters'), Readers: liveSet(cluster, sets, 'Readers') },
+    leader: leaderAddress(cluster, shape.leaderPod, caches),
+    operatorNamespace,
+    hasPodMonitors,
+    hasPrometheusRules,
+    hasGrafanaDashboards,
+    chartBringsAlerts,
+  });
+}
+
+/** The objects that the RaftCluster owns, of those kinds that are deleted when they are wanted no more. */
+function ownedChildren({ metadata: { uid } }: RaftCluster, caches: OperatorCaches): readonly OwnedChild[] {
+  const pruned = [
+    caches.services,
+    caches.endpointSlices,
+    caches.budgets,
+    caches.deployments,
+    caches.networkPolicies,
+    caches.podMonitors,
+    caches.prometheusRules,
+    caches.grafanaDashboards,
+  ] as unknown as readonly (Cache<KubeObject> | null)[];
+  return pruned.flatMap((cache) => cache?.ownedBy(uid).map((object) => ({ kind: cache.kind, object })) ?? []);
+}
+
+function liveSet(cluster: RaftCluster, sets: readonly Stored<StatefulSet>[], set: SetName): LiveSet | null {
+  const live = sets.find(({ metadata }) => metadata.name === setName(cluster.metadata.name, set));
+  if (live === undefined) return null;
+  const claim = live.spec?.volumeClaimTemplates?.[0];
+  return {
+    replicas: live.spec?.replicas ?? 1,
+    start: live.spec?.ordinals?.start ?? 0,
+    claimSize: claim?.spec?.resources?.requests?.['storage'] ?? cluster.spec.storage.size,
+    claimOwnerUid: claim?.metadata?.annotations?.[annotations.ownerUid] ?? cluster.metadata.uid,
+  };
+}
+
+function leaderAddress(
+  { metadata: { namespace } }: RaftCluster,
+  leaderPod: string | null,
+  { pods }: OperatorCaches,
+): LeaderAddress | null {
+  const pod = leaderPod === null ? null : pods.get(namespace, leaderPod);
+  const ip = pod?.status?.podIP;
+  if (pod === null || ip === undefined) return null;
+  return { podName: pod.metadata.name, podUid: pod.metadata.uid, ip, nodeName: pod.spec?.nodeName ?? null };
+}

@@ -1,0 +1,34 @@
+/** Finds the Secrets of a RaftCluster that have to be issued: those that are missing, and certificates that run out. */
+import { checkSecrets, type DueSecrets } from '../actions/secrets.ts';
+import type { RaftCluster } from '../api/types.ts';
+import type { OperatorCaches } from '../caches.ts';
+import type { Clock } from '../kube/types.ts';
+import type { ClusterMemory } from './cluster-memory.ts';
+
+/** How often certificates are looked at. */
+export const SECRETS_CHECK_MS = 600_000;
+
+export type DueSecretsParts = {
+  readonly caches: Pick<OperatorCaches, 'secrets'>;
+  readonly clock: Pick<Clock, 'nowMs' | 'wallMs'>;
+  readonly clusterDomain: string;
+};
+
+export function dueSecrets(
+  cluster: RaftCluster,
+  memory: Pick<ClusterMemory, 'goodSecrets'>,
+  { caches: { secrets }, clock, clusterDomain }: DueSecretsParts,
+): readonly DueSecrets[] {
+  const { uid, namespace, generation } = cluster.metadata;
+  const stored = secrets.ownedBy(uid).map(({ metadata }) => metadata.resourceVersion);
+  const versions = `${generation} ${stored.sort().join(' ')}`;
+  const known = memory.goodSecrets;
+  if (known?.versions === versions && clock.nowMs() < known.untilMs) return [];
+  const { due, certificates } = checkSecrets(cluster, (secret) => secrets.get(namespace, secret), {
+    nowMs: clock.wallMs(),
+    clusterDomain,
+  });
+  if (due.length > 0) return due;
+  memory.goodSecrets = { versions, untilMs: clock.nowMs() + SECRETS_CHECK_MS, certificates };
+  return [];
+}

@@ -1,0 +1,198 @@
+/**
+ * Tests one pass over what it cannot read, or has no time left for. Everything else of a pass is simulated in
+ * test/operator.
+ */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RaftClusterStatus } from '../api/types.ts';
+import type { Decision } from '../decide/types.ts';
+import { KubeError } from '../kube/errors.ts';
+import { createLog } from '../logging.ts';
+import { createOperatorMetrics } from '../metrics.ts';
+import { decisionOf, settledOf } from '../status/testing/healthy.ts';
+import { ClusterMemories } from './cluster-memory.ts';
+import { Reconciler, type ReconcilerParts } from './reconciler.ts';
+
+const inCharge = { name: 'quorate-system/quorate-operator' };
+
+test('a spec that this operator does not understand is said in an event, and nothing is written', async () => {
+  const events: unknown[] = [];
+  const metadata = { namespace: 'apps', name: 'db', uid: 'u', resourceVersion: '1' };
+  const object = { metadata, spec: { healing: { mode: 'ByMagic' } }, status: { operator: inCharge } };
+  const parts: Partial<ReconcilerParts> = {
+    memories: new ClusterMemories(() => 0),
+    operatorName: inCharge.name,
+    leadership: { isLeader: true, validUntilMs: Number.POSITIVE_INFINITY },
+    clock: { nowMs: () => 0 } as ReconcilerParts['clock'],
+    log: createLog('silent'),
+    metrics: createOperatorMetrics(),
+    events: { record: (subject, note) => events.push({ subject, note }) },
+    caches: {
+      clusters: { get: () => object },
+      statefulSets: { list: () => [] },
+    } as unknown as ReconcilerParts['caches'],
+    api: {} as ReconcilerParts['api'],
+  };
+  const reconciler = new Reconciler(parts as ReconcilerParts);
+  assert.deepEqual(await reconciler.pass('apps/db'), { againAfterMs: 600_000 });
+  assert.partialDeepStrictEqual(events, [
+    {
+      subject: { kind: 'RaftCluster', metadata: { namespace: 'apps', name: 'db', uid: 'u' } },
+      note: { type: 'Warning', reason: 'SpecNotUnderstood' },
+    },
+  ]);
+  assert.match(JSON.stringify(events), /does nothing: the spec is not understood: healing\.mode: /);
+});
+
+type Status = { readonly plan: { readonly blockers: readonly string[] } };
+
+/** The parts of a Reconciler for one cluster of which nothing but the status is to be written. */
+function partsOf(
+  told: string[],
+  writeStatus: (status: Status) => void,
+  statusOf: ReconcilerParts['statusOf'],
+): ReconcilerParts {
+  const { cluster, ...observed } = settledOf({}, {});
+  const object = { ...cluster, status: { operator: inCharge } };
+  const namespace = { metadata: { name: 'apps' } };
+  const none = { get: () => null, list: () => [], ownedBy: () => [] };
+  return {
+    leadership: { isLeader: true, validUntilMs: Number.POSITIVE_INFINITY },
+    clock: { nowMs: () => 0, wallMs: () => 0 },
+    random: () => 0,
+    memories: new ClusterMemories(() => 0),
+    operatorName: inCharge.name,
+    log: createLog('silent'),
+    metrics: createOperatorMetrics(),
+    events: { record: (_: unknown, { reason }: { reason: string }) => told.push(reason) },
+    caches: {
+      clusters: { get: () => object, list: () => [] },
+      statefulSets: none,
+      pods: none,
+      claims: none,
+      budgets: none,
+      namespaces: none,
+    },
+    api: {
+      get: async (kind: { kind: string }) => ({ RaftCluster: object, Namespace: namespace })[kind.kind] ?? null,
+      list: async () => ({ items: [], resourceVersion: '1' }),
+      patch: async (_: unknown, __: unknown, { status }: { status: Status }) => {
+        writeStatus(status);
+        return object;
+      },
+    },
+    observer: {
+      clock: { wallMs: () => 0 },
+      operatorImage: 'i',
+      operatorVersion: '1.0.0',
+      templateHashes: () => observed.templateHashes,
+      membersOf: async () => ({ cluster: async () => Promise.reject(new Error('nobody')) }),
+      monitoring: () => ({}),
+    },
+    decide: () => decisionOf({}, { mayApply: false }),
+    statusOf,
+  } as unknown as ReconcilerParts;
+}
+
+test('a view that stays old is shown and told like any other failure', async () => {
+  const told: string[] = [];
+  const shown: unknown[] = [];
+  // Refuses writes for ever, as an admission webhook may, but not those that tell of it.
+  const refuse = ({ plan }: Status): void => {
+    if (plan.blockers.length === 0) throw new KubeError('Conflict', 'patch RaftCluster apps/db: not now');
+    shown.push(plan.blockers);
+  };
+  const planAlone = (_: unknown, { plan }: Decision) => ({ plan }) as unknown as RaftClusterStatus;
+  const reconciler = new Reconciler(partsOf(told, refuse, planAlone));
+  for (let times = 0; times < 10; times++) assert.deepEqual(await reconciler.pass('apps/db'), { againAfterMs: 200 });
+  assert.deepEqual([told, shown], [[], []]);
+  await assert.rejects(reconciler.pass('apps/db'), { code: 'Conflict' });
+  assert.deepEqual([told, shown], [['WriteFailed'], [['patch RaftCluster apps/db: not now']]]);
+});
+
+test('what an older CustomResourceDefinition does not keep is said, and tried less and less often', async () => {
+  const told: string[] = [];
+  const shown: unknown[] = [];
+  const planAlone = (_: unknown, { plan }: Decision) => ({ plan }) as unknown as RaftClusterStatus;
+  let seconds = 0;
+  const decide = (): Decision => {
+    seconds += 1;
+    const leaving = { name: 'db-2', incarnation: 'i2', since: `2026-01-01T00:00:0${seconds}Z` };
+    const event = { type: 'Normal', reason: 'LeavingServices', message: 'db-2 leaves the Services' } as const;
+    return { ...decisionOf({}, { mayApply: false }), act: { kind: 'Record', status: { leaving }, event } };
+  };
+  // The API server answers with a status that has no `leaving`.
+  const parts = { ...partsOf(told, ({ plan }) => shown.push(plan.blockers), planAlone), decide };
+  const reconciler = new Reconciler(parts);
+  const problem =
+    'the CustomResourceDefinition is older than this operator and does not know status.leaving: apply that of this version';
+  // The work queue waits longer after each pass that fails.
+  for (let times = 0; times < 2; times++) await assert.rejects(reconciler.pass('apps/db'), { message: problem });
+  assert.deepEqual(told, ['ActFailed', 'ActFailed']);
+  // If a pass took the problem back, each write would wake the next pass.
+  assert.deepEqual(shown.slice(1), [[problem], [problem], [problem]]);
+});
+
+test('an event tells when a cluster begins to wait for its user, and why', async () => {
+  const told: string[] = [];
+  const stalled = { type: 'Stalled', status: 'True', reason: 'VersionRefused', message: 'Go to 1.1 first.' };
+  const status = { conditions: [stalled] } as unknown as RaftClusterStatus;
+  const reconciler = new Reconciler(
+    partsOf(
+      told,
+      () => undefined,
+      () => status,
+    ),
+  );
+  await reconciler.pass('apps/db');
+  assert.deepEqual(told, ['VersionRefused']);
+});
+
+test('a pass that was too slow to send its write is made again, while this operator leads', async () => {
+  const leadership = { isLeader: true, validUntilMs: Number.POSITIVE_INFINITY };
+  const parts: Partial<ReconcilerParts> = {
+    memories: new ClusterMemories(() => 0),
+    operatorName: inCharge.name,
+    leadership,
+    clock: { nowMs: () => 0 } as ReconcilerParts['clock'],
+    log: createLog('silent'),
+    caches: {
+      clusters: {
+        get: () => {
+          throw new KubeError('TooLate', 'create Secret apps/db-peer-ca: not sent');
+        },
+      },
+      statefulSets: { list: () => [] },
+    } as unknown as ReconcilerParts['caches'],
+    api: {} as ReconcilerParts['api'],
+  };
+  const reconciler = new Reconciler(parts as ReconcilerParts);
+  assert.ok(((await reconciler.pass('apps/db')).againAfterMs ?? Number.POSITIVE_INFINITY) <= 1_000);
+  leadership.isLeader = false;
+  assert.deepEqual(await reconciler.pass('apps/db'), {});
+});
+
+test('StatefulSets are read after the RaftCluster: one that was deleted lets them go before it says so no more', async () => {
+  const asked: string[] = [];
+  const planAlone = (_: unknown, { plan }: Decision) => ({ plan }) as unknown as RaftClusterStatus;
+  const parts = partsOf([], () => undefined, planAlone);
+  const get: typeof parts.api.get = (kind, name) => {
+    asked.push(kind.kind);
+    return parts.api.get(kind, name);
+  };
+  await new Reconciler({ ...parts, api: { ...parts.api, get } }).pass('apps/db');
+  assert.ok(asked.includes('StatefulSet'));
+  assert.ok(asked.indexOf('RaftCluster') < asked.indexOf('StatefulSet'));
+});
+
+test('a RaftCluster that another operator looks after is left alone, but for the question whether that one is there', async () => {
+  const written: unknown[] = [];
+  const parts = partsOf(
+    [],
+    (status) => written.push(status),
+    () => ({}),
+  );
+  const reconciler = new Reconciler({ ...parts, operatorName: 'elsewhere/quorate-operator' });
+  assert.deepEqual(await reconciler.pass('apps/db'), { againAfterMs: 180_000 });
+  assert.deepEqual(written, [{ operator: { other: { name: 'elsewhere/quorate-operator', answered: false } } }]);
+});

@@ -1,0 +1,84 @@
+/** Tells users what a pass finds and does: in the status of the RaftCluster, and in events. */
+import { blockedPlan } from '../actions/blocked-plan.ts';
+import type { Fence } from '../actions/fence.ts';
+import { leaderNote, stalledNote } from '../actions/resource-events.ts';
+import { writeStatus } from '../actions/write-status.ts';
+import type { RaftCluster, RaftClusterStatus } from '../api/types.ts';
+import type { ClusterView } from '../decide/cluster-view.ts';
+import type { ActEvent, Decision } from '../decide/types.ts';
+import { definedOf } from '../defined-of.ts';
+import type { EventRecorder, KubeApi } from '../kube/types.ts';
+import type { Log } from '../logging.ts';
+import type { OperatorMetrics } from '../metrics.ts';
+import { clusterEventSubject } from '../observe/cluster-kind.ts';
+import type { ClusterMemory } from './cluster-memory.ts';
+import type { Judged } from './evaluate.ts';
+
+export type ReportParts = {
+  readonly api: KubeApi;
+  readonly metrics: Pick<OperatorMetrics, 'statusWrites'>;
+  readonly events: EventRecorder;
+  readonly statusOf: (view: ClusterView, decision: Decision, previous: RaftClusterStatus) => RaftClusterStatus;
+};
+
+type EventSubject = Parameters<typeof clusterEventSubject>[0];
+
+/** The report of one pass. */
+export class Report {
+  readonly #parts: ReportParts;
+  readonly #memory: Pick<ClusterMemory, 'heldUpAct' | 'goodSecrets'>;
+  readonly #fence: Fence;
+  readonly #log: Log;
+
+  constructor(parts: ReportParts, memory: Pick<ClusterMemory, 'heldUpAct' | 'goodSecrets'>, fence: Fence, log: Log) {
+    this.#parts = parts;
+    this.#memory = memory;
+    this.#fence = fence;
+    this.#log = log;
+  }
+
+  /** The status of this pass. It holds what a `Record` writes down, and what keeps the next act from being made. */
+  statusOf({ view, decision: decided }: Judged): RaftClusterStatus {
+    const { status } = view.cluster;
+    const problem = decided.act === null ? null : this.#memory.heldUpAct.problemOf(decided.act);
+    const decision = problem === null ? decided : { ...decided, plan: blockedPlan(decided.plan, problem) };
+    const recorded = decision.act?.kind === 'Record' ? definedOf({ ...status, ...decision.act.status }) : status;
+    return this.#withCertificates(this.#parts.statusOf(view, decision, recorded));
+  }
+
+  /** @returns the cluster with the status that it has then */
+  async writeStatus(cluster: RaftCluster, status: RaftClusterStatus): Promise<RaftCluster> {
+    const written = await writeStatus(cluster, status, this.#parts.api, this.#fence);
+    if (written === null) return cluster;
+    this.#parts.metrics.statusWrites.inc();
+    this.#log.write('debug', 'status_written');
+    const { leader } = status;
+    if (leader !== undefined && leader !== cluster.status.leader) this.tell(cluster, 'Observe', leaderNote(leader));
+    const stalled = stalledNote(cluster.status, status);
+    if (stalled !== null) this.tell(cluster, 'Observe', stalled);
+    return written;
+  }
+
+  /** Writes a problem into the status, as something that blocks the plan. */
+  async showProblem({ view, decision }: Judged, cluster: RaftCluster, problem: string): Promise<void> {
+    const plan = blockedPlan(decision.plan, problem);
+    // When the write has failed, the status does not show what was to be recorded.
+    const status = this.#withCertificates(this.#parts.statusOf(view, { ...decision, plan }, cluster.status));
+    try {
+      await this.writeStatus(cluster, status);
+    } catch (error) {
+      this.#log.write('warn', 'problem_not_shown', { message: (error as Error).message });
+    }
+  }
+
+  /** @param action what the operator did, or was doing: the kind of the act, `Write` or `Observe` */
+  tell({ metadata }: { readonly metadata: EventSubject }, action: string, note: ActEvent): void {
+    this.#parts.events.record(clusterEventSubject(metadata), { ...note, action });
+  }
+
+  #withCertificates(status: RaftClusterStatus): RaftClusterStatus {
+    const { certificates: before = [], ...others } = status;
+    const certificates = this.#memory.goodSecrets?.certificates ?? before;
+    return certificates.length === 0 ? others : { ...others, certificates: [...certificates] };
+  }
+}

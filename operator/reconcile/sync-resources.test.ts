@@ -1,0 +1,113 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { childWrites } from '../actions/children.ts';
+import { fenceOf } from '../actions/fence.ts';
+import type { Upkeep } from '../actions/resource-writes.ts';
+import { MemoryApi } from '../actions/testing/memory-api.ts';
+import type { ActEvent } from '../decide/types.ts';
+import { KubeError } from '../kube/errors.ts';
+import { podDisruptionBudgetKind, serviceKind } from '../kube/kinds.ts';
+import type { Kind, KubeErrorCode, KubeObject, Stored } from '../kube/types.ts';
+import { createLog } from '../logging.ts';
+import { createOperatorMetrics } from '../metrics.ts';
+import { clusterOf } from '../status/testing/healthy.ts';
+import { ClusterMemory } from './cluster-memory.ts';
+import { type KeeperParts, keepUp } from './sync-resources.ts';
+
+/** An API server that answers applies of Services with an error, and all else as it should. */
+class StrictApi extends MemoryApi {
+  code: KubeErrorCode | null = 'Forbidden';
+  override async apply<T extends KubeObject>(kind: Kind<T>, object: T, options = {}): Promise<Stored<T>> {
+    if (kind.kind === serviceKind.kind && this.code !== null) throw new KubeError(this.code, 'the policy says no');
+    return super.apply(kind, object, options);
+  }
+}
+
+const upkeep: readonly Upkeep[] = [serviceKind, podDisruptionBudgetKind].map((kind) => ({
+  verb: 'Create',
+  kind: kind as Kind<KubeObject>,
+  object: { metadata: { name: 'db', namespace: 'apps' } },
+  live: null,
+  fields: [],
+}));
+
+function setUp() {
+  const api = new StrictApi();
+  const told: ActEvent[] = [];
+  const clock = { nowMs: () => 0, wallMs: () => 0, after: () => ({ cancel: () => undefined }) };
+  const metrics = createOperatorMetrics();
+  const parts: KeeperParts = {
+    api,
+    clock,
+    clusterDomain: 'cluster.local',
+    metrics,
+    memory: new ClusterMemory(() => 1),
+    fence: fenceOf({ isLeader: true, validUntilMs: 1000 }, clock),
+    log: createLog('silent'),
+    tell: (note) => told.push(note),
+  };
+  const run = (due = upkeep) => keepUp(clusterOf(), due, parts);
+  const written = () => api.writes.map(({ object }) => object);
+  const refused = () => parts.memory.refusals.all.map(({ kind, words }) => `${kind}: ${words}`);
+  const errors = async () =>
+    (await metrics.reconcileErrors.get()).values.map(({ labels, value }) => [labels.error, value]);
+  return { api, told, run, written, refused, errors };
+}
+
+test('a refused object is told, and the next is written; once it may be written, that is told', async () => {
+  const { api, told, run, written, refused, errors } = setUp();
+  assert.equal(await run(), 'Refused');
+  assert.deepEqual(await errors(), [['Forbidden', 1]]);
+  assert.deepEqual(written(), ['PodDisruptionBudget/db']);
+  assert.deepEqual(
+    told.map(({ type, reason }) => `${type} ${reason}`),
+    ['Warning WriteRefused', 'Normal ObjectsCreated'],
+  );
+  assert.match(told[0]!.message, /^Could not create the Service db: the policy says no\. /);
+  assert.equal(await run(), null);
+  api.code = null;
+  assert.equal(await run(), 'Allowed');
+  assert.deepEqual(refused(), []);
+});
+
+test('after one that took too long the others wait, and count as refused until they are written', async () => {
+  const { api, run, written, refused } = setUp();
+  api.code = 'Timeout';
+  assert.equal(await run(), 'Refused');
+  assert.deepEqual(written(), []);
+  assert.deepEqual(refused(), [
+    'Service: the policy says no',
+    'PodDisruptionBudget: not tried after the policy says no',
+  ]);
+});
+
+test('what says nothing of one object ends the pass, and what was written before it is told', async () => {
+  const { api, told, run, written } = setUp();
+  api.code = 'Unreachable';
+  await assert.rejects(run(), { code: 'Unreachable' });
+  assert.deepEqual([written(), told], [[], []]);
+});
+
+test('what an admission webhook changes is told by its own name, and not as put back', async () => {
+  const { api, told, run } = setUp();
+  const metadata = { name: 'db', namespace: 'apps', uid: 'u', resourceVersion: '1' };
+  const wanted = { metadata: { name: 'db', namespace: 'apps' }, spec: { minAvailable: 2 } } as KubeObject;
+  const [creation] = childWrites([{ kind: podDisruptionBudgetKind, object: wanted }], [], () => null);
+  const altered = {
+    ...creation!.object,
+    metadata: { ...creation!.object.metadata, ...metadata },
+    spec: { minAvailable: 1 },
+  } as unknown as Stored<KubeObject>;
+  api.put('PodDisruptionBudget', altered);
+  api.apply = async <T extends KubeObject>() => altered as unknown as Stored<T>;
+  api.patch = async <T extends KubeObject>() => altered as unknown as Stored<T>;
+  await run(childWrites([{ kind: podDisruptionBudgetKind, object: wanted }], [], () => altered));
+  assert.deepEqual(told, [
+    {
+      type: 'Warning',
+      reason: 'ObjectsAltered',
+      message:
+        'Otherwise than the operator writes it, by an admission webhook or policy, and left so: the PodDisruptionBudget db (spec.minAvailable).',
+    },
+  ]);
+});

@@ -1,0 +1,80 @@
+/**
+ * Writes the upkeep of one pass. An object that the API server refuses keeps neither the others waiting nor the act:
+ * the rules decide what has to wait for it, because they see the refusal.
+ */
+
+import { alteredFields, type ChildWrite, wasInVain } from '../actions/children.ts';
+import type { Fence } from '../actions/fence.ts';
+import { refusalOf } from '../actions/refusal.ts';
+import { alteredNote, refusedWriteNote, upkeepNotes } from '../actions/resource-events.ts';
+import { objectOf, type Upkeep, writeUpkeep } from '../actions/resource-writes.ts';
+import type { RefusedWrite } from '../api/refused-write.ts';
+import type { RaftCluster } from '../api/types.ts';
+import type { ActEvent } from '../decide/types.ts';
+import { errorCode } from '../error-code.ts';
+import { isKubeError } from '../kube/errors.ts';
+import type { Clock, KubeApi } from '../kube/types.ts';
+import type { Log } from '../logging.ts';
+import type { OperatorMetrics } from '../metrics.ts';
+import type { ClusterMemory } from './cluster-memory.ts';
+
+export type KeeperParts = {
+  readonly api: KubeApi;
+  readonly clock: Clock;
+  readonly clusterDomain: string;
+  readonly metrics: OperatorMetrics;
+  readonly memory: Pick<ClusterMemory, 'refusals' | 'mutations'>;
+  readonly fence: Fence;
+  readonly log: Log;
+  readonly tell: (note: ActEvent) => void;
+};
+
+/**
+ * @returns whether a write succeeded that had been refused before, or else whether one is refused that was not
+ * @throws KubeError that is no judgement of one object; what was written before is told all the same
+ */
+export async function keepUp(
+  cluster: RaftCluster,
+  upkeep: readonly Upkeep[],
+  { api, clock, clusterDomain, metrics, memory: { refusals, alterations }, fence, log, tell }: KeeperParts,
+): Promise<'Allowed' | 'Refused' | null> {
+  const done: Upkeep[] = [];
+  const altered: ChildWrite[] = [];
+  let [isRefused, isAllowed] = [false, false];
+  // After a write for which the API server took too long, the others wait for the next pass: they could take as long,
+  // and this pass would never come to its act.
+  let slow: RefusedWrite | null = null;
+  try {
+    for (const one of upkeep) {
+      const { kind, name } = objectOf(one);
+      const { verb } = one;
+      if (slow !== null) {
+        const untried = { ...objectOf(one), words: `not tried after ${slow.words}`, advice: slow.advice };
+        isRefused = refusals.note(one, untried, clock.nowMs()) || isRefused;
+        continue;
+      }
+      log.write('info', 'write_child', { verb, kind, name });
+      metrics.childWrites.inc({ verb, kind });
+      try {
+        const kept = await writeUpkeep(one, cluster, { api, fence, around: { nowMs: clock.wallMs(), clusterDomain } });
+        if (kept === null || !wasInVain(kept)) done.push(one);
+        if (kept !== null && alterations.note(kept)) altered.push({ ...kept.write, fields: alteredFields(kept) });
+      } catch (error) {
+        const refused = refusalOf(one, error);
+        if (refused === null) throw error;
+        log.write('warn', 'write_refused', { verb, kind, name, message: (error as Error).message });
+        metrics.reconcileErrors.inc({ error: errorCode(error) });
+        tell(refusedWriteNote(refused));
+        isRefused = refusals.note(one, refused, clock.nowMs()) || isRefused;
+        if (isKubeError(error, 'Timeout')) slow = refused;
+        continue;
+      }
+      isAllowed = refusals.written(one) || isAllowed;
+    }
+  } finally {
+    for (const note of upkeepNotes(done)) tell(note);
+    if (altered.length > 0) tell(alteredNote(altered));
+  }
+  if (isAllowed) return 'Allowed';
+  return isRefused ? 'Refused' : null;
+}

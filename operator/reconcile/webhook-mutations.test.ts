@@ -1,0 +1,49 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type ChildWrite, childWrites } from '../actions/children.ts';
+import { statefulSetKind } from '../kube/kinds.ts';
+import type { KubeObject, Stored } from '../kube/types.ts';
+import { Alterations } from './webhook-mutations.ts';
+
+const metadata = { name: 'db', namespace: 'apps' };
+
+function write(live: Stored<KubeObject> | null, image = 'a'): ChildWrite | undefined {
+  const container = { name: 'member', image, resources: { requests: { cpu: '100m' } } };
+  const object = { metadata, spec: { template: { spec: { containers: [container] } } } } as KubeObject;
+  return childWrites([{ kind: statefulSetKind, object }], [], () => live)[0];
+}
+
+/** The object as the API server keeps it, with what that adds to each container and what a webhook makes of it. */
+function stored({ object }: ChildWrite, mutation: object): Stored<KubeObject> {
+  const [container] = (object as unknown as { spec: { template: { spec: { containers: object[] } } } }).spec.template
+    .spec.containers;
+  const containers = [{ ...container, terminationMessagePath: '/dev/termination-log', ...mutation }];
+  const kept = { ...object, spec: { replicas: 3, template: { spec: { containers } } } };
+  return { ...kept, metadata: { ...object.metadata, uid: 'u', resourceVersion: '1' } } as Stored<KubeObject>;
+}
+
+const autopilot = { resources: { requests: { cpu: '250m' } } };
+
+test('what a webhook changes is news once, and left until somebody changes the object otherwise', () => {
+  const alterations = new Alterations();
+  const creation = write(null)!;
+  const live = stored(creation, autopilot);
+  assert.equal(alterations.note({ write: creation, stored: live }), true);
+  assert.equal(alterations.isKnown(write(live)!), true);
+  const tampered = stored(creation, { ...autopilot, image: 'b' });
+  assert.equal(alterations.isKnown(write(tampered)!), false);
+  assert.equal(alterations.note({ write: write(tampered)!, stored: live }), false, 'it was told before');
+});
+
+test('what the operator wants otherwise is written, whatever a webhook made of it before', () => {
+  const alterations = new Alterations();
+  const creation = write(null)!;
+  const live = stored(creation, autopilot);
+  alterations.note({ write: creation, stored: live });
+  assert.equal(alterations.isKnown(write(live, 'c')!), false);
+});
+
+test('an object that is kept as it was written is no news', () => {
+  const creation = write(null)!;
+  assert.equal(new Alterations().note({ write: creation, stored: stored(creation, {}) }), false);
+});
