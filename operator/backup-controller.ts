@@ -14,7 +14,7 @@ import { isOver } from './backups/run-status.ts';
 import type { BackupCaches } from './caches.ts';
 import type { ActEvent } from './decide/types.ts';
 import { controllerOf } from './kube/controller-of.ts';
-import { isKubeError, isOldView } from './kube/errors.ts';
+import { isKubeError, isStaleView } from './kube/errors.ts';
 import { type Deployment, jobKind, type Pod, podKind, serviceAccountKind } from './kube/kinds.ts';
 import type { Cache, Clock, EventRecorder, KubeApi, Leadership, ObjectName } from './kube/types.ts';
 import type { Work } from './kube/work-queue.ts';
@@ -56,7 +56,7 @@ export type BackupKeeperParts = {
 const KIND_MISSING =
   'the API server has no kind RaftBackup, or the operator may not use it: apply the kinds and roles of this version, then restart the operator';
 /** How soon it is looked at again what others have changed meanwhile. */
-const OLD_VIEW_MS = 1000;
+const STALE_VIEW_MS = 1000;
 /** How often it is looked why the log is not archived: pods tell nobody. */
 const LOG_AGAIN_MS = 10_000;
 
@@ -71,21 +71,21 @@ export class BackupKeeper {
   }
 
   /** @param key `NAMESPACE/NAME` of a RaftCluster, which need not be there */
-  async pass(key: string): Promise<Work> {
+  async reconcile(key: string): Promise<Work> {
     const { leadership, clock } = this.#parts;
     if (!leadership.isLeader) return {};
     const [namespace = '', name = ''] = key.split('/');
     try {
-      return await this.#pass({ namespace, name }, fenceOf(leadership, clock));
+      return await this.#reconcile({ namespace, name }, fenceOf(leadership, clock));
     } catch (error) {
-      if (isOldView(error) || isKubeError(error, 'TooLate')) return { againAfterMs: OLD_VIEW_MS };
+      if (isStaleView(error) || isKubeError(error, 'TooLate')) return { againAfterMs: STALE_VIEW_MS };
       // The members' own passes tell of such a spec.
       if (error instanceof SpecNotUnderstood) return {};
       throw error;
     }
   }
 
-  async #pass({ namespace, name }: ObjectName, fence: Fence): Promise<Work> {
+  async #reconcile({ namespace, name }: ObjectName, fence: Fence): Promise<Work> {
     const { clusters, backups, clock, operatorName } = this.#parts;
     const object = clusters.get(namespace, name);
     if (isOfAnother(object, operatorName)) return {};
@@ -113,7 +113,7 @@ export class BackupKeeper {
     await writeStatus(cluster, withBackup(cluster, told), this.#parts.api, fence);
     const isRefused = ({ uid, refused }: BackupRun): boolean =>
       refused === null && this.#refused.of(`${namespace}/${name}`, uid) !== null;
-    if (runs.some(isRefused)) return { againAfterMs: OLD_VIEW_MS };
+    if (runs.some(isRefused)) return { againAfterMs: STALE_VIEW_MS };
     return { againAfterMs: told?.log?.archived === false ? Math.min(againAfterMs, LOG_AGAIN_MS) : againAfterMs };
   }
 

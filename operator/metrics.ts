@@ -29,7 +29,7 @@ export type OperatorMetrics = {
   readonly leaseFailures: Counter;
 };
 
-const passSeconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
+const reconcileBuckets = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 30];
 const requestSeconds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
 export function createOperatorMetrics(): OperatorMetrics {
@@ -43,7 +43,7 @@ export function createOperatorMetrics(): OperatorMetrics {
     reconcileSeconds: new Histogram({
       ...named('reconcile_duration_seconds', 'How long one pass over a RaftCluster took.'),
       labelNames: ['result'],
-      buckets: passSeconds,
+      buckets: reconcileBuckets,
     }),
     reconcileErrors: new Counter({
       ...named(
@@ -59,7 +59,7 @@ export function createOperatorMetrics(): OperatorMetrics {
     ),
     queueWaitSeconds: new Histogram({
       ...named('queue_wait_seconds', 'How long a RaftCluster waited for a worker.'),
-      buckets: passSeconds,
+      buckets: reconcileBuckets,
     }),
     acts: new Counter({
       ...named('acts_total', 'Acts on members, pods and volumes, by kind and outcome.'),

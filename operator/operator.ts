@@ -91,7 +91,7 @@ export class Operator {
     });
     const observer = queueObserver(metrics, log);
     this.#queue = new WorkQueue({
-      worker: (key) => reconciler.pass(key),
+      worker: (key) => reconciler.reconcile(key),
       workers: parts.workers,
       clock,
       random,
@@ -110,7 +110,7 @@ export class Operator {
       deployments: caches.deployments,
       fetch,
     });
-    this.#backupQueue = new WorkQueue({ worker: (key) => keeper.pass(key), workers: 1, clock, random });
+    this.#backupQueue = new WorkQueue({ worker: (key) => keeper.reconcile(key), workers: 1, clock, random });
     const isLeader = () => leadership.isLeader;
     const userKeeper = new UserKeeper({
       ...parts,
@@ -118,7 +118,7 @@ export class Operator {
       authorityOf: (cluster) => this.#access.authorityOf(cluster),
       newPassword: () => randomBytes(PASSWORD_BYTES).toString('base64url'),
     });
-    this.#userQueue = new WorkQueue({ worker: (key) => userKeeper.pass(key), workers: 1, clock, random });
+    this.#userQueue = new WorkQueue({ worker: (key) => userKeeper.reconcile(key), workers: 1, clock, random });
     this.#pulse = new Pulse({ clock, caches, memories, membersOf, isLeader, changed: (key) => this.#changed(key) });
     onClusterChange(caches, (key) => this.#changed(key));
     onBackupChange(caches, (key) => {

@@ -13,7 +13,7 @@ import { stableMessage } from './api/stable-message.ts';
 import type { RaftCluster } from './api/types.ts';
 import type { RaftUserSpec, RaftUserStatus } from './api/user.ts';
 import { controllerOf } from './kube/controller-of.ts';
-import { isKubeError, isOldView } from './kube/errors.ts';
+import { isKubeError, isStaleView } from './kube/errors.ts';
 import { type Secret, secretKind } from './kube/kinds.ts';
 import type { Cache, Clock, EventRecorder, KubeApi, Leadership, ObjectName, Stored } from './kube/types.ts';
 import type { Work } from './kube/work-queue.ts';
@@ -69,11 +69,11 @@ type Pass = {
 };
 
 /** How soon it is looked at again what others have changed meanwhile. */
-const OLD_VIEW_MS = 1000;
+const STALE_VIEW_MS = 1000;
 /** How soon a user is looked at again for which something could not be done. */
 const FAILED_MS = 15_000;
 /** How often it is looked whether somebody has changed users in the cluster, which tells nobody. */
-const LOOK_AGAIN_MS = 600_000;
+const RESYNC_MS = 600_000;
 
 export class UserKeeper {
   readonly #parts: UserKeeperParts;
@@ -85,21 +85,21 @@ export class UserKeeper {
   }
 
   /** @param key `NAMESPACE/NAME` of a RaftCluster, which need not be there */
-  async pass(key: string): Promise<Work> {
+  async reconcile(key: string): Promise<Work> {
     const { leadership, clock } = this.#parts;
     if (!leadership.isLeader) return {};
     const [namespace = '', name = ''] = key.split('/');
     try {
-      return await this.#pass(key, { namespace, name }, fenceOf(leadership, clock));
+      return await this.#reconcile(key, { namespace, name }, fenceOf(leadership, clock));
     } catch (error) {
-      if (isOldView(error) || isKubeError(error, 'TooLate')) return { againAfterMs: OLD_VIEW_MS };
+      if (isStaleView(error) || isKubeError(error, 'TooLate')) return { againAfterMs: STALE_VIEW_MS };
       // The members' own passes tell of such a spec.
       if (error instanceof SpecNotUnderstood) return {};
       throw error;
     }
   }
 
-  async #pass(key: string, { namespace, name }: ObjectName, fence: Fence): Promise<Work> {
+  async #reconcile(key: string, { namespace, name }: ObjectName, fence: Fence): Promise<Work> {
     const { caches, operatorName } = this.#parts;
     const object = caches.clusters.get(namespace, name);
     if (caches.users === null || isOfAnother(object, operatorName)) return {};
@@ -121,7 +121,7 @@ export class UserKeeper {
       const why = membersToAsk(cluster).length === 0 ? 'none of them is ready yet' : stableMessage(error);
       const message = wholeSentence(`The members do not tell which users there are: ${why}`);
       for (const user of users) await this.#tell(namespace, user, { reason: 'ClusterUnavailable', message }, fence);
-      return { againAfterMs: users.length === 0 ? LOOK_AGAIN_MS : FAILED_MS };
+      return { againAfterMs: users.length === 0 ? RESYNC_MS : FAILED_MS };
     }
     const findings: Finding[] = [];
     for (const user of users) {
@@ -131,7 +131,7 @@ export class UserKeeper {
     }
     await this.#removeLeft(users, pass);
     if (users.length === 0) this.#withoutUsers.add(key);
-    return { againAfterMs: findings.every(({ reason }) => reason === 'Ready') ? LOOK_AGAIN_MS : FAILED_MS };
+    return { againAfterMs: findings.every(({ reason }) => reason === 'Ready') ? RESYNC_MS : FAILED_MS };
   }
 
   async #look(cluster: RaftCluster, fence: Fence): Promise<Pass> {
@@ -184,7 +184,7 @@ export class UserKeeper {
       if (limitProblem !== null) return { reason: 'LimitNotSet', message: limitProblem };
       return readyFinding(cluster.metadata.name, secretName, stored.isAuthEnabled);
     } catch (error) {
-      if (isOldView(error) || isKubeError(error, 'TooLate')) throw error;
+      if (isStaleView(error) || isKubeError(error, 'TooLate')) throw error;
       if (!(isKubeError(error) || error instanceof QuorateError)) throw error;
       return { reason: 'Failed', message: wholeSentence(`It is tried again: ${stableMessage(error)}`) };
     }

@@ -28,14 +28,14 @@ export type Followed = {
   /** Called when it cannot be told which pods there are, once until it can. */
   readonly lost: (error: KubeError) => void;
   /** How long until it looks for pods again. */
-  readonly lookAgainMs?: number;
+  readonly resyncMs?: number;
 };
 
 const MOMENT_MS = 250;
 const LOOK_FOR_PODS_MS = 3_000;
 
 export async function follow(
-  { pods, read, show, refused, lost, lookAgainMs = LOOK_FOR_PODS_MS }: Followed,
+  { pods, read, show, refused, lost, resyncMs = LOOK_FOR_PODS_MS }: Followed,
   signal: AbortSignal,
 ): Promise<void> {
   const followed = new Set<string>();
@@ -68,7 +68,7 @@ export async function follow(
   let nextLookMs = 0;
   while (!signal.aborted) {
     if (performance.now() >= nextLookMs) {
-      nextLookMs = performance.now() + lookAgainMs;
+      nextLookMs = performance.now() + resyncMs;
       for (const pod of await look()) {
         // The answer ends as if all were said when the API server loses its connection to the node.
         const isCutOff = pod.isRunning && ended.delete(pod.run);

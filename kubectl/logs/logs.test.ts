@@ -108,7 +108,7 @@ test('a log that ends while its container runs is read on, and one whose contain
       },
       refused: () => assert.fail('nothing is refused'),
       lost: ({ message }) => told.push(message),
-      lookAgainMs: 1,
+      resyncMs: 1,
     },
     ending.signal,
   );

@@ -8,7 +8,7 @@ import type { ApiBootstrap } from '../../client/types.ts';
 import { setName } from '../api/names.ts';
 import { finalizer, foregroundFinalizer } from '../api/types.ts';
 import type { Act, PodRef } from '../decide/types.ts';
-import { isOldView } from '../kube/errors.ts';
+import { isStaleView } from '../kube/errors.ts';
 import { podKind, statefulSetKind } from '../kube/kinds.ts';
 import { raftClusterKind } from '../observe/cluster-kind.ts';
 import type { Observed } from '../observe/types.ts';
@@ -32,7 +32,7 @@ export async function perform(act: HandsAct, observed: Observed, hands: Hands): 
   try {
     return (await attempt(act, observed, hands)) ?? { kind: 'Done' };
   } catch (error) {
-    if (isOldView(error)) return { kind: 'Superseded', why: error.message };
+    if (isStaleView(error)) return { kind: 'Superseded', why: error.message };
     if (error instanceof QuorateError && superseded.has(error.code)) return { kind: 'Superseded', why: error.message };
     if (error instanceof QuorateError && refused.has(error.code)) return { kind: 'Refused', why: error.message };
     throw error;

@@ -12,14 +12,14 @@ import {
   placesOf,
 } from './cluster-view.ts';
 import { whySilent } from './pod-diagnosis.ts';
-import { act, firstOf, note, type Outcome, pass, type Rule, SOON_MS } from './rule.ts';
+import { act, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
 import { isTooSmallToJoin, wantedSizeIn } from './volume-size.ts';
 
 export const addMembers: Rule<ConfiguredView> = (view) => firstOf([addVoter(view), addReader(view)]);
 
 function addVoter(view: ConfiguredView): Outcome {
   const [pending, most] = [pendingVoters(view).length, mostPending(view)];
-  if (pending >= most || (pending > 0 && view.voters.length !== 1)) return pass;
+  if (pending >= most || (pending > 0 && view.voters.length !== 1)) return skip;
   return addFirst(view, placesOf(view, 'Voters'));
 }
 
@@ -27,7 +27,7 @@ function addVoter(view: ConfiguredView): Outcome {
 function addReader(view: ConfiguredView): Outcome {
   const isJoining = ({ member, status, isMember }: Place): boolean =>
     member !== null && isMember && status !== null && status.state !== 'Member';
-  if (pendingVoters(view).length > 0 || placesOf(view, 'Readers').some(isJoining)) return pass;
+  if (pendingVoters(view).length > 0 || placesOf(view, 'Readers').some(isJoining)) return skip;
   return addFirst(view, placesOf(view, 'Readers'));
 }
 

@@ -6,14 +6,14 @@
 import type { RaftClusterStatus } from '../api/types.ts';
 import { clusterIdClaims } from './cluster-id.ts';
 import { type ClusterView, endOfData } from './cluster-view.ts';
-import { pass, type Rule, record } from './rule.ts';
+import { type Rule, record, skip } from './rule.ts';
 
 export const adopt: Rule = (view) => {
   const { status, cluster, places } = view;
-  if (status.hasFormed === true && status.clusterID !== undefined) return pass;
+  if (status.hasFormed === true && status.clusterID !== undefined) return skip;
   const [claim] = clusterIdClaims(view);
   const clusterID = claim?.clusterId ?? (status.hasFormed === true ? status.founding?.cluster_id : undefined);
-  if (clusterID === undefined) return pass;
+  if (clusterID === undefined) return skip;
   const hasFounded = status.founding?.cluster_id === clusterID;
   const founding = places.find(({ status: said }) => said?.founding?.cluster_id === clusterID)?.status?.founding;
   const found: Partial<RaftClusterStatus> = {

@@ -5,11 +5,11 @@
  */
 import type { VolumeView } from '../observe/types.ts';
 import { type ClusterView, ref } from './cluster-view.ts';
-import { act, type Outcome, pass } from './rule.ts';
+import { act, type Outcome, skip } from './rule.ts';
 
 export function shieldVolumes(view: ClusterView): Outcome {
   const volumes = unshieldedVolumes(view);
-  if (volumes.length === 0) return pass;
+  if (volumes.length === 0) return skip;
   const names = volumes.map(({ name }) => name).join(', ');
   return act({ kind: 'ShieldVolumes', volumes: volumes.map(ref) }, names, 'Argo CD could take them for its own');
 }

@@ -3,12 +3,12 @@
  * holds now, since data may come from elsewhere: from volumes that were kept, from a backup, from `quorate auth enable`.
  */
 import type { ConfiguredView } from './cluster-view.ts';
-import { act, leftToOthers, pass, type Rule } from './rule.ts';
+import { act, leftToOthers, type Rule, skip } from './rule.ts';
 
 export const authentication: Rule<ConfiguredView> = ({ spec, places, leader, cluster }) => {
-  if (spec.authentication === undefined || leader?.status?.role !== 'Leader') return pass;
+  if (spec.authentication === undefined || leader?.status?.role !== 'Leader') return skip;
   // Users are those of the cluster that is followed, and so is whether they are needed.
-  if (leader.status.following !== undefined) return pass;
+  if (leader.status.following !== undefined) return skip;
   // A member of an older version does not take the operator's token once there are users, and could not be told to
   // let everybody in again.
   const old = places.filter(({ isMember, status }) => isMember && status?.auth_enabled === undefined);
@@ -17,7 +17,7 @@ export const authentication: Rule<ConfiguredView> = ({ spec, places, leader, clu
       `spec.authentication is ${spec.authentication}, and waits until ${old.map(({ name }) => name).join(', ')} can say whether users are needed`,
     );
   const isEnabled = spec.authentication === 'Enabled';
-  if (leader.status.auth_enabled === isEnabled) return pass;
+  if (leader.status.auth_enabled === isEnabled) return skip;
   const reason = isEnabled
     ? 'clients that show no user are refused from then on, as spec.authentication says'
     : 'everybody who reaches the members may do everything from then on, as spec.authentication says';

@@ -7,13 +7,13 @@
  */
 import type { ClusterView, Place } from './cluster-view.ts';
 import { maintenanceWindow } from './maintenance-window.ts';
-import { consequence, leftToOthers, type Outcome, pass, type Rule, record } from './rule.ts';
+import { consequence, leftToOthers, type Outcome, type Rule, record, skip } from './rule.ts';
 import { refusedVersion, wantedImage } from './upgrade-path.ts';
 
 export const beginUpgrade: Rule = (view) => {
   const { status, observed } = view;
   const wanted = wantedImage(view);
-  if (status.image === wanted) return pass;
+  if (status.image === wanted) return skip;
   const objection = refusedVersion(view);
   if (objection !== null) return leftToOthers(objection);
   const reason = whyAtOnce(view);

@@ -25,14 +25,14 @@ import { digest } from './digest.ts';
 import { whySilent } from './pod-diagnosis.ts';
 import { noteRestored } from './record-restore.ts';
 import { objectionToForming } from './refused-writes.ts';
-import { act, type Outcome, pass, type Rule, record, SOON_MS, wait } from './rule.ts';
+import { act, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 import { scaleSet } from './scale-statefulset.ts';
 import { sizeText } from './size-text.ts';
 import { endHolder } from './terminating-volumes.ts';
 
 export const form: Rule = (view) => {
   const { status } = view;
-  if (status.hasFormed === true) return pass;
+  if (status.hasFormed === true) return skip;
   if (status.founding !== undefined) return sendRecord(view, status.founding);
   const { spec, target, cluster } = view;
   if (target.Voters !== spec.replicas || target.Readers !== spec.readReplicas) {
@@ -47,7 +47,7 @@ export const form: Rule = (view) => {
 /** Tells the record to founders that have not heard of it yet, though the cluster has formed. */
 export const finishForming: Rule = (view) => {
   const founding = foundingOf(view);
-  if (founding === undefined || founding.cluster_id !== view.status.clusterID) return pass;
+  if (founding === undefined || founding.cluster_id !== view.status.clusterID) return skip;
   const late = founding.founders.filter((founder) => {
     const place = placeNamed(view, founder.name);
     if (place === null || !isEmpty(place) || place.incarnation !== founder.incarnation) return false;
@@ -55,10 +55,10 @@ export const finishForming: Rule = (view) => {
     if (founding.snapshot_path !== undefined && place.pod?.snapshot == null) return false;
     return view.configuration === null || place.isMember;
   });
-  if (late.length === 0) return pass;
+  if (late.length === 0) return skip;
   const record = asRecord(founding, snapshotSha256(view, founding));
   // A late founder may read the snapshot only if one that has read it says what it was.
-  if (!isExact(record)) return pass;
+  if (!isExact(record)) return skip;
   return bootstrap(record, late, 'the cluster has formed; this founder has not accepted the record yet');
 };
 

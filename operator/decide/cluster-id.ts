@@ -3,14 +3,14 @@
  * told something next could be the wrong one, so nobody is told anything until someone has looked.
  */
 import type { ClusterView } from './cluster-view.ts';
-import { pass, type Rule, wait } from './rule.ts';
+import { type Rule, skip, wait } from './rule.ts';
 
 export const identity: Rule = (view) => {
   const claims = clusterIdClaims(view);
   const expected = expectedIds(view);
   const strangers = claims.filter(({ clusterId }) => expected.length > 0 && !expected.includes(clusterId));
   const ids = new Set(claims.map(({ clusterId }) => clusterId));
-  if (strangers.length === 0 && (ids.size <= 1 || expected.length > 0)) return pass;
+  if (strangers.length === 0 && (ids.size <= 1 || expected.length > 0)) return skip;
   return wait(
     'pods and volumes hold data of different clusters',
     (expected.length > 0 ? strangers : claims).map(

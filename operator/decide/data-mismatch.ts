@@ -9,7 +9,7 @@ import type { RaftClusterStatus } from '../api/types.ts';
 import { verb } from '../api/verb.ts';
 import type { Comparison } from '../observe/types.ts';
 import { answerOfLeader, type ClusterView, type ConfiguredView, isoTime } from './cluster-view.ts';
-import { note, type Outcome, pass, type Rule, record, SOON_MS, wait } from './rule.ts';
+import { note, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 import { handOver } from './transfer-leadership.ts';
 
 type Differs = Extract<Comparison, { kind: 'Differs' }>;
@@ -18,9 +18,9 @@ export const dataDiffers: Rule<ConfiguredView> = (view) => {
   const { comparison } = view.observed;
   switch (comparison.kind) {
     case 'NotTold':
-      return pass;
+      return skip;
     case 'Equal':
-      return view.status.dataMismatch === undefined ? pass : over(view);
+      return view.status.dataMismatch === undefined ? skip : over(view);
     case 'Differs':
       return isNoted(view.status, comparison) ? keepFromSpreading(view, comparison) : noteIt(view, comparison);
   }

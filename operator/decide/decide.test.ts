@@ -6,7 +6,7 @@ import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
 import { bugs } from './testing/injected-bugs.ts';
 import { isRecovering } from './testing/invariants.ts';
-import { type Decide, explore, pass, seeded, untilQuiet, Violation, walk } from './testing/model-checker.ts';
+import { type Decide, explore, reconcileOnce, seeded, untilQuiet, Violation, walk } from './testing/model-checker.ts';
 import { observeWorld } from './testing/observe-world.ts';
 import { faultMoves, isWhole, loseStatus, type Move, progressMoves } from './testing/transitions.ts';
 import { newWorld, type World } from './testing/world.ts';
@@ -160,7 +160,7 @@ test('a survivor that sleeps before the others are back wakes as itself, whateve
   assert.ok(nonce !== undefined);
   world.spec = { ...world.spec, quorumRecovery: { ...world.spec.quorumRecovery, acknowledge: nonce } };
   for (let passes = 0; world.status.quorumRecovery?.step !== 'Done' && passes < 200; passes++) {
-    pass(world, decide, []);
+    reconcileOnce(world, decide, []);
     for (const { apply } of progressMoves(world).slice(0, 1)) apply(world);
   }
   assert.deepEqual(world.sets.Voters, { start: 2, replicas: 1 });

@@ -19,7 +19,7 @@ export function decide(view: ClusterView): Decision {
   let requeueAfterMs: number | null = null;
   for (const outcome of outcomesOf(view)) {
     switch (outcome.kind) {
-      case 'Pass':
+      case 'Skip':
         continue;
       case 'Note':
         for (const blocker of outcome.blockers) {

@@ -7,12 +7,12 @@ import { finalizer, foregroundFinalizer, orphanFinalizer } from '../api/types.ts
 import type { SetView } from '../observe/types.ts';
 import { unshieldedVolumes } from './argocd-protection.ts';
 import { type ClusterView, ref, setNames } from './cluster-view.ts';
-import { act, leftToOthers, type Outcome, pass, type Rule, wait } from './rule.ts';
+import { act, leftToOthers, type Outcome, type Rule, skip, wait } from './rule.ts';
 
 export const deletion: Rule = (view) => {
   const { metadata } = view.cluster;
   if (metadata.deletionTimestamp === undefined) {
-    if (!view.observed.isNamespaceTerminating) return pass;
+    if (!view.observed.isNamespaceTerminating) return skip;
     return letStop(view) ?? wait('the namespace is being deleted', [], { requeueAfterMs: null, mayApply: false });
   }
   if (metadata.finalizers?.includes(finalizer) !== true) {

@@ -5,7 +5,7 @@
 import { quantityValue } from '../api/quantity.ts';
 import type { VolumeView } from '../observe/types.ts';
 import { isoTime, ref } from './cluster-view.ts';
-import { act, firstOf, leftToOthers, note, pass, type Rule, record } from './rule.ts';
+import { act, firstOf, leftToOthers, note, type Rule, record, skip } from './rule.ts';
 import { growthOf, wantedSizeIn } from './volume-size.ts';
 
 /** Writes the size down before any volume is asked to grow, so that all get it, and those of later members too. */
@@ -13,7 +13,7 @@ export const chooseLargerSize: Rule = (view) => {
   const growth = growthOf(view);
   switch (growth.kind) {
     case 'NotNeeded':
-      return pass;
+      return skip;
     case 'HeldUp':
       return leftToOthers(growth.why);
     case 'Due': {
@@ -34,10 +34,10 @@ export const growVolumes: Rule = (view) =>
     view.places.map((place) => {
       const { volume, isWanted } = place;
       if (volume === null || !isWanted || volume.isTerminating || volume.isReleased || volume.phase !== 'Bound')
-        return pass;
+        return skip;
       const size = wantedSizeIn(view, place);
       const bytes = quantityValue(size);
-      if (bytes === null || volume.requestedBytes >= bytes) return pass;
+      if (bytes === null || volume.requestedBytes >= bytes) return skip;
       if (!volume.canExpand)
         return note(`volume ${volume.name} cannot grow: its storage class does not allow it`, null);
       const why =
@@ -55,9 +55,9 @@ export const takeBackGrowth: Rule = (view) =>
   firstOf(
     view.places.map((place) => {
       const { volume } = place;
-      if (volume === null || volume.isTerminating || volume.isReleased) return pass;
+      if (volume === null || volume.isTerminating || volume.isReleased) return skip;
       const size = wantedSizeIn(view, place);
-      if (!isBeyond(volume, quantityValue(size))) return pass;
+      if (!isBeyond(volume, quantityValue(size))) return skip;
       return act(
         { kind: 'GrowVolume', volume: ref(volume), size },
         volume.name,

@@ -13,7 +13,7 @@ import {
   quorumOf,
 } from './cluster-view.ts';
 import { objectionToVoters } from './refused-writes.ts';
-import { act, firstOf, note, type Outcome, pass, type Rule, SOON_MS } from './rule.ts';
+import { act, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
 
 export const finishJoins: Rule<ConfiguredView> = (view) =>
   firstOf([...view.places.map((place) => tell(view, place)), promote(view)]);
@@ -21,8 +21,8 @@ export const finishJoins: Rule<ConfiguredView> = (view) =>
 function tell(view: ConfiguredView, place: Place): Outcome {
   const { configuration } = view;
   const { member, isMember, isWanted, volume } = place;
-  if (member === null || !isMember || !isWanted || !isEmpty(place)) return pass;
-  if (member.role !== 'Learner') return pass;
+  if (member === null || !isMember || !isWanted || !isEmpty(place)) return skip;
+  if (member.role !== 'Learner') return skip;
   if (volume?.memberId !== member.id) return note(`volume of ${place.name} is not marked yet`, SOON_MS);
   const record: ApiJoin = {
     cluster_id: configuration.cluster_id,
@@ -38,7 +38,7 @@ function tell(view: ConfiguredView, place: Place): Outcome {
 function promote(view: ConfiguredView): Outcome {
   const { configuration, voters, target } = view;
   const learners = pendingVoters(view).filter(({ isWanted, differs }) => isWanted && !differs);
-  if (learners.length === 0) return pass;
+  if (learners.length === 0) return skip;
   const expectedConfigIndex = configuration.config_index;
   const isPair = voters.length === 1 && target.Voters >= 3;
   const objection = objectionToVoters(view, voters.length + (isPair ? 2 : 1));
@@ -47,7 +47,7 @@ function promote(view: ConfiguredView): Outcome {
   const behind = learners.filter((place) => !isInSync(view, place));
   if (isPair) {
     // With one learner there is nothing to do yet: the rule addMembers adds the second.
-    if (learners.length < 2) return pass;
+    if (learners.length < 2) return skip;
     if (behind.length > 0) return catchingUp(behind);
     const pair = learners.slice(0, 2);
     if (healthyVotersExcept(view, null) < 1) return note('the only voter is not healthy', SOON_MS);

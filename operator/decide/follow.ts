@@ -5,14 +5,14 @@
 import type { SourceToFollow } from '../api/follow.ts';
 import { follower } from '../api/names.ts';
 import type { ConfiguredView } from './cluster-view.ts';
-import { leftToOthers, note, pass, type Rule, record } from './rule.ts';
+import { leftToOthers, note, type Rule, record, skip } from './rule.ts';
 
 /** The members send no events when they begin to follow, or take over. */
 const LATER_MS = 5_000;
 
 export const follow: Rule<ConfiguredView> = ({ cluster, spec, status, leader }) => {
   const answer = leader?.answer ?? null;
-  if (answer === null) return pass;
+  if (answer === null) return skip;
   const { name } = cluster.metadata;
   const asked = spec.bootstrap?.follow ?? null;
   const { following: clusterID, revision = 1 } = answer;
@@ -31,7 +31,7 @@ export const follow: Rule<ConfiguredView> = ({ cluster, spec, status, leader }) 
     const message = `The cluster has taken over from cluster ${known.clusterID}, and takes writes`;
     return record({ follow: { ...known, state: 'TakenOver' } }, 'Normal', 'TakenOver', message, name);
   }
-  if (asked === null || known !== undefined) return pass;
+  if (asked === null || known !== undefined) return skip;
   if (revision > 1) {
     return leftToOthers(
       'the cluster has keys of its own, and only an empty one can begin to follow: take spec.bootstrap out to go on with them',

@@ -16,17 +16,17 @@ import {
 } from './cluster-view.ts';
 import { lostForMs, patienceMs } from './lost-members.ts';
 import { eventsOfSet, lacksObject, whySilent } from './pod-diagnosis.ts';
-import { firstOf, note, type Outcome, pass, type Rule, record } from './rule.ts';
+import { firstOf, note, type Outcome, type Rule, record, skip } from './rule.ts';
 import { howToProve } from './stuck-pods.ts';
 
 const HOUR_MS = 3_600_000;
 
 export const heal: Rule<ConfiguredView> = (view) => {
-  if (view.status.replacing !== undefined) return pass;
+  if (view.status.replacing !== undefined) return skip;
   return firstOf(
     view.places.map((place) => {
       const { member } = place;
-      if (member === null || !place.isWanted || place.isHealthy) return pass;
+      if (member === null || !place.isWanted || place.isHealthy) return skip;
       return healOne(view, place, member);
     }),
   );
@@ -36,7 +36,7 @@ function healOne(view: ClusterView, place: Place, member: ApiMember): Outcome {
   const verdict = judge(view, place, member);
   if (verdict.kind === 'Await') return note(verdict.why);
   if (verdict.kind === 'Leave')
-    return verdict.why === null ? pass : note(`${place.name} is not replaced: ${verdict.why}`);
+    return verdict.why === null ? skip : note(`${place.name} is not replaced: ${verdict.why}`);
   if (view.spec.healing.mode === 'Disabled') {
     return note(`${place.name} is not replaced: ${verdict.why}, and spec.healing.mode is Disabled`, null);
   }

@@ -4,13 +4,13 @@
  */
 import type { SetName } from '../api/names.ts';
 import { type ClusterView, endOfData } from './cluster-view.ts';
-import { act, note, type Outcome, pass, type Rule, record, SOON_MS, wait } from './rule.ts';
+import { act, note, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 import { scaleSet } from './scale-statefulset.ts';
 
 export const hibernate: Rule = (view) => {
   const { spec, status } = view;
   const hasMembers = status.hasFormed === true || status.founding !== undefined;
-  if (!hasMembers) return pass;
+  if (!hasMembers) return skip;
   return spec.replicas === 0 ? fallAsleep(view) : wake(view);
 };
 
@@ -36,7 +36,7 @@ function fallAsleep(view: ClusterView): Outcome {
 function wake(view: ClusterView): Outcome {
   const { status, sets, cluster, configuration } = view;
   const { hibernation } = status;
-  if (hibernation === undefined) return pass;
+  if (hibernation === undefined) return skip;
   if (sets.Voters === null) return wait('the StatefulSet is being made', [], { requeueAfterMs: SOON_MS });
   // Volumes may have come since: users who bring a cluster back bind them one after the other.
   const sizes = {

@@ -1,6 +1,6 @@
 /** Writes down what has to come before everything else: the finalizer, then the image and the size. */
 import { finalizer } from '../api/types.ts';
-import { act, pass, type Rule, record } from './rule.ts';
+import { act, type Rule, record, skip } from './rule.ts';
 import { sizeText } from './size-text.ts';
 
 export const initial: Rule = (view) => {
@@ -9,7 +9,7 @@ export const initial: Rule = (view) => {
   if (finalizers?.includes(finalizer) !== true && deletionTimestamp === undefined) {
     return act({ kind: 'AddFinalizer' }, name, 'its volumes shall not be forgotten when it is deleted');
   }
-  if (status.image !== undefined && status.target !== undefined) return pass;
+  if (status.image !== undefined && status.target !== undefined) return skip;
   // The image of a running pod is taken: a status that was lost must not roll a cluster that runs.
   const running = places.find(({ pod, set }) => set === 'Voters' && pod !== null)?.pod?.image ?? undefined;
   const image = status.image ?? spec.image ?? running ?? observed.operatorImage;

@@ -3,7 +3,7 @@
  * possible.
  */
 import type { ConfiguredView } from './cluster-view.ts';
-import { pass, type Rule, SOON_MS, wait } from './rule.ts';
+import { type Rule, SOON_MS, skip, wait } from './rule.ts';
 
 export const joint: Rule<ConfiguredView> = ({ configuration }) =>
-  configuration.leaving === undefined ? pass : wait('a change of voters is under way', [], { requeueAfterMs: SOON_MS });
+  configuration.leaving === undefined ? skip : wait('a change of voters is under way', [], { requeueAfterMs: SOON_MS });

@@ -5,7 +5,7 @@
 import { type Place, ref } from './cluster-view.ts';
 import { homeOf } from './moved-cluster.ts';
 import { originIn } from './restore-conflict.ts';
-import { act, pass, type Rule } from './rule.ts';
+import { act, type Rule, skip } from './rule.ts';
 
 export const markVolumes: Rule = (view) => {
   for (const place of view.places) {
@@ -29,7 +29,7 @@ export const markVolumes: Rule = (view) => {
       `it holds incarnation ${status.incarnation}${memberId === null ? '' : `, member ${memberId}`}`,
     );
   }
-  return pass;
+  return skip;
 };
 
 function idOf({ member, isMember }: Place): number | null {

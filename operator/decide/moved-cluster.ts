@@ -3,12 +3,12 @@
  * there, so they would never elect a leader; only a quorum could tell them new ones.
  */
 import type { ClusterView } from './cluster-view.ts';
-import { pass, type Rule, wait } from './rule.ts';
+import { type Rule, skip, wait } from './rule.ts';
 
 /** Stops volumes of somewhere else before pods start on them. */
 export const moved: Rule = (view) => {
   const home = view.status.clusterID === undefined ? formerHome(view) : null;
-  return home === null ? pass : wait(movedHere, [wayHome(home)], { mayApply: false });
+  return home === null ? skip : wait(movedHere, [wayHome(home)], { mayApply: false });
 };
 
 export const movedHere = 'the members cannot find each other here';

@@ -6,7 +6,7 @@
 import { type SetName, setName } from '../api/names.ts';
 import type { SetView } from '../observe/types.ts';
 import { type ClusterView, placesOf, setNames } from './cluster-view.ts';
-import { firstOf, type Outcome, pass, type Rule, record, SOON_MS, wait } from './rule.ts';
+import { firstOf, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 
 /** How long after a pod should have gone its node counts as dead, so that nobody needs to wait for it. */
 const OVERDUE_MS = 30_000;
@@ -26,7 +26,7 @@ function podsOfFormer(view: ClusterView, set: SetName): Outcome {
       pod.setUid !== null &&
       (pod.deletionDueMs === null || view.nowMs < pod.deletionDueMs + OVERDUE_MS),
   );
-  if (former === undefined) return pass;
+  if (former === undefined) return skip;
   const reason = `pod ${former.name} of a StatefulSet that is gone still ends`;
   return wait(reason, [], { mayApply: false, requeueAfterMs: SOON_MS });
 }
@@ -35,7 +35,7 @@ function formerSet(view: ClusterView, set: SetName, live: SetView): Outcome {
   const { name, uid } = view.cluster.metadata;
   const object = `StatefulSet ${setName(name, set)}`;
   if (live.isTerminating) return wait(`${object} is being deleted`, [], { mayApply: false });
-  if (live.ownerUid === uid) return pass;
+  if (live.ownerUid === uid) return skip;
   if (live.ownerUid === null) return takeOver(view, object, live);
   const blocker = `${object} belongs to another object: delete it if nothing does soon`;
   return wait(`${object} is not this RaftCluster's`, [blocker], { mayApply: false });
@@ -48,7 +48,7 @@ function takeOver({ cluster, status }: ClusterView, object: string, { madeForUid
     const next = `to keep it, set spec.deletionProtection to false, then apply the RaftCluster again: it takes ${object} over as it runs`;
     return wait(`${object} was let go when the RaftCluster was deleted`, [next], { mayApply: false });
   }
-  if (madeForUid === null || madeForUid === uid || status.adoptedUID !== undefined) return pass;
+  if (madeForUid === null || madeForUid === uid || status.adoptedUID !== undefined) return skip;
   const message = `${object} was let go by a deleted RaftCluster, and is taken over as it runs`;
   return record({ adoptedUID: madeForUid }, 'Normal', 'Adopted', message, name);
 }

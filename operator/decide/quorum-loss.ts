@@ -11,11 +11,11 @@ import { digest } from './digest.ts';
 import { lostForMs, patienceMs } from './lost-members.ts';
 import { formerHome, movedHere, wayHome } from './moved-cluster.ts';
 import { troublesOf } from './pod-diagnosis.ts';
-import { type Outcome, pass, type Rule, record, SOON_MS, wait } from './rule.ts';
+import { type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 import { runAllWithData } from './start-members-with-data.ts';
 
 export const quorumBack: Rule<ConfiguredView> = ({ status, cluster }) => {
-  if (status.quorumRecovery?.step !== 'Offered') return pass;
+  if (status.quorumRecovery?.step !== 'Offered') return skip;
   const message = 'The quorum is back';
   return record({ quorumRecovery: undefined }, 'Normal', 'QuorumBack', message, cluster.metadata.name);
 };

@@ -5,7 +5,7 @@
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import { type ClusterView, holds, type Place, placeNamed, ref } from './cluster-view.ts';
-import { act, type Outcome, pass, type Rule, record, SOON_MS, wait } from './rule.ts';
+import { act, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 import { scaleSet } from './scale-statefulset.ts';
 import { runAllWithData } from './start-members-with-data.ts';
 
@@ -13,11 +13,11 @@ type Recovery = NonNullable<RaftClusterStatus['quorumRecovery']>;
 
 export const quorumRecovery: Rule = (view) => {
   const recovery = view.status.quorumRecovery;
-  if (recovery === undefined) return pass;
+  if (recovery === undefined) return skip;
   switch (recovery.step) {
     case 'Offered':
     case 'Done':
-      return pass;
+      return skip;
     case 'StoppingOthers':
       return stopOthers(view, recovery);
     case 'Withdrawing':

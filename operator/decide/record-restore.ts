@@ -3,14 +3,14 @@ import { isDeepStrictEqual } from 'node:util';
 import { addressOf } from '../api/backup-destination.ts';
 import type { RaftCluster, RaftClusterStatus } from '../api/types.ts';
 import type { ClusterView, Place } from './cluster-view.ts';
-import { type Outcome, pass, record } from './rule.ts';
+import { type Outcome, record, skip } from './rule.ts';
 
 type Restored = NonNullable<RaftClusterStatus['restored']>;
 
 export function noteRestored({ cluster, status }: ClusterView, founders: readonly Place[]): Outcome {
   const from = placeOf(cluster);
   if (from === null) {
-    if (status.restored === undefined) return pass;
+    if (status.restored === undefined) return skip;
     const message = 'The cluster begins empty: spec.bootstrap was taken out';
     return record({ restored: undefined }, 'Normal', 'Restored', message, cluster.metadata.name);
   }
@@ -21,7 +21,7 @@ export function noteRestored({ cluster, status }: ClusterView, founders: readonl
     ...(fetched?.backup === undefined ? {} : { backup: fetched.backup }),
     ...(fetched?.as_of === undefined ? {} : { asOf: fetched.as_of }),
   };
-  if (isDeepStrictEqual(restored, status.restored)) return pass;
+  if (isDeepStrictEqual(restored, status.restored)) return skip;
   const isShort = fetched?.is_target === false;
   const message = `The cluster begins with ${describe(restored)}${isShort ? `. ${shortfall(cluster)}` : ''}`;
   return record({ restored }, isShort ? 'Warning' : 'Normal', 'Restored', message, cluster.metadata.name);

@@ -3,10 +3,10 @@
  * This heals a rollout of an image that does not start, once the spec is put back.
  */
 import { type ClusterView, isEmpty, type Place, ref } from './cluster-view.ts';
-import { act, pass, type Rule } from './rule.ts';
+import { act, type Rule, skip } from './rule.ts';
 
 export const replaceBrokenPods: Rule = (view) => {
-  if (view.spec.updateStrategy.type === 'Manual') return pass;
+  if (view.spec.updateStrategy.type === 'Manual') return skip;
   for (const place of view.places) {
     const { pod, status } = place;
     if (pod === null || pod.deletionDueMs !== null || pod.isReady || !canBeUpdated(view, place)) continue;
@@ -14,7 +14,7 @@ export const replaceBrokenPods: Rule = (view) => {
     if (isLateFounder(view, place)) continue;
     return act({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'it is outdated and takes no part');
   }
-  return pass;
+  return skip;
 };
 
 /**

@@ -3,12 +3,12 @@
  * deleted, then its pod, which comes back empty and joins as any other.
  */
 import { type ClusterView, type ConfiguredView, holds, objectionToRemoval, placeNamed, ref } from './cluster-view.ts';
-import { act, note, type Outcome, pass, type Rule, record, SOON_MS } from './rule.ts';
+import { act, note, type Outcome, type Rule, record, SOON_MS, skip } from './rule.ts';
 
 export const continueReplacement: Rule<ConfiguredView> = (view) => {
   const { configuration, status } = view;
   const { replacing } = status;
-  if (replacing === undefined) return pass;
+  if (replacing === undefined) return skip;
   const { name, incarnation } = replacing;
   const member = configuration.members.find((candidate) => candidate.incarnation === incarnation);
   if (member !== undefined) {

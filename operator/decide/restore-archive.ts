@@ -3,13 +3,13 @@
  * so there are none.
  */
 import { needsArchive } from '../api/restore.ts';
-import { pass, type Rule, wait } from './rule.ts';
+import { type Rule, skip, wait } from './rule.ts';
 
 export const restoreArchive: Rule = ({ cluster, observed: { restorer } }) => {
-  if (!needsArchive(cluster)) return pass;
+  if (!needsArchive(cluster)) return skip;
   switch (restorer?.kind) {
     case 'Serving':
-      return pass;
+      return skip;
     case 'Failed':
       return waitFor([restorer.problem], false);
     case 'Restoring':

@@ -9,11 +9,11 @@ import { verb } from '../api/verb.ts';
 import type { VolumeView } from '../observe/types.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { digest } from './digest.ts';
-import { pass, type Rule, wait } from './rule.ts';
+import { type Rule, skip, wait } from './rule.ts';
 
 export const restoreHindered: Rule = (view) => {
   const names = hinderingVolumes(view);
-  if (names.length === 0) return pass;
+  if (names.length === 0) return skip;
   const reason = 'volumes of a deleted RaftCluster are in the way of spec.bootstrap.restore';
   return wait(reason, [wayOut(names)], { mayApply: false });
 };

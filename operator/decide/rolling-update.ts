@@ -8,7 +8,7 @@ import { type ClusterView, type ConfiguredView, objectionToRestart, type Place, 
 import { troubleOf } from './pod-diagnosis.ts';
 import { objectionToRestartUnprotected } from './refused-writes.ts';
 import { canBeUpdated } from './replace-broken-pods.ts';
-import { act, firstOf, leftToOthers, note, type Outcome, pass, type Rule, SOON_MS } from './rule.ts';
+import { act, firstOf, leftToOthers, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
 import { handOver } from './transfer-leadership.ts';
 import { otherVersion } from './upgrade-path.ts';
 
@@ -18,14 +18,14 @@ export const roll: Rule<ConfiguredView> = (view) => {
   const outdated = view.places.filter((place) => needsRestart(view, place));
   if (outdated.length === 0) {
     const mismatches = view.places.flatMap((place) => otherVersion(view, place) ?? []);
-    return mismatches[0] === undefined ? pass : leftToOthers(mismatches[0]);
+    return mismatches[0] === undefined ? skip : leftToOthers(mismatches[0]);
   }
   const names = outdated.map(({ name }) => name).join(', ');
   if (view.spec.updateStrategy.type === 'Manual') {
     return leftToOthers(`outdated, and left to you since spec.updateStrategy.type is Manual: delete pod ${names}`);
   }
   const unsettled = firstOf(view.places.filter(({ isWanted }) => isWanted).map((place) => settled(view, place)));
-  if (unsettled.kind !== 'Pass') return unsettled;
+  if (unsettled.kind !== 'Skip') return unsettled;
   const next = [...outdated].sort((a, b) => rank(view, a) - rank(view, b) || b.ordinal - a.ordinal)[0]!;
   const reason = canBeUpdated(view, next)
     ? 'its template is outdated'
@@ -56,7 +56,7 @@ function settled(view: ClusterView, place: Place): Outcome {
   const trouble = troubleOf(pod);
   if (trouble !== null) return note(trouble);
   // A member that is to join, or is parked, has no vote, and another rule deals with it.
-  if (member === null && status?.state === 'Parked') return pass;
+  if (member === null && status?.state === 'Parked') return skip;
   if (place.differs) return note(`the rollout waits until ${name} holds the same keys as a quorum`, null);
   if (!isHealthy) return note(`the rollout waits until ${name} takes part and has caught up`, SOON_MS);
   if (!pod.isReady) return note(`the rollout waits until pod ${name} is ready`, SOON_MS);
@@ -68,7 +68,7 @@ function settled(view: ClusterView, place: Place): Outcome {
     );
   }
   const mismatch = otherVersion(view, place);
-  return mismatch === null ? pass : leftToOthers(`the rollout stops: ${mismatch}`);
+  return mismatch === null ? skip : leftToOthers(`the rollout stops: ${mismatch}`);
 }
 
 function rank({ leader }: ClusterView, { member, name }: Place): number {

@@ -31,14 +31,14 @@ export type Outcome =
       readonly isConsequence?: true;
       readonly mayTakeAnyTime: boolean;
     }
-  | { readonly kind: 'Pass' };
+  | { readonly kind: 'Skip' };
 
 type Waiting = Extract<Outcome, { kind: 'Wait' }>;
 type Remark = Extract<Outcome, { kind: 'Note' }>;
 
 export type Rule<View extends ClusterView = ClusterView> = (view: View) => Outcome;
 
-export const pass: Outcome = { kind: 'Pass' };
+export const skip: Outcome = { kind: 'Skip' };
 
 /** How soon a change among the members is looked for, since they send the operator no events. */
 export const SOON_MS = 1_000;
@@ -92,12 +92,12 @@ export function firstOf(outcomes: Iterable<Outcome>): Outcome {
   let mayTakeAnyTime = true;
   for (const outcome of outcomes) {
     if (outcome.kind === 'Act' || outcome.kind === 'Wait') return outcome;
-    if (outcome.kind === 'Pass') continue;
+    if (outcome.kind === 'Skip') continue;
     blockers.push(...outcome.blockers);
     requeueAfterMs = sooner(requeueAfterMs, outcome.requeueAfterMs);
     mayTakeAnyTime &&= outcome.mayTakeAnyTime;
   }
-  return blockers.length === 0 ? pass : { kind: 'Note', blockers, requeueAfterMs, mayTakeAnyTime };
+  return blockers.length === 0 ? skip : { kind: 'Note', blockers, requeueAfterMs, mayTakeAnyTime };
 }
 
 export function sooner(a: number | null, b: number | null): number | null {

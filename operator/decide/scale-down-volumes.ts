@@ -5,23 +5,23 @@
  * have taken the mark away.
  */
 import { type ConfiguredView, holds, type Place, ref } from './cluster-view.ts';
-import { act, firstOf, type Outcome, pass, type Rule } from './rule.ts';
+import { act, firstOf, type Outcome, type Rule, skip } from './rule.ts';
 
 export const disposeVolumes: Rule<ConfiguredView> = (view) => firstOf(view.places.map((place) => dispose(view, place)));
 
 function dispose(view: ConfiguredView, { set, ordinal, pod, volume, member }: Place): Outcome {
   const { configuration, status, spec, cluster, sets } = view;
   const live = sets[set];
-  if (status.clusterID === undefined || volume === null || pod !== null) return pass;
-  if (live !== null && ordinal < live.start + live.replicas) return pass;
-  if (volume.isTerminating || volume.isReleased || volume.ownerUid !== cluster.metadata.uid) return pass;
+  if (status.clusterID === undefined || volume === null || pod !== null) return skip;
+  if (live !== null && ordinal < live.start + live.replicas) return skip;
+  if (volume.isTerminating || volume.isReleased || volume.ownerUid !== cluster.metadata.uid) return skip;
   const { incarnation } = volume;
   if (incarnation === null) {
-    if (member !== null || spec.storage.scaleDownPolicy !== 'Delete') return pass;
+    if (member !== null || spec.storage.scaleDownPolicy !== 'Delete') return skip;
     const { uid } = cluster.metadata;
     return act({ kind: 'DisposeVolume', volume: ref(volume), ownerUid: uid }, volume.name, 'it never held a member');
   }
-  if (holds(configuration, incarnation)) return pass;
+  if (holds(configuration, incarnation)) return skip;
   if (spec.storage.scaleDownPolicy === 'Delete') {
     return act(
       { kind: 'DeleteVolume', volume: ref(volume), incarnation, clusterId: status.clusterID },
@@ -30,7 +30,7 @@ function dispose(view: ConfiguredView, { set, ordinal, pod, volume, member }: Pl
     );
   }
   // A volume that never held a member's data is as good as new to the next member.
-  if (volume.clusterId === null) return pass;
+  if (volume.clusterId === null) return skip;
   return act(
     { kind: 'ReleaseVolume', volume: ref(volume) },
     volume.name,

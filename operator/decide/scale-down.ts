@@ -20,7 +20,7 @@ import {
 } from './cluster-view.ts';
 import { lostForMs } from './lost-members.ts';
 import { lacksRoom } from './pod-diagnosis.ts';
-import { act, firstOf, note, type Outcome, pass, type Rule, record } from './rule.ts';
+import { act, firstOf, note, type Outcome, type Rule, record, skip } from './rule.ts';
 import { handOver } from './transfer-leadership.ts';
 
 /**
@@ -34,14 +34,14 @@ export const shrink: Rule<ConfiguredView> = (view) =>
     setNames.map((set) => {
       const surplus = placesOf(view, set).filter(({ isWanted, member }) => !isWanted && member !== null);
       const victim = surplus.sort((a, b) => Number(a.isHealthy) - Number(b.isHealthy) || b.ordinal - a.ordinal)[0];
-      return victim === undefined ? pass : remove(view, victim);
+      return victim === undefined ? skip : remove(view, victim);
     }),
   );
 
 function remove(view: ConfiguredView, victim: Place): Outcome {
   const { configuration, leader } = view;
   const { member, name } = victim;
-  if (member === null) return pass;
+  if (member === null) return skip;
   assert(view.target.Voters > 0, 'a cluster is never shrunk to nothing');
   const objection = objectionToRemoval(view, member) ?? (victim.isHealthy ? objectionToFewer(view, member) : null);
   if (objection !== null) return note(`${name} is not scaled away now: ${objection}`);

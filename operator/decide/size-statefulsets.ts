@@ -4,7 +4,7 @@
  */
 import type { SetName } from '../api/names.ts';
 import { type ClusterView, type ConfiguredView, endOfMembers, placesOf, setNames } from './cluster-view.ts';
-import { act, firstOf, note, type Outcome, pass, type Rule, SOON_MS, wait } from './rule.ts';
+import { act, firstOf, note, type Outcome, type Rule, SOON_MS, skip, wait } from './rule.ts';
 
 export const sizeSets: Rule<ConfiguredView> = (view) => firstOf(setNames.map((set) => size(view, set)));
 
@@ -12,7 +12,7 @@ function size(view: ClusterView, set: SetName): Outcome {
   const live = view.sets[set];
   const wanted = Math.max(view.target[set], endOfMembers(view, set));
   if (live === null) {
-    return wanted === 0 ? pass : wait('a StatefulSet is being made', [], { requeueAfterMs: SOON_MS });
+    return wanted === 0 ? skip : wait('a StatefulSet is being made', [], { requeueAfterMs: SOON_MS });
   }
   const obstacle = firstObstacle(view, set, live.start + live.replicas, wanted);
   const replicas = obstacle?.ordinal ?? wanted;
@@ -26,7 +26,7 @@ function size(view: ClusterView, set: SetName): Outcome {
         : 'no member lives in what is taken away',
     );
   }
-  return obstacle === null ? pass : note(obstacle.why, obstacle.requeueAfterMs);
+  return obstacle === null ? skip : note(obstacle.why, obstacle.requeueAfterMs);
 }
 
 /** The first ordinal that must not start yet, because its pod would take up a volume that is still there. */

@@ -5,7 +5,7 @@
  */
 import { type ClusterView, type ConfiguredView, isoTime, type Place, placeNamed, placesOf } from './cluster-view.ts';
 import { restart } from './rolling-update.ts';
-import { type Outcome, pass, type Rule, record } from './rule.ts';
+import { type Outcome, type Rule, record, skip } from './rule.ts';
 
 /** For how long all voters must have been ready before one is moved: whoever drains node after node is not done yet. */
 const CALM_MS = 60_000;
@@ -13,7 +13,7 @@ const DAY_MS = 86_400_000;
 
 export const spread: Rule<ConfiguredView> = (view) => {
   const { criticalNode } = view.observed;
-  if (criticalNode === null || view.spec.updateStrategy.type === 'Manual' || !isCalm(view)) return pass;
+  if (criticalNode === null || view.spec.updateStrategy.type === 'Manual' || !isCalm(view)) return skip;
   const { lastMove } = view.status;
   const moving = lastMove === undefined ? null : placeNamed(view, lastMove.name);
   const canMove = moving !== null && (criticalNode.ways[moving.name] ?? []).length > 0;
@@ -35,7 +35,7 @@ function begin(
     .filter((place): place is Place => place !== null && (ways[place.name] ?? []).some((one) => !tried.includes(one)));
   // A follower is moved if one can go: then leadership stays where it is.
   const next = movable.find(({ name }) => name !== view.leader?.name) ?? movable[0];
-  if (next === undefined || next.pod === null) return pass;
+  if (next === undefined || next.pod === null) return skip;
   const nodes = [...new Set([...tried, ...(ways[next.name] ?? [])])];
   const message = `${voters.join(', ')} run on node ${node}, with which the quorum would go: ${next.name} moves, to ${(ways[next.name] ?? []).join(' or ')} if there is room`;
   const move = { name: next.name, podUID: next.pod.uid, nodes, at: isoTime(view.nowMs) };

@@ -3,11 +3,11 @@
  * and volume are still there.
  */
 import { type ClusterView, type ConfiguredView, endOfMembers, type Place, placesOf, setNames } from './cluster-view.ts';
-import { note, type Outcome, pass, type Rule, record } from './rule.ts';
+import { note, type Outcome, type Rule, record, skip } from './rule.ts';
 
 export const latchTarget: Rule<ConfiguredView> = (view) => {
   const { spec, target, status, sets } = view;
-  if (spec.replicas === target.Voters && spec.readReplicas === target.Readers) return pass;
+  if (spec.replicas === target.Voters && spec.readReplicas === target.Readers) return skip;
   const subject = `the size ${spec.replicas}+${spec.readReplicas}`;
   // A size of 0 comes from a status that was lost while the pods were stopped. To shrink to it would lose everything.
   if (target.Voters === 0) return latch(view);

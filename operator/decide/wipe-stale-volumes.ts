@@ -3,17 +3,17 @@
  * down as a replacement, which wipes the volume by the contract.
  */
 import { type ConfiguredView, holds, isoTime, type Place } from './cluster-view.ts';
-import { firstOf, note, type Outcome, pass, type Rule, record } from './rule.ts';
+import { firstOf, note, type Outcome, type Rule, record, skip } from './rule.ts';
 
 export const wipeStrangers: Rule<ConfiguredView> = (view) => {
-  if (view.status.replacing !== undefined) return pass;
+  if (view.status.replacing !== undefined) return skip;
   return firstOf(view.places.filter(({ isWanted }) => isWanted).map((place) => wipeOne(view, place)));
 };
 
 function wipeOne(view: ConfiguredView, place: Place): Outcome {
   const { configuration, spec, nowMs } = view;
   const { volume, name, ordinal, set } = place;
-  if (volume === null || volume.isTerminating) return pass;
+  if (volume === null || volume.isTerminating) return skip;
   const isInSet = ordinal < (view.sets[set]?.replicas ?? 0);
   if (volume.isReleased) {
     return note(
@@ -21,8 +21,8 @@ function wipeOne(view: ConfiguredView, place: Place): Outcome {
       null,
     );
   }
-  if (!isInSet || volume.incarnation === null || volume.clusterId === null) return pass;
-  if (holds(configuration, volume.incarnation) || place.incarnation !== volume.incarnation) return pass;
+  if (!isInSet || volume.incarnation === null || volume.clusterId === null) return skip;
+  if (holds(configuration, volume.incarnation) || place.incarnation !== volume.incarnation) return skip;
   if (spec.storage.scaleDownPolicy === 'Retain') {
     return note(`volume ${volume.name} holds a former member and is kept: delete it to let ${name} join`, null);
   }

@@ -34,6 +34,6 @@ export function isKubeError(error: unknown, ...codes: readonly KubeErrorCode[]):
 }
 
 /** Whether a write was refused because the caller's copy of the object is outdated; read it again and decide anew. */
-export function isOldView(error: unknown): error is KubeError {
+export function isStaleView(error: unknown): error is KubeError {
   return isKubeError(error, 'Conflict', 'AlreadyExists', 'NotFound');
 }

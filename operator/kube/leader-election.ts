@@ -8,7 +8,7 @@
  * time for writes that are still under way when leadership ends.
  */
 import { microTime, pause } from './clock.ts';
-import { isKubeError, isOldView, type KubeError } from './errors.ts';
+import { isKubeError, isStaleView, type KubeError } from './errors.ts';
 import { type Lease, leaseKind } from './kinds.ts';
 import type { Clock, KubeApi, Leadership, ObjectName, Random, Stored, Timer } from './types.ts';
 
@@ -150,7 +150,7 @@ export class LeaderElection implements Leadership {
         return;
       } catch (error) {
         // Somebody else changed the Lease, or an earlier renewal succeeded and only its answer was lost.
-        if (!isOldView(error)) throw error;
+        if (!isStaleView(error)) throw error;
       }
     }
     const found = await this.#read();

@@ -4,11 +4,11 @@ import { ManualClock } from '../../test/harness/manual-clock.ts';
 import { until } from '../../test/harness/until.ts';
 import { type Work, WorkQueue } from './work-queue.ts';
 
-type Pass = { key: string; done: (work?: Work) => void; fail: () => void };
+type Run = { key: string; done: (work?: Work) => void; fail: () => void };
 
 function setUp(workers = 4) {
   const clock = new ManualClock(1_000_000);
-  const passes: Pass[] = [];
+  const runs: Run[] = [];
   const log: string[] = [];
   const queue = new WorkQueue({
     workers,
@@ -19,14 +19,14 @@ function setUp(workers = 4) {
       new Promise((resolve, reject) => {
         log.push(key);
         signal.addEventListener('abort', () => log.push(`abort ${key}`));
-        passes.push({ key, done: (work = {}) => resolve(work), fail: () => reject(new Error('no')) });
+        runs.push({ key, done: (work = {}) => resolve(work), fail: () => reject(new Error('no')) });
       }),
   });
-  const next = async (): Promise<Pass> => {
-    await until('a pass began', () => passes.length > 0);
-    return passes.shift()!;
+  const next = async (): Promise<Run> => {
+    await until('a pass began', () => runs.length > 0);
+    return runs.shift()!;
   };
-  return { clock, queue, passes, log, next };
+  return { clock, queue, runs, log, next };
 }
 
 test('a key that is added many times waits once, and is not worked on by two', async () => {
@@ -88,9 +88,9 @@ test('failures back off up to a limit, and success resets', async () => {
 test('a failing pass that causes its own event still backs off', async () => {
   const { clock, queue, log, next } = setUp();
   queue.add('a');
-  const pass = await next();
+  const run = await next();
   queue.add('a');
-  pass.fail();
+  run.fail();
   await until('it waits', () => clock.delaysMs.length === 1);
   assert.deepEqual(log, ['a']);
 });
@@ -125,14 +125,14 @@ test('shutdown aborts what runs, waits for it, and starts nothing more', async (
   queue.add('a');
   queue.add('b');
   queue.addAfter('c', 10);
-  const pass = await next();
+  const run = await next();
   let ended = false;
   const shutDown = queue.shutDown().then(() => {
     ended = true;
   });
   await until('the pass was told', () => log.includes('abort a'));
   assert.equal(ended, false);
-  pass.done({ againAfterMs: 1 });
+  run.done({ againAfterMs: 1 });
   await shutDown;
   queue.add('d');
   clock.advance(1000);

@@ -52,7 +52,7 @@ export class WorkQueue {
   readonly #entries = new Map<string, Entry>();
   /** Keys that wait for a worker, in the order in which they were added. */
   readonly #ready = new Set<string>();
-  readonly #passes = new Set<Promise<void>>();
+  readonly #runs = new Set<Promise<void>>();
   #running = 0;
   readonly #stopping = new AbortController();
 
@@ -104,7 +104,7 @@ export class WorkQueue {
     for (const entry of this.#entries.values()) entry.timer?.timer.cancel();
     this.#entries.clear();
     this.#ready.clear();
-    await Promise.all(this.#passes);
+    await Promise.all(this.#runs);
   }
 
   #start(): void {
@@ -113,10 +113,10 @@ export class WorkQueue {
       this.#ready.delete(key);
       // Counted before the pass starts: its first synchronous part may add keys, which calls this function again.
       this.#running += 1;
-      const pass = this.#pass(key, this.#entryOf(key));
-      this.#passes.add(pass);
-      void pass.then(() => {
-        this.#passes.delete(pass);
+      const run = this.#run(key, this.#entryOf(key));
+      this.#runs.add(run);
+      void run.then(() => {
+        this.#runs.delete(run);
         this.#running -= 1;
         this.#changed();
         this.#start();
@@ -124,7 +124,7 @@ export class WorkQueue {
     }
   }
 
-  async #pass(key: string, entry: Entry): Promise<void> {
+  async #run(key: string, entry: Entry): Promise<void> {
     const startedMs = this.#clock.nowMs();
     this.#observer?.started(key, startedMs - (entry.readySinceMs ?? startedMs));
     entry.running = true;

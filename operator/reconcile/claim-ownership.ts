@@ -9,7 +9,7 @@ import { type RaftClusterObject, raftClusterKind, readCluster } from '../observe
 import type { ClusterMemory } from './cluster-memory.ts';
 import type { Turn } from './sole-operator.ts';
 
-export type ChargeParts = {
+export type OwnershipParts = {
   readonly api: KubeApi;
   readonly caches: Pick<OperatorCaches, 'clusters'>;
   readonly clock: Pick<Clock, 'nowMs'>;
@@ -24,9 +24,9 @@ export type ChargeParts = {
  * @returns null when this operator may act; otherwise when to ask again for the cluster
  * @throws KubeError, SpecNotUnderstood: an operator that does not understand the spec neither takes it nor keeps it
  */
-export async function takeCharge(
+export async function claimOwnership(
   name: ObjectName,
-  { api, caches, clock, operatorName, memory: { soleOperator }, fence, log }: ChargeParts,
+  { api, caches, clock, operatorName, memory: { soleOperator }, fence, log }: OwnershipParts,
 ): Promise<Work | null> {
   const turnOf = ({ status }: Stored<RaftClusterObject>): Turn =>
     soleOperator.turnOf(status?.operator, operatorName, clock.nowMs());

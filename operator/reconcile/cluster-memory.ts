@@ -7,12 +7,12 @@ import type { Random } from '../kube/types.ts';
 import type { MemberTls } from '../members/connections.ts';
 import { HeldUpAct } from './blocked-action.ts';
 import { Refusals } from './refusals.ts';
-import { Pacing } from './requeue-backoff.ts';
+import { RequeueBackoff } from './requeue-backoff.ts';
 import { SoleOperator } from './sole-operator.ts';
 import { Alterations } from './webhook-mutations.ts';
 
 export class ClusterMemory {
-  readonly pacing = new Pacing();
+  readonly requeueBackoff = new RequeueBackoff();
   readonly refusals: Refusals;
   readonly alterations = new Alterations();
   readonly heldUpAct = new HeldUpAct();

@@ -13,14 +13,14 @@ import { dueChildren } from './pending-children.ts';
 import { dueSecrets } from './pending-secrets.ts';
 
 /** A view of a RaftCluster, and the decision on it: the status tells of the same view that was decided on. */
-export type Judged = { readonly view: ClusterView; readonly decision: Decision };
+export type DecidedView = { readonly view: ClusterView; readonly decision: Decision };
 
-export type Look = Judged & {
+export type Evaluation = DecidedView & {
   /** The writes that are due, but for those that were refused a moment ago. */
   readonly upkeep: readonly Upkeep[];
 };
 
-export type LookParts = {
+export type EvaluationParts = {
   readonly caches: OperatorCaches;
   readonly clock: Clock;
   readonly clusterDomain: string;
@@ -34,12 +34,12 @@ export type LookParts = {
  * @returns null when there is no RaftCluster of this name
  * @throws KubeError, SpecNotUnderstood
  */
-export async function look(
+export async function evaluate(
   name: ObjectName,
   source: Source,
   memory: ClusterMemory,
-  parts: LookParts,
-): Promise<Look | null> {
+  parts: EvaluationParts,
+): Promise<Evaluation | null> {
   let sets: readonly Stored<StatefulSet>[] = [];
   // They are read after the RaftCluster: one that has let them go says so as long as any still names it as its owner.
   const statefulSets = async (): Promise<typeof sets> => {
@@ -49,18 +49,22 @@ export async function look(
   const refused = () => memory.refusals.all;
   const observed = await observe(name, { ...source, statefulSets }, { ...parts.observer, refused });
   if (observed === null) return null;
-  const judged = judge(observed, parts);
-  const due = dueUpkeep(observed, judged.decision, sets, memory, parts);
+  const decidedView = decideOn(observed, parts);
+  const due = dueUpkeep(observed, decidedView.decision, sets, memory, parts);
   const upkeep = due.filter((one) => !memory.refusals.isHeldBack(one, parts.clock.nowMs()));
-  return { ...(memory.refusals.keepOnly(due) ? judgeAnew(observed, memory, parts) : judged), upkeep };
+  return { ...(memory.refusals.keepOnly(due) ? decideAgain(observed, memory, parts) : decidedView), upkeep };
 }
 
 /** Judges the same observation once more, with the refusals that are known by now. */
-export function judgeAnew(observed: Observed, memory: ClusterMemory, parts: Pick<LookParts, 'decide'>): Judged {
-  return judge({ ...observed, refused: memory.refusals.all }, parts);
+export function decideAgain(
+  observed: Observed,
+  memory: ClusterMemory,
+  parts: Pick<EvaluationParts, 'decide'>,
+): DecidedView {
+  return decideOn({ ...observed, refused: memory.refusals.all }, parts);
 }
 
-function judge(observed: Observed, { decide }: Pick<LookParts, 'decide'>): Judged {
+function decideOn(observed: Observed, { decide }: Pick<EvaluationParts, 'decide'>): DecidedView {
   const view = viewOf(observed);
   return { view, decision: decide(view) };
 }
@@ -70,7 +74,7 @@ function dueUpkeep(
   { shape }: Decision,
   sets: readonly Stored<StatefulSet>[],
   memory: ClusterMemory,
-  parts: LookParts,
+  parts: EvaluationParts,
 ): readonly Upkeep[] {
   if (!shape.mayApply) return [];
   const children = dueChildren(observed, shape, sets, parts.caches, parts.operatorNamespace);

@@ -34,7 +34,7 @@ test('a spec that this operator does not understand is said in an event, and not
     api: {} as ReconcilerParts['api'],
   };
   const reconciler = new Reconciler(parts as ReconcilerParts);
-  assert.deepEqual(await reconciler.pass('apps/db'), { againAfterMs: 600_000 });
+  assert.deepEqual(await reconciler.reconcile('apps/db'), { againAfterMs: 600_000 });
   assert.partialDeepStrictEqual(events, [
     {
       subject: { kind: 'RaftCluster', metadata: { namespace: 'apps', name: 'db', uid: 'u' } },
@@ -104,9 +104,10 @@ test('a view that stays old is shown and told like any other failure', async () 
   };
   const planAlone = (_: unknown, { plan }: Decision) => ({ plan }) as unknown as RaftClusterStatus;
   const reconciler = new Reconciler(partsOf(told, refuse, planAlone));
-  for (let times = 0; times < 10; times++) assert.deepEqual(await reconciler.pass('apps/db'), { againAfterMs: 200 });
+  for (let times = 0; times < 10; times++)
+    assert.deepEqual(await reconciler.reconcile('apps/db'), { againAfterMs: 200 });
   assert.deepEqual([told, shown], [[], []]);
-  await assert.rejects(reconciler.pass('apps/db'), { code: 'Conflict' });
+  await assert.rejects(reconciler.reconcile('apps/db'), { code: 'Conflict' });
   assert.deepEqual([told, shown], [['WriteFailed'], [['patch RaftCluster apps/db: not now']]]);
 });
 
@@ -127,7 +128,7 @@ test('what an older CustomResourceDefinition does not keep is said, and tried le
   const problem =
     'the CustomResourceDefinition is older than this operator and does not know status.leaving: apply that of this version';
   // The work queue waits longer after each pass that fails.
-  for (let times = 0; times < 2; times++) await assert.rejects(reconciler.pass('apps/db'), { message: problem });
+  for (let times = 0; times < 2; times++) await assert.rejects(reconciler.reconcile('apps/db'), { message: problem });
   assert.deepEqual(told, ['ActFailed', 'ActFailed']);
   // If a pass took the problem back, each write would wake the next pass.
   assert.deepEqual(shown.slice(1), [[problem], [problem], [problem]]);
@@ -144,7 +145,7 @@ test('an event tells when a cluster begins to wait for its user, and why', async
       () => status,
     ),
   );
-  await reconciler.pass('apps/db');
+  await reconciler.reconcile('apps/db');
   assert.deepEqual(told, ['VersionRefused']);
 });
 
@@ -167,9 +168,9 @@ test('a pass that was too slow to send its write is made again, while this opera
     api: {} as ReconcilerParts['api'],
   };
   const reconciler = new Reconciler(parts as ReconcilerParts);
-  assert.ok(((await reconciler.pass('apps/db')).againAfterMs ?? Number.POSITIVE_INFINITY) <= 1_000);
+  assert.ok(((await reconciler.reconcile('apps/db')).againAfterMs ?? Number.POSITIVE_INFINITY) <= 1_000);
   leadership.isLeader = false;
-  assert.deepEqual(await reconciler.pass('apps/db'), {});
+  assert.deepEqual(await reconciler.reconcile('apps/db'), {});
 });
 
 test('StatefulSets are read after the RaftCluster: one that was deleted lets them go before it says so no more', async () => {
@@ -180,7 +181,7 @@ test('StatefulSets are read after the RaftCluster: one that was deleted lets the
     asked.push(kind.kind);
     return parts.api.get(kind, name);
   };
-  await new Reconciler({ ...parts, api: { ...parts.api, get } }).pass('apps/db');
+  await new Reconciler({ ...parts, api: { ...parts.api, get } }).reconcile('apps/db');
   assert.ok(asked.includes('StatefulSet'));
   assert.ok(asked.indexOf('RaftCluster') < asked.indexOf('StatefulSet'));
 });
@@ -193,6 +194,6 @@ test('a RaftCluster that another operator looks after is left alone, but for the
     () => ({}),
   );
   const reconciler = new Reconciler({ ...parts, operatorName: 'elsewhere/quorate-operator' });
-  assert.deepEqual(await reconciler.pass('apps/db'), { againAfterMs: 180_000 });
+  assert.deepEqual(await reconciler.reconcile('apps/db'), { againAfterMs: 180_000 });
   assert.deepEqual(written, [{ operator: { other: { name: 'elsewhere/quorate-operator', answered: false } } }]);
 });

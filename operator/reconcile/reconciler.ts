@@ -9,7 +9,7 @@ import { differs } from '../actions/write-status.ts';
 import { sentence } from '../api/sentence.ts';
 import { stableMessage } from '../api/stable-message.ts';
 import type { ActEvent, Decision } from '../decide/types.ts';
-import { isKubeError, isOldView } from '../kube/errors.ts';
+import { isKubeError, isStaleView } from '../kube/errors.ts';
 import type { KubeApi, Leadership, ObjectName, Random } from '../kube/types.ts';
 import type { Work } from '../kube/work-queue.ts';
 import type { Log } from '../logging.ts';
@@ -18,17 +18,17 @@ import { SpecNotUnderstood } from '../observe/cluster-kind.ts';
 import type { ObserverParts } from '../observe/observe.ts';
 import { cacheSource, clustersOf, freshSource, type Source } from '../observe/source.ts';
 import { Warnings } from '../observe/warning-events.ts';
-import { takeCharge } from './claim-ownership.ts';
+import { claimOwnership } from './claim-ownership.ts';
 import type { ClusterMemories, ClusterMemory } from './cluster-memory.ts';
-import { type Judged, judgeAnew, type Look, type LookParts, look } from './evaluate.ts';
+import { type DecidedView, decideAgain, type Evaluation, type EvaluationParts, evaluate } from './evaluate.ts';
 import { SECRETS_CHECK_MS } from './pending-secrets.ts';
-import { Report, type ReportParts } from './reporter.ts';
-import { OLD_VIEW_MS } from './requeue-backoff.ts';
+import { Reporter, type ReporterParts } from './reporter.ts';
+import { STALE_VIEW_MS } from './requeue-backoff.ts';
 import { actOnce } from './run-action.ts';
 import { keepUp } from './sync-resources.ts';
 
-export type ReconcilerParts = Omit<LookParts, 'observer'> &
-  ReportParts & {
+export type ReconcilerParts = Omit<EvaluationParts, 'observer'> &
+  ReporterParts & {
     readonly api: KubeApi;
     readonly leadership: Leadership;
     readonly random: Random;
@@ -45,20 +45,20 @@ export type ReconcilerParts = Omit<LookParts, 'observer'> &
   };
 
 /** How often a well cluster is looked at, and up to half as long: members fail without a word to the API server. */
-const LOOK_AGAIN_MS = 10_000;
+const RESYNC_MS = 10_000;
 
 /** What the steps of one pass share. */
-type Pass = {
+type ReconcileContext = {
   readonly name: ObjectName;
   readonly memory: ClusterMemory;
   readonly fence: Fence;
   readonly log: Log;
-  readonly report: Report;
+  readonly reporter: Reporter;
 };
 
 export class Reconciler {
   readonly #parts: ReconcilerParts;
-  readonly #lookParts: LookParts;
+  readonly #evaluationParts: EvaluationParts;
   readonly #cached: Source;
   readonly #fresh: Source;
   /** Lets clusters take a new image of the operator one by one: the look around and the latch are one step. */
@@ -67,74 +67,76 @@ export class Reconciler {
   constructor(parts: ReconcilerParts) {
     this.#parts = parts;
     const warnings = new Warnings(parts.api, parts.clock);
-    this.#lookParts = { ...parts, observer: { ...parts.observer, warningsOf: warnings.of } };
+    this.#evaluationParts = { ...parts, observer: { ...parts.observer, warningsOf: warnings.of } };
     this.#cached = cacheSource(parts.caches);
     this.#fresh = freshSource(parts.api, parts.caches);
   }
 
   /** @param key `NAMESPACE/NAME` */
-  async pass(key: string): Promise<Work> {
+  async reconcile(key: string): Promise<Work> {
     const { leadership, clock, memories } = this.#parts;
     if (!leadership.isLeader) return {};
     const fence = fenceOf(leadership, clock);
     const log = this.#parts.log.child({ cluster: key, pass: randomUUID().slice(0, 8) });
     const memory = memories.of(key);
     const [namespace = '', name = ''] = key.split('/');
-    const report = new Report(this.#parts, memory, fence, log);
+    const reporter = new Reporter(this.#parts, memory, fence, log);
     try {
-      const work = await this.#pass({ name: { namespace, name }, memory, fence, log, report });
-      memory.pacing.passed();
+      const work = await this.#reconcile({ name: { namespace, name }, memory, fence, log, reporter });
+      memory.requeueBackoff.completed();
       if (work === 'Gone') this.#parts.forget(key);
       return work === 'Gone' ? {} : work;
     } catch (error) {
       if (error instanceof SpecNotUnderstood) {
         log.write('error', 'spec_not_understood', { message: error.message });
-        this.#tellNotUnderstood({ namespace, name }, error, report);
+        this.#tellNotUnderstood({ namespace, name }, error, reporter);
         return { againAfterMs: SECRETS_CHECK_MS };
       }
       if (isKubeError(error, 'TooLate')) {
         log.write('warn', 'not_sent', { message: error.message });
         // The pass is made again. It was slow, but the lease may have been renewed meanwhile, and then nobody else
         // would look at this cluster.
-        return { againAfterMs: OLD_VIEW_MS };
+        return { againAfterMs: STALE_VIEW_MS };
       }
-      const oldViewMs = isOldView(error) ? memory.pacing.afterOldView() : null;
-      if (oldViewMs !== null) {
+      const staleViewMs = isStaleView(error) ? memory.requeueBackoff.afterStaleView() : null;
+      if (staleViewMs !== null) {
         log.write('info', 'view_was_old', { message: (error as Error).message });
-        return { againAfterMs: oldViewMs };
+        return { againAfterMs: staleViewMs };
       }
       log.write('error', 'pass_failed', { message: error instanceof Error ? error.message : String(error) });
       throw error;
     }
   }
 
-  async #pass(pass: Pass): Promise<Work | 'Gone'> {
-    const work = await takeCharge(pass.name, { ...this.#parts, ...pass });
+  async #reconcile(context: ReconcileContext): Promise<Work | 'Gone'> {
+    const work = await claimOwnership(context.name, { ...this.#parts, ...context });
     if (work !== null) return work;
-    const cached = await this.#look(pass, this.#cached);
+    const cached = await this.#evaluate(context, this.#cached);
     if (cached === null) return 'Gone';
-    if (!asksForWrite(cached, pass.report)) return this.#rest(pass, cached.decision);
-    const fresh = changesImage(cached) ? await this.#inImageTurn(pass) : await this.#lookAnew(pass, this.#fresh);
+    if (!asksForWrite(cached, context.reporter)) return this.#requeue(context, cached.decision);
+    const fresh = changesImage(cached)
+      ? await this.#inImageTurn(context)
+      : await this.#reevaluate(context, this.#fresh);
     // The cache will tell of it, and the pass after that knows.
-    return fresh === null ? {} : this.#write(pass, fresh);
+    return fresh === null ? {} : this.#write(context, fresh);
   }
 
-  #look({ name, memory }: Pass, source: Source): Promise<Look | null> {
-    return look(name, source, memory, this.#lookParts);
+  #evaluate({ name, memory }: ReconcileContext, source: Source): Promise<Evaluation | null> {
+    return evaluate(name, source, memory, this.#evaluationParts);
   }
 
   /** Null when the RaftCluster is gone, or another operator has taken charge of it. */
-  async #lookAnew(pass: Pass, source: Source): Promise<Look | null> {
-    const seen = await this.#look(pass, source);
-    const { soleOperator } = pass.memory;
+  async #reevaluate(context: ReconcileContext, source: Source): Promise<Evaluation | null> {
+    const seen = await this.#evaluate(context, source);
+    const { soleOperator } = context.memory;
     return seen !== null && soleOperator.isOurs(seen.view.status.operator, this.#parts.operatorName) ? seen : null;
   }
 
   /** Makes the writes of a pass: children, then the status, then the act that the status announces. */
-  async #write(pass: Pass, { upkeep, ...seen }: Look): Promise<Work> {
-    const { memory, report } = pass;
+  async #write(context: ReconcileContext, { upkeep, ...seen }: Evaluation): Promise<Work> {
+    const { memory, reporter } = context;
     const { act } = seen.decision;
-    let judged: Judged = seen;
+    let decidedView: DecidedView = seen;
     let { cluster } = seen.view;
     try {
       // Children are not written before a `Record`, because that decides what they are. One that cannot be written down
@@ -142,60 +144,63 @@ export class Reconciler {
       const comesFirst =
         act?.kind === 'AddFinalizer' || (act?.kind === 'Record' && memory.heldUpAct.problemOf(act) === null);
       if (!comesFirst) {
-        const tell = (note: ActEvent): void => report.tell(cluster, 'Write', note);
-        const change = await keepUp(cluster, upkeep, { ...this.#parts, ...pass, tell });
+        const tell = (note: ActEvent): void => reporter.tell(cluster, 'Write', note);
+        const change = await keepUp(cluster, upkeep, { ...this.#parts, ...context, tell });
         // A decision that waited for an object is made anew, on a view that has it.
-        if (change === 'Allowed') return { againAfterMs: OLD_VIEW_MS };
-        if (change === 'Refused') judged = judgeAnew(judged.view.observed, memory, this.#parts);
+        if (change === 'Allowed') return { againAfterMs: STALE_VIEW_MS };
+        if (change === 'Refused') decidedView = decideAgain(decidedView.view.observed, memory, this.#parts);
       }
-      cluster = await report.writeStatus(cluster, report.statusOf(judged));
+      cluster = await reporter.writeStatus(cluster, reporter.statusOf(decidedView));
     } catch (error) {
-      const saysNothing = isOldView(error) ? !memory.pacing.isViewAlwaysOld : isKubeError(error, 'TooLate');
+      const saysNothing = isStaleView(error) ? !memory.requeueBackoff.isViewAlwaysStale : isKubeError(error, 'TooLate');
       if (!saysNothing) {
         const problem = stableMessage(error);
-        report.tell(cluster, 'Write', writeFailedNote(problem));
-        await report.showProblem(judged, cluster, problem);
+        reporter.tell(cluster, 'Write', writeFailedNote(problem));
+        await reporter.showProblem(decidedView, cluster, problem);
       }
       throw error;
     }
-    if (judged.decision.act !== null) {
-      return actOnce(judged.decision.act, judged, cluster, { ...this.#parts, ...pass });
+    if (decidedView.decision.act !== null) {
+      return actOnce(decidedView.decision.act, decidedView, cluster, { ...this.#parts, ...context });
     }
-    memory.pacing.rested();
+    memory.requeueBackoff.idle();
     memory.heldUpAct.clear();
-    return this.#rest(pass, judged.decision);
+    return this.#requeue(context, decidedView.decision);
   }
 
-  async #inImageTurn(pass: Pass): Promise<Look | null> {
+  async #inImageTurn(context: ReconcileContext): Promise<Evaluation | null> {
     const { api, watchedNamespace } = this.#parts;
-    const { report } = pass;
+    const { reporter } = context;
     const turn = this.#imageTurn.then(async () => {
-      const seen = await this.#lookAnew(pass, { ...this.#fresh, clusters: () => clustersOf(api, watchedNamespace) });
+      const seen = await this.#reevaluate(context, {
+        ...this.#fresh,
+        clusters: () => clustersOf(api, watchedNamespace),
+      });
       if (seen === null || !changesImage(seen)) return seen;
       const { view, decision } = seen;
-      await report.writeStatus(view.cluster, report.statusOf(seen));
-      if (decision.act !== null) report.tell(view.cluster, decision.act.kind, doneNote(decision.act, decision.plan));
-      return this.#lookAnew(pass, this.#fresh);
+      await reporter.writeStatus(view.cluster, reporter.statusOf(seen));
+      if (decision.act !== null) reporter.tell(view.cluster, decision.act.kind, doneNote(decision.act, decision.plan));
+      return this.#reevaluate(context, this.#fresh);
     });
     this.#imageTurn = turn.catch(() => undefined);
     return turn;
   }
 
-  #rest({ memory }: Pass, { requeueAfterMs }: Decision): Work {
+  #requeue({ memory }: ReconcileContext, { requeueAfterMs }: Decision): Work {
     const { random, clock } = this.#parts;
-    const lookAgainMs = LOOK_AGAIN_MS * (1 + 0.5 * random());
-    const refusedMs = memory.refusals.dueInMs(clock.nowMs()) ?? lookAgainMs;
-    return { againAfterMs: Math.min(requeueAfterMs ?? lookAgainMs, refusedMs, lookAgainMs) };
+    const resyncMs = RESYNC_MS * (1 + 0.5 * random());
+    const refusedMs = memory.refusals.dueInMs(clock.nowMs()) ?? resyncMs;
+    return { againAfterMs: Math.min(requeueAfterMs ?? resyncMs, refusedMs, resyncMs) };
   }
 
   /**
    * Tells of a spec that is not understood. The status is left as it is: what it says of the spec before may still
    * hold, and nothing can be said of this one.
    */
-  #tellNotUnderstood({ namespace, name }: ObjectName, { message }: SpecNotUnderstood, report: Report): void {
+  #tellNotUnderstood({ namespace, name }: ObjectName, { message }: SpecNotUnderstood, reporter: Reporter): void {
     const object = this.#parts.caches.clusters.get(namespace, name);
     if (object === null) return;
-    report.tell({ metadata: { namespace, name, uid: object.metadata.uid } }, 'Observe', {
+    reporter.tell({ metadata: { namespace, name, uid: object.metadata.uid } }, 'Observe', {
       type: 'Warning',
       reason: 'SpecNotUnderstood',
       message: `This operator does nothing: ${message}. It may be older than the CustomResourceDefinition.`,
@@ -203,13 +208,13 @@ export class Reconciler {
   }
 }
 
-function asksForWrite({ view, decision, upkeep }: Look, report: Report): boolean {
+function asksForWrite({ view, decision, upkeep }: Evaluation, reporter: Reporter): boolean {
   if (decision.act !== null || upkeep.length > 0) return true;
-  return differs(view.status, report.statusOf({ view, decision }));
+  return differs(view.status, reporter.statusOf({ view, decision }));
 }
 
 /** Whether this cluster takes another image than the one that it runs. The first image of a cluster is no change. */
-function changesImage({ view, decision: { act } }: Judged): boolean {
+function changesImage({ view, decision: { act } }: DecidedView): boolean {
   return act?.kind === 'Record' && act.status.image !== undefined && view.status.image !== undefined;
 }
 

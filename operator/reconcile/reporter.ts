@@ -12,9 +12,9 @@ import type { Log } from '../logging.ts';
 import type { OperatorMetrics } from '../metrics.ts';
 import { clusterEventSubject } from '../observe/cluster-kind.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
-import type { Judged } from './evaluate.ts';
+import type { DecidedView } from './evaluate.ts';
 
-export type ReportParts = {
+export type ReporterParts = {
   readonly api: KubeApi;
   readonly metrics: Pick<OperatorMetrics, 'statusWrites'>;
   readonly events: EventRecorder;
@@ -24,13 +24,13 @@ export type ReportParts = {
 type EventSubject = Parameters<typeof clusterEventSubject>[0];
 
 /** The report of one pass. */
-export class Report {
-  readonly #parts: ReportParts;
+export class Reporter {
+  readonly #parts: ReporterParts;
   readonly #memory: Pick<ClusterMemory, 'heldUpAct' | 'goodSecrets'>;
   readonly #fence: Fence;
   readonly #log: Log;
 
-  constructor(parts: ReportParts, memory: Pick<ClusterMemory, 'heldUpAct' | 'goodSecrets'>, fence: Fence, log: Log) {
+  constructor(parts: ReporterParts, memory: Pick<ClusterMemory, 'heldUpAct' | 'goodSecrets'>, fence: Fence, log: Log) {
     this.#parts = parts;
     this.#memory = memory;
     this.#fence = fence;
@@ -38,7 +38,7 @@ export class Report {
   }
 
   /** The status of this pass. It holds what a `Record` writes down, and what keeps the next act from being made. */
-  statusOf({ view, decision: decided }: Judged): RaftClusterStatus {
+  statusOf({ view, decision: decided }: DecidedView): RaftClusterStatus {
     const { status } = view.cluster;
     const problem = decided.act === null ? null : this.#memory.heldUpAct.problemOf(decided.act);
     const decision = problem === null ? decided : { ...decided, plan: blockedPlan(decided.plan, problem) };
@@ -60,7 +60,7 @@ export class Report {
   }
 
   /** Writes a problem into the status, as something that blocks the plan. */
-  async showProblem({ view, decision }: Judged, cluster: RaftCluster, problem: string): Promise<void> {
+  async showProblem({ view, decision }: DecidedView, cluster: RaftCluster, problem: string): Promise<void> {
     const plan = blockedPlan(decision.plan, problem);
     // When the write has failed, the status does not show what was to be recorded.
     const status = this.#withCertificates(this.#parts.statusOf(view, { ...decision, plan }, cluster.status));

@@ -7,15 +7,15 @@ import type { Act } from '../decide/types.ts';
 const FIRST_MS = 250;
 const MOST_MS = 10_000;
 /** How soon a pass is made again whose view was old, when the cache has had time to hear of the change. */
-export const OLD_VIEW_MS = 200;
+export const STALE_VIEW_MS = 200;
 /** The most passes in a row that may end with an old view: a cache that is behind catches up within fewer. */
-const MOST_OLD_VIEWS = 10;
+const MAX_STALE_VIEWS = 10;
 
-export class Pacing {
+export class RequeueBackoff {
   /** The last act, and how often it was made in a row. */
   #last: { readonly act: string; readonly times: number } | null = null;
   /** Passes in a row that ended because their view was old. */
-  #oldViews = 0;
+  #staleViews = 0;
 
   /** How long to wait before the next pass, in milliseconds: 0 after an act that differs from the one before it. */
   afterAct(act: Act): number {
@@ -29,23 +29,23 @@ export class Pacing {
    * @returns how long to wait before the next pass, in milliseconds; null when so many passes in a row have met an old view
    * that something else must answer so, such as an admission webhook, and the pass has failed
    */
-  afterOldView(): number | null {
-    this.#oldViews += 1;
-    return this.#oldViews > MOST_OLD_VIEWS ? null : OLD_VIEW_MS;
+  afterStaleView(): number | null {
+    this.#staleViews += 1;
+    return this.#staleViews > MAX_STALE_VIEWS ? null : STALE_VIEW_MS;
   }
 
   /** Whether one more pass with an old view is a failure. */
-  get isViewAlwaysOld(): boolean {
-    return this.#oldViews >= MOST_OLD_VIEWS;
+  get isViewAlwaysStale(): boolean {
+    return this.#staleViews >= MAX_STALE_VIEWS;
   }
 
   /** Notes a pass that got to its end. */
-  passed(): void {
-    this.#oldViews = 0;
+  completed(): void {
+    this.#staleViews = 0;
   }
 
   /** Notes a pass in which everything was written, and there was nothing to do: the next act is no repetition. */
-  rested(): void {
+  idle(): void {
     this.#last = null;
   }
 }

@@ -15,9 +15,9 @@ import type { Log } from '../logging.ts';
 import type { OperatorMetrics } from '../metrics.ts';
 import type { ObserverParts } from '../observe/observe.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
-import type { Judged } from './evaluate.ts';
-import type { Report } from './reporter.ts';
-import { OLD_VIEW_MS } from './requeue-backoff.ts';
+import type { DecidedView } from './evaluate.ts';
+import type { Reporter } from './reporter.ts';
+import { STALE_VIEW_MS } from './requeue-backoff.ts';
 
 /** How soon an act is tried again that a member or a budget has refused for the moment. */
 const REFUSED_MS = 2000;
@@ -26,8 +26,8 @@ export type ActorParts = {
   readonly api: KubeApi;
   readonly metrics: Pick<OperatorMetrics, 'acts'>;
   readonly observer: Pick<ObserverParts, 'membersOf'>;
-  readonly memory: Pick<ClusterMemory, 'heldUpAct' | 'pacing'>;
-  readonly report: Report;
+  readonly memory: Pick<ClusterMemory, 'heldUpAct' | 'requeueBackoff'>;
+  readonly reporter: Reporter;
   readonly fence: Fence;
   readonly log: Log;
 };
@@ -38,16 +38,16 @@ export type ActorParts = {
  */
 export async function actOnce(
   act: Act,
-  judged: Judged,
+  decidedView: DecidedView,
   cluster: RaftCluster,
-  { api, metrics, observer, memory, report, fence, log }: ActorParts,
+  { api, metrics, observer, memory, reporter, fence, log }: ActorParts,
 ): Promise<Work> {
-  const { view, decision } = judged;
+  const { view, decision } = decidedView;
   const { plan } = decision;
   const holdUp = async (problem: string, note: ActEvent): Promise<void> => {
-    report.tell(cluster, act.kind, note);
+    reporter.tell(cluster, act.kind, note);
     memory.heldUpAct.note(act, problem);
-    await report.showProblem(judged, cluster, problem);
+    await reporter.showProblem(decidedView, cluster, problem);
   };
   if (act.kind === 'Record') {
     // The act's fields were written with the status, so only its event is left.
@@ -59,9 +59,9 @@ export async function actOnce(
       throw new Error(problem);
     }
     memory.heldUpAct.clear();
-    report.tell(cluster, act.kind, doneNote(act, plan));
+    reporter.tell(cluster, act.kind, doneNote(act, plan));
     metrics.acts.inc({ kind: act.kind, outcome: 'Done' });
-    return { againAfterMs: memory.pacing.afterAct(act) };
+    return { againAfterMs: memory.requeueBackoff.afterAct(act) };
   }
   log.write('info', 'act', { kind: act.kind, subject: plan.subject, reason: plan.reason });
   log.write('debug', 'act_in_full', { act });
@@ -80,14 +80,14 @@ export async function actOnce(
   metrics.acts.inc({ kind: act.kind, outcome: outcome.kind });
   memory.heldUpAct.clear();
   if (outcome.kind === 'Done') {
-    report.tell(cluster, act.kind, doneNote(act, plan));
-    return { againAfterMs: memory.pacing.afterAct(act) };
+    reporter.tell(cluster, act.kind, doneNote(act, plan));
+    return { againAfterMs: memory.requeueBackoff.afterAct(act) };
   }
   log.write('info', outcome.kind === 'Refused' ? 'act_refused' : 'act_superseded', {
     kind: act.kind,
     why: outcome.why,
   });
-  if (outcome.kind === 'Superseded') return { againAfterMs: memory.pacing.afterAct(act) + OLD_VIEW_MS };
+  if (outcome.kind === 'Superseded') return { againAfterMs: memory.requeueBackoff.afterAct(act) + STALE_VIEW_MS };
   const problem = stableMessage(outcome.why);
   await holdUp(problem, refusedNote(act, plan, problem));
   return { againAfterMs: REFUSED_MS };

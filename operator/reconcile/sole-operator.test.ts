@@ -10,7 +10,7 @@ function twoOperators() {
   const memories = { a: new SoleOperator(), b: new SoleOperator() };
   return {
     status,
-    pass: (self: 'a' | 'b'): Turn => {
+    reconcile: (self: 'a' | 'b'): Turn => {
       const turn = memories[self].turnOf(status.operator, self, clocks[self]);
       if (turn.write !== null) {
         status.operator = turn.write;
@@ -29,50 +29,50 @@ function twoOperators() {
 }
 
 test('the first operator names itself, and at rest nobody writes anything', () => {
-  const { status, pass, later } = twoOperators();
-  assert.equal(pass('a').kind, 'Ours');
+  const { status, reconcile, later } = twoOperators();
+  assert.equal(reconcile('a').kind, 'Ours');
   assert.deepEqual(status.operator, { name: 'a' });
   later(10 * ASKS_AGAIN_MS);
-  assert.deepEqual(pass('a'), { kind: 'Ours', write: null });
+  assert.deepEqual(reconcile('a'), { kind: 'Ours', write: null });
 });
 
 test('a second operator asks, is answered, and goes on asking for as long as it is there', () => {
-  const { status, pass, later } = twoOperators();
-  pass('a');
+  const { status, reconcile, later } = twoOperators();
+  reconcile('a');
   for (let times = 0; times < 10; times++) {
-    assert.equal(pass('b').kind, 'Theirs');
+    assert.equal(reconcile('b').kind, 'Theirs');
     assert.deepEqual(status.operator, { name: 'a', other: { name: 'b', answered: false } });
     later(ANSWERS_WITHIN_MS - 1);
-    assert.deepEqual(pass('b'), { kind: 'Theirs', inCharge: 'a', write: null, againAfterMs: 1 });
-    assert.equal(pass('a').kind, 'Ours');
+    assert.deepEqual(reconcile('b'), { kind: 'Theirs', inCharge: 'a', write: null, againAfterMs: 1 });
+    assert.equal(reconcile('a').kind, 'Ours');
     assert.deepEqual(status.operator, { name: 'a', other: { name: 'b', answered: true } });
-    assert.deepEqual(pass('b'), { kind: 'Theirs', inCharge: 'a', write: null, againAfterMs: ASKS_AGAIN_MS });
+    assert.deepEqual(reconcile('b'), { kind: 'Theirs', inCharge: 'a', write: null, againAfterMs: ASKS_AGAIN_MS });
     later(ASKS_AGAIN_MS);
   }
   later(10 * ASKS_AGAIN_MS);
-  pass('a');
+  reconcile('a');
   assert.deepEqual(status.operator, { name: 'a' }, 'the second one is gone');
 });
 
 test('an operator that does not answer is replaced, and one that comes back stands by', () => {
-  const { status, pass, later } = twoOperators();
-  pass('a');
-  pass('b');
+  const { status, reconcile, later } = twoOperators();
+  reconcile('a');
+  reconcile('b');
   later(ANSWERS_WITHIN_MS);
-  assert.equal(pass('b').kind, 'Ours');
+  assert.equal(reconcile('b').kind, 'Ours');
   assert.deepEqual(status.operator, { name: 'b' });
-  assert.equal(pass('a').kind, 'Theirs');
-  pass('b');
+  assert.equal(reconcile('a').kind, 'Theirs');
+  reconcile('b');
   assert.deepEqual(status.operator, { name: 'b', other: { name: 'a', answered: true } });
 });
 
 test('an operator that has just started does not count a silence that it has not heard itself', () => {
-  const { pass, later, restart } = twoOperators();
-  pass('a');
-  pass('b');
+  const { reconcile, later, restart } = twoOperators();
+  reconcile('a');
+  reconcile('b');
   later(10 * ANSWERS_WITHIN_MS);
   restart('b');
-  assert.deepEqual(pass('b'), { kind: 'Theirs', inCharge: 'a', write: null, againAfterMs: ANSWERS_WITHIN_MS });
+  assert.deepEqual(reconcile('b'), { kind: 'Theirs', inCharge: 'a', write: null, againAfterMs: ANSWERS_WITHIN_MS });
 });
 
 test('where the CustomResourceDefinition does not keep the name, the operator goes on without', () => {

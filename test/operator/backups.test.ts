@@ -48,7 +48,7 @@ class World {
     for (let still = 0; still < 2; ) {
       const before = JSON.stringify([...this.store.objects.values()]);
       for (const cache of this.#caches) cache.catchUp();
-      await this.#keeper.pass(KEY).catch(() => undefined);
+      await this.#keeper.reconcile(KEY).catch(() => undefined);
       if (this.#gate.isDead) this.#gate = this.#start(null);
       this.#runJobs();
       still = JSON.stringify([...this.store.objects.values()]) === before ? still + 1 : 0;

@@ -79,7 +79,7 @@ class World {
       ]);
     for (let still = 0; still < 2; ) {
       const before = state();
-      await this.#keeper.pass(KEY).catch(() => undefined);
+      await this.#keeper.reconcile(KEY).catch(() => undefined);
       if (this.#gate.isDead) this.#gate = this.#start(null);
       // Caches hear of a change only after the pass that comes next.
       still = state() === before ? still + 1 : 0;

@@ -17,7 +17,7 @@ export class Violation extends Error {
 }
 
 /** Makes one pass of the operator. @throws Violation */
-export function pass(world: World, decide: Decide, trace: string[]): Decision {
+export function reconcileOnce(world: World, decide: Decide, trace: string[]): Decision {
   const decision = decide(viewOf(observeWorld(world)));
   if (decision.act !== null)
     trace.push(`  operator: ${decision.act.kind} ${decision.plan.subject}: ${decision.plan.reason}`);
@@ -35,7 +35,7 @@ const MOST_ROUNDS = 400;
 export function untilQuiet(world: World, decide: Decide, trace: string[]): Decision {
   for (let round = 0; round < MOST_ROUNDS; round++) {
     const before = JSON.stringify(world);
-    const decision = world.isGone ? null : pass(world, decide, trace);
+    const decision = world.isGone ? null : reconcileOnce(world, decide, trace);
     for (
       let moves = progressMoves(world), step = 0;
       moves.length > 0 && step < 10;
@@ -88,7 +88,7 @@ export function walk(spec: RaftClusterSpec, random: () => number, decide: Decide
   for (let step = 0; step < WALK_STEPS && !world.isGone; step++) {
     const chance = random();
     const progress = progressMoves(world);
-    if (chance < 0.4) pass(world, decide, trace);
+    if (chance < 0.4) reconcileOnce(world, decide, trace);
     else if (chance < 0.93) {
       if (progress.length > 0) make(world, pick(progress), trace);
     } else if (chance < 0.97) {
@@ -135,7 +135,7 @@ export function explore(start: World, decide: Decide, faults: (world: World) => 
     const next: Node[] = [];
     for (const node of level) {
       const before = JSON.stringify(node.world);
-      const moves: Move[] = [{ name: 'operator', apply: (w) => void pass(w, decide, traceOf(node)) }];
+      const moves: Move[] = [{ name: 'operator', apply: (w) => void reconcileOnce(w, decide, traceOf(node)) }];
       if (!node.world.isGone) moves.push(...progressMoves(node.world));
       if (node.world.faultsLeft > 0) moves.push(...faults(node.world));
       for (const { name, apply } of moves) {

@@ -8,7 +8,7 @@ export class EventAudit {
   #eventsBefore = 0;
   #written: string[] = [];
 
-  beginPass(): void {
+  beginReconcile(): void {
     this.#eventsBefore = this.events;
     this.#written = [];
   }
@@ -24,7 +24,7 @@ export class EventAudit {
   }
 
   /** An act of several calls that was broken off is made again as a whole, and has its event then. */
-  passWasBrokenOff(): void {
+  wasReconcileInterrupted(): void {
     this.#written = [];
   }
 

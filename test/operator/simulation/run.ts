@@ -227,13 +227,13 @@ class Run {
       for (const [kind, untilMs] of this.#refused) if (this.#nowMs >= untilMs) this.#refused.delete(kind);
       const chance = this.#random();
       if (chance < 0.35) this.#world();
-      else if (chance < 0.85) await this.#pass();
+      else if (chance < 0.85) await this.#reconcile();
       else if (chance < 0.9) this.#exchangeProcess();
       else if (chance < 0.94 && faults > 0) {
         faults -= 1;
         this.#fault();
       } else if (chance > 0.96) this.#edit();
-      if (this.#second !== null && this.#random() < 0.3) await this.#passOfSecond(this.#second);
+      if (this.#second !== null && this.#random() < 0.3) await this.#reconcileSecond(this.#second);
       this.#hearSomething();
       this.#check();
     }
@@ -258,7 +258,7 @@ class Run {
       if (step === MOST_CALM_STEPS) throw new Error('the deletion does not end');
       this.#nowMs += 2_000;
       if (this.#random() < 0.5) this.#world();
-      else await this.#pass();
+      else await this.#reconcile();
       this.#hearSomething();
       this.#check();
     }
@@ -314,7 +314,7 @@ class Run {
     for (let times = 0; times < SAME_APPLIES; times++) {
       this.#nowMs += 20_000;
       this.#editSpec(copy(this.#cluster.spec()));
-      await this.#pass();
+      await this.#reconcile();
     }
     const after = [gate.writes, audit.events];
     if (String(after) !== String(before)) throw new Error(`writes and events at rest: ${before} became ${after}`);
@@ -331,7 +331,7 @@ class Run {
       this.#nowMs += 30_000;
       this.#world();
       for (const cache of this.#leader().caches) cache.catchUp();
-      await this.#pass();
+      await this.#reconcile();
       this.#check();
     }
     this.#nodes.mendAll();
@@ -374,7 +374,7 @@ class Run {
       seen = told;
       const { writes } = gate;
       const { events } = audit;
-      await this.#pass();
+      await this.#reconcile();
       this.#check();
       const isStill = gate.writes === writes && JSON.stringify([...this.#store.objects.values()]) === before;
       still = isStill ? still + 1 : 0;
@@ -417,15 +417,15 @@ class Run {
     this.#members.catchUp();
   }
 
-  async #pass(): Promise<void> {
+  async #reconcile(): Promise<void> {
     const process = this.#leader();
     process.leadership.validUntilMs = this.#nowMs + LEASE_MS;
     const before = process.gate.writes;
     const inCharge = this.#inCharge();
-    process.audit.beginPass();
+    process.audit.beginReconcile();
     // A pass that fails is tried again.
     this.#dueMs = this.#nowMs;
-    const passing = process.reconciler.pass(KEY).then(
+    const passing = process.reconciler.reconcile(KEY).then(
       ({ againAfterMs }) => {
         this.#dueMs = this.#nowMs + (againAfterMs ?? Number.POSITIVE_INFINITY);
         this.#silent.push(...process.audit.silentWrites());
@@ -445,14 +445,14 @@ class Run {
     }
   }
 
-  async #passOfSecond(process: Process): Promise<void> {
+  async #reconcileSecond(process: Process): Promise<void> {
     process.leadership.validUntilMs = this.#nowMs + LEASE_MS;
     for (const cache of process.caches) if (this.#random() < 0.4) cache.catchUp();
     const inCharge = this.#inCharge();
-    process.audit.beginPass();
+    process.audit.beginReconcile();
     this.#trace.push('the second operator passes');
     await process.reconciler
-      .pass(KEY)
+      .reconcile(KEY)
       .catch((error: unknown) => this.#trace.push(`pass failed: ${error instanceof Error ? error.message : error}`));
     this.#mustStandBy(process, inCharge);
   }
@@ -608,7 +608,7 @@ class Run {
     const log: Log = {
       write: (_, event, fields) => {
         this.#trace.push(`  ${event} ${JSON.stringify(fields ?? {})}`);
-        if (['not_sent', 'view_was_old', 'act_superseded'].includes(event)) audit.passWasBrokenOff();
+        if (['not_sent', 'view_was_old', 'act_superseded'].includes(event)) audit.wasReconcileInterrupted();
       },
       child: () => log,
       flush: () => undefined,
