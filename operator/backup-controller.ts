@@ -12,7 +12,7 @@ import type { BackupStatus, RaftCluster, RaftClusterStatus } from './api/types.t
 import { type BackupStep, type BackupTelling, decideBackups, decideOrphans } from './backups/decide-backups.ts';
 import { isOver } from './backups/run-status.ts';
 import type { BackupCaches } from './caches.ts';
-import type { ActEvent } from './decide/types.ts';
+import type { ActionEvent } from './decide/types.ts';
 import { controllerOf } from './kube/controller-of.ts';
 import { isKubeError, isStaleView } from './kube/errors.ts';
 import { type Deployment, jobKind, type Pod, podKind, serviceAccountKind } from './kube/kinds.ts';
@@ -230,7 +230,7 @@ export class BackupKeeper {
     await this.#parts.api.patch(raftBackupKind, { namespace, name }, { status }, options);
   }
 
-  #record(cluster: RaftCluster, event: ActEvent): void {
+  #record(cluster: RaftCluster, event: ActionEvent): void {
     this.#parts.events.record(clusterEventSubject(cluster.metadata), { ...event, action: 'Backup' });
   }
 }

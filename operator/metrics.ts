@@ -10,7 +10,7 @@ export type OperatorMetrics = {
   readonly queueRunning: Gauge;
   readonly queueOldestSeconds: Gauge;
   readonly queueWaitSeconds: Histogram;
-  readonly acts: Counter<'kind' | 'outcome'>;
+  readonly actions: Counter<'kind' | 'outcome'>;
   readonly childWrites: Counter<'verb' | 'kind'>;
   readonly statusWrites: Counter;
   readonly clusters: Gauge<'state'>;
@@ -61,7 +61,7 @@ export function createOperatorMetrics(): OperatorMetrics {
       ...named('queue_wait_seconds', 'How long a RaftCluster waited for a worker.'),
       buckets: reconcileBuckets,
     }),
-    acts: new Counter({
+    actions: new Counter({
       ...named('acts_total', 'Acts on members, pods and volumes, by kind and outcome.'),
       labelNames: ['kind', 'outcome'],
     }),

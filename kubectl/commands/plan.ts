@@ -105,7 +105,7 @@ async function changeOf(kubernetes: Kubernetes, name: string | undefined, option
 
 function show(name: string, result: Forecast, operator: OperatorPresence, { output }: Options): void {
   if (output === 'json')
-    return printJson({ ...result, operatorActs: operator.kind === 'Unknown' ? null : operator.kind === 'Acts' });
+    return printJson({ ...result, operatorActions: operator.kind === 'Unknown' ? null : operator.kind === 'Acts' });
   const lines = forecastLines(name, result);
   if (operator.kind !== 'Absent') return printLines(lines);
   printLines([`No operator runs: ${operator.why}. Once one does, it would go on like this:`, ...lines]);

@@ -26,7 +26,7 @@ test('one fault after the other, each with its own gap, and the Job is deleted',
   const endured: Endured[] = [];
   const { model, drilling } = begin({ endAt: 5 }, undefined, (one) => endured.push(one));
   assert.equal((await drilling).verdict, 'PASSED');
-  assert.deepEqual(model.acts, ['transfer', 'evict db-2', 'delete db-0', 'patch restartedAt', 'transfer']);
+  assert.deepEqual(model.actions, ['transfer', 'evict db-2', 'delete db-0', 'patch restartedAt', 'transfer']);
   assert.deepEqual(
     endured.map(({ longest_gap }) => longest_gap?.gap_ms),
     [100, 200, 300, 400],
@@ -37,7 +37,7 @@ test('one fault after the other, each with its own gap, and the Job is deleted',
 test('no fault comes once the writers have found something', async () => {
   const { model, drilling } = begin({ endAt: 2, why: 'a write is lost' });
   assert.equal((await drilling).why, 'a write is lost');
-  assert.deepEqual(model.acts, ['transfer', 'evict db-2']);
+  assert.deepEqual(model.actions, ['transfer', 'evict db-2']);
   assert.equal(model.jobs, 0);
 });
 
@@ -45,20 +45,20 @@ test('whoever interrupts it gets the report of what was done until then, and lea
   const interrupted = new AbortController();
   const { model, drilling } = begin({ endAt: 9 }, interrupted.signal, () => interrupted.abort());
   assert.equal((await drilling).verdict, 'PASSED');
-  assert.deepEqual(model.acts, ['transfer']);
+  assert.deepEqual(model.actions, ['transfer']);
   assert.equal(model.jobs, 0);
 });
 
 test('interrupted before the writers have begun, it has nothing to report', async () => {
   const { model, drilling } = begin({ endAt: 9 }, AbortSignal.abort());
   await assert.rejects(drilling, { name: 'AbortError' });
-  assert.deepEqual([model.acts, model.jobs], [[], 0]);
+  assert.deepEqual([model.actions, model.jobs], [[], 0]);
 });
 
 test('an API server that is away while a fault is inflicted is asked again, and no fault is done twice', async () => {
   const { model, drilling } = begin({ endAt: 3, evictionFailures: ['Unreachable', 'Timeout'] });
   assert.equal((await drilling).verdict, 'PASSED');
-  assert.deepEqual(model.acts, ['transfer', 'evict db-2', 'delete db-0']);
+  assert.deepEqual(model.actions, ['transfer', 'evict db-2', 'delete db-0']);
 });
 
 test('writers that are killed have no report, and that is told', async () => {
@@ -73,7 +73,7 @@ test('writers that are killed have no report, and that is told', async () => {
 test('nothing is broken where the newest backup cannot be restored', async () => {
   const { model, drilling } = begin({ endAt: 9, restoreFailure: 'quorate: there are no backups in /data' });
   await assert.rejects(drilling, /^UserError: the newest backup cannot be restored: there are no backups in \/data$/);
-  assert.deepEqual([model.acts, model.jobs], [[], 0]);
+  assert.deepEqual([model.actions, model.jobs], [[], 0]);
 });
 
 test('a fault that does not heal ends it, and the pod is named', async () => {
@@ -97,5 +97,5 @@ test('a fault that does not heal ends it, and the pod is named', async () => {
   });
   await assert.rejects(breaking, /evict a follower: given up after .* since db-2 is not back/);
   clearInterval(writing);
-  assert.deepEqual(model.acts, ['transfer', 'evict db-2']);
+  assert.deepEqual(model.actions, ['transfer', 'evict db-2']);
 });

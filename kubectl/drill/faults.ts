@@ -80,9 +80,9 @@ export const faults: readonly Fault[] = [
  * Tries until something comes of it. What is refused may be possible a moment later, since the disruption budget is counted anew after
  * a fault, and an API server may be away for as long.
  */
-async function insist<T>({ signal, lookEveryMs }: Target, act: () => Promise<T | false>): Promise<T> {
+async function insist<T>({ signal, lookEveryMs }: Target, action: () => Promise<T | false>): Promise<T> {
   for (;;) {
-    const outcome = await act().catch(ifPassing);
+    const outcome = await action().catch(ifPassing);
     if (outcome !== undefined && outcome !== false) return outcome;
     await sleep(lookEveryMs, undefined, { signal });
   }

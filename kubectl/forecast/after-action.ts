@@ -1,17 +1,17 @@
 /** Shows what an act leads to when it succeeds, as the next pass of the operator would see it. Pure. */
 import type { ApiStatus } from '../../client/types.ts';
 import { finalizer, type RaftClusterStatus } from '../../operator/api/types.ts';
-import { consequenceOf } from '../../operator/decide/action-effect.ts';
-import type { Act } from '../../operator/decide/types.ts';
+import { effectOf } from '../../operator/decide/action-effect.ts';
+import type { Action } from '../../operator/decide/types.ts';
 import type { Observed, Slot } from '../../operator/observe/types.ts';
 
 /** The observation after an act; null where nobody can tell what comes of it. */
-export function afterAct(now: Observed, act: Act): Observed | null {
+export function afterAction(now: Observed, action: Action): Observed | null {
   const { cluster, configuration } = now;
-  const consequence = consequenceOf(act, cluster.metadata);
-  switch (consequence.kind) {
+  const effect = effectOf(action, cluster.metadata);
+  switch (effect.kind) {
     case 'StatusWritten': {
-      const merged = Object.entries({ ...cluster.status, ...consequence.fields });
+      const merged = Object.entries({ ...cluster.status, ...effect.fields });
       const status = Object.fromEntries(merged.filter(([, value]) => value !== undefined)) as RaftClusterStatus;
       return { ...now, cluster: { ...cluster, status } };
     }
@@ -20,24 +20,24 @@ export function afterAct(now: Observed, act: Act): Observed | null {
       return { ...now, cluster: { ...cluster, metadata: { ...cluster.metadata, finalizers } } };
     }
     case 'Formed': {
-      const { record, members } = consequence;
+      const { record, members } = effect;
       return { ...now, configuration: { cluster_id: record.cluster_id, config_index: 1, members: [...members] } };
     }
     case 'MembersChanged': {
       if (configuration === null) return null;
       const { members, config_index } = configuration;
-      const after = consequence.after(members, Math.max(...members.map(({ id }) => id)) + 1);
+      const after = effect.after(members, Math.max(...members.map(({ id }) => id)) + 1);
       return { ...now, configuration: { ...configuration, config_index: config_index + 1, members: [...after] } };
     }
     // `settle` has the member take part as soon as its volume is marked with its id.
     case 'Joined':
       return now;
     case 'LeaderChanged':
-      return ledBy(now, consequence.to);
+      return ledBy(now, effect.to);
     case 'AuthenticationSet':
-      return withSlots(now, (slot) => saying(slot, { auth_enabled: consequence.isEnabled }));
+      return withSlots(now, (slot) => saying(slot, { auth_enabled: effect.isEnabled }));
     case 'VolumesChanged': {
-      const { names, fields } = consequence;
+      const { names, fields } = effect;
       return withSlots(now, (slot) =>
         slot.volume !== null && names.includes(slot.volume.name)
           ? { ...withRoom(slot, fields.capacityBytes), volume: { ...slot.volume, ...fields } }
@@ -45,15 +45,15 @@ export function afterAct(now: Observed, act: Act): Observed | null {
       );
     }
     case 'SetScaled': {
-      const { set, replicas, start } = consequence;
+      const { set, replicas, start } = effect;
       const live = now.sets[set];
       return live === null ? null : { ...now, sets: { ...now.sets, [set]: { ...live, replicas, start } } };
     }
     case 'PodStopped':
-      return withSlots(now, (slot) => (slot.name === consequence.name ? { ...slot, pod: null, report: null } : slot));
+      return withSlots(now, (slot) => (slot.name === effect.name ? { ...slot, pod: null, report: null } : slot));
     case 'LeftServices':
       return withSlots(now, (slot) =>
-        slot.name !== consequence.name || slot.pod === null ? slot : { ...slot, pod: { ...slot.pod, isReady: false } },
+        slot.name !== effect.name || slot.pod === null ? slot : { ...slot, pod: { ...slot.pod, isReady: false } },
       );
     case 'ClusterGone':
     case 'QuorumRecovered':

@@ -1,6 +1,6 @@
 /** Writes a forecast as lines: numbered steps, then how it ends. */
-import type { Act } from '../../operator/decide/types.ts';
-import { describeAct } from './describe-action.ts';
+import type { Action } from '../../operator/decide/types.ts';
+import { describeAction } from './describe-action.ts';
 import type { Forecast, Step } from './forecast.ts';
 
 export function forecastLines(cluster: string, { steps, end, plan }: Forecast): string[] {
@@ -24,9 +24,9 @@ export function forecastLines(cluster: string, { steps, end, plan }: Forecast): 
  * Acts that are shown without a reason: a record in the status says its own, and what is done with every newcomer needs
  * none.
  */
-const plain: ReadonlySet<Act['kind']> = new Set(['Record', 'MarkVolume', 'Join']);
+const plain: ReadonlySet<Action['kind']> = new Set(['Record', 'MarkVolume', 'Join']);
 
-function stepText({ act, reason }: Step, cluster: string): string {
-  const text = describeAct(act, cluster);
-  return plain.has(act.kind) ? text : `${text}: ${reason}`;
+function stepText({ action, reason }: Step, cluster: string): string {
+  const text = describeAction(action, cluster);
+  return plain.has(action.kind) ? text : `${text}: ${reason}`;
 }

@@ -26,7 +26,7 @@ const hashes = ({ status, spec }: Observed['cluster']): Observed['templateHashes
 };
 
 function told({ steps, end }: Forecast): string[] {
-  return [...steps.map(({ act, subject }) => `${act.kind} ${subject}`), end];
+  return [...steps.map(({ action, subject }) => `${action.kind} ${subject}`), end];
 }
 
 function of(spec: RaftClusterSpecInput, status: RaftClusterStatus = {}, change: Partial<Observed> = {}): Forecast {
@@ -61,8 +61,8 @@ test('from three to five: each newcomer learns before it votes, one after the ot
   assert.deepEqual(steps.slice(0, 2), ['Record db', 'ScaleSet db']);
   assert.equal(steps.at(-1), 'Done');
   for (const ordinal of [3, 4]) {
-    const acts = steps.filter((step) => newcomer(ordinal).includes(step));
-    assert.deepEqual([...new Set(acts)].sort(), newcomer(ordinal).sort());
+    const actions = steps.filter((step) => newcomer(ordinal).includes(step));
+    assert.deepEqual([...new Set(actions)].sort(), newcomer(ordinal).sort());
   }
   assert.ok(steps.indexOf('Promote db-3') < steps.indexOf('AddLearner db-4'));
 });

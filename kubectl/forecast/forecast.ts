@@ -7,12 +7,12 @@
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { viewOf } from '../../operator/decide/cluster-view.ts';
 import { decide } from '../../operator/decide/decide.ts';
-import type { Act, Plan } from '../../operator/decide/types.ts';
+import type { Action, Plan } from '../../operator/decide/types.ts';
 import type { Observed } from '../../operator/observe/types.ts';
-import { afterAct } from './after-action.ts';
+import { afterAction } from './after-action.ts';
 import { settle } from './settle.ts';
 
-export type Step = { readonly act: Act; readonly subject: string; readonly reason: string };
+export type Step = { readonly action: Action; readonly subject: string; readonly reason: string };
 
 export type Forecast = {
   readonly steps: readonly Step[];
@@ -34,17 +34,17 @@ export function forecast(observed: Observed, templateHashes: TemplateHashes): Fo
   let now = observed;
   for (;;) {
     const decision = decide(viewOf(now));
-    const { act, plan } = decision;
+    const { action, plan } = decision;
     const next = settle(now, decision);
-    if (act === null) {
+    if (action === null) {
       // Without an act time goes on: child objects are written, pods start and members catch up. The next act may wait
       // for that.
       if (next === now) return { steps, end: plan.action === 'Steady' ? 'Done' : 'Waits', plan };
       now = next;
       continue;
     }
-    steps.push({ act, subject: plan.subject, reason: plan.reason });
-    const after = steps.length < MOST_STEPS ? afterAct(next, act) : null;
+    steps.push({ action, subject: plan.subject, reason: plan.reason });
+    const after = steps.length < MOST_STEPS ? afterAction(next, action) : null;
     if (after === null) return { steps, end: 'Open', plan };
     now = { ...after, templateHashes: templateHashes(after.cluster) };
   }

@@ -19,7 +19,7 @@ const RESTORED = 'restored';
 
 /** The observation after all that; the same object when nothing changes by itself. */
 export function settle(before: Observed, decision: Decision): Observed {
-  const applied = decision.shape.mayApply && decision.act?.kind !== 'Record' ? apply(before, decision) : before;
+  const applied = decision.shape.mayApply && decision.action?.kind !== 'Record' ? apply(before, decision) : before;
   const slots = setNames.flatMap((set) => slotsOf(applied, set));
   const withPods = { ...applied, slots, configuration: applied.configuration ?? wokenConfiguration(applied, slots) };
   const told = { ...withPods, slots: slots.map((slot) => ({ ...slot, report: reportOf(withPods, slot) })) };

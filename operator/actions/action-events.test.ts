@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Act } from '../decide/types.ts';
-import { doneNote, failedNote, refusedNote } from './action-events.ts';
+import type { Action } from '../decide/types.ts';
+import { doneEvent, failedEvent, refusedEvent } from './action-events.ts';
 
 const object = { name: 'db-1', uid: 'u', resourceVersion: '7' };
 const founding = { cluster_id: 'aa', founders: [] };
 const event = { type: 'Warning', reason: 'QuorumLost', message: 'The quorum is lost: db-1 and db-2 are away' } as const;
 
-const acts: { readonly [Kind in Act['kind']]: Extract<Act, { kind: Kind }> } = {
+const actions: { readonly [Kind in Action['kind']]: Extract<Action, { kind: Kind }> } = {
   Record: { kind: 'Record', status: {}, event },
   Bootstrap: { kind: 'Bootstrap', record: founding, slots: ['db-0', 'db-1'] },
   AddLearner: { kind: 'AddLearner', slot: 'db-1', peerAddress: 'db-1:2380', incarnation: 'i', expectedConfigIndex: 1 },
@@ -48,29 +48,32 @@ const acts: { readonly [Kind in Act['kind']]: Extract<Act, { kind: Kind }> } = {
 const plan = (reason: string) => ({ subject: 'db-1, db-2', reason });
 
 test('every act is told in a sentence, under a reason of one word, also when it fails or is refused', () => {
-  for (const act of Object.values(acts)) {
-    const done = doneNote(act, plan('its template is outdated'));
-    assert.match(done.message, /^[A-Z][^.]*[^.:]\.$/, act.kind);
-    assert.match(done.reason, /^([A-Z][a-z]+)+$/, act.kind);
-    const failed = failedNote(act, plan('why'), 'the API server says no.');
-    assert.match(failed.message, /^Could not [a-z][^.]*: the API server says no\. It is tried again\.$/, act.kind);
+  for (const action of Object.values(actions)) {
+    const done = doneEvent(action, plan('its template is outdated'));
+    assert.match(done.message, /^[A-Z][^.]*[^.:]\.$/, action.kind);
+    assert.match(done.reason, /^([A-Z][a-z]+)+$/, action.kind);
+    const failed = failedEvent(action, plan('why'), 'the API server says no.');
+    assert.match(failed.message, /^Could not [a-z][^.]*: the API server says no\. It is tried again\.$/, action.kind);
     assert.equal(failed.type, 'Warning');
-    const refused = refusedNote(act, plan('why'), 'the budget db needs 2');
-    assert.match(refused.message, /^Could not yet [a-z][^.]*: the budget db needs 2\.$/, act.kind);
+    const refused = refusedEvent(action, plan('why'), 'the budget db needs 2');
+    assert.match(refused.message, /^Could not yet [a-z][^.]*: the budget db needs 2\.$/, action.kind);
     assert.equal(refused.type, 'Normal');
   }
 });
 
 test('a pod that goes, a member that leaves and a size that changes say why', () => {
-  const said = (act: Act, why: string): string => doneNote(act, plan(why)).message;
-  assert.equal(said(acts.EvictPod, 'its template is outdated'), 'Evicted the pod db-1: its template is outdated.');
+  const said = (action: Action, why: string): string => doneEvent(action, plan(why)).message;
+  assert.equal(said(actions.EvictPod, 'its template is outdated'), 'Evicted the pod db-1: its template is outdated.');
   assert.equal(
-    said(acts.RemoveMember, 'it is scaled away'),
+    said(actions.RemoveMember, 'it is scaled away'),
     'Removed db-1, member 4, from the cluster: it is scaled away.',
   );
-  assert.equal(said(acts.SetVoters, 'both learners are in sync'), 'Made db-1, db-2 voters in one change, of 3 in all.');
   assert.equal(
-    said(acts.DeletePod, 'its node n1 is out of service'),
+    said(actions.SetVoters, 'both learners are in sync'),
+    'Made db-1, db-2 voters in one change, of 3 in all.',
+  );
+  assert.equal(
+    said(actions.DeletePod, 'its node n1 is out of service'),
     'Deleted the pod db-1: its node n1 is out of service.',
   );
 });

@@ -3,7 +3,7 @@ import type { KubeApi } from '../kube/types.ts';
 import type { Members } from '../members/types.ts';
 import type { Fence } from './fence.ts';
 
-export type Hands = { readonly api: KubeApi; readonly members: Members; readonly fence: Fence };
+export type ActionContext = { readonly api: KubeApi; readonly members: Members; readonly fence: Fence };
 
 export type Outcome =
   | { readonly kind: 'Done' }

@@ -3,11 +3,11 @@ import { test } from 'node:test';
 import { QuorateError } from '../../client/errors.ts';
 import type { ApiBootstrap } from '../../client/types.ts';
 import { annotations } from '../api/names.ts';
-import type { Act } from '../decide/types.ts';
+import type { Action } from '../decide/types.ts';
 import { isKubeError, KubeError } from '../kube/errors.ts';
 import { podOf } from '../status/testing/healthy.ts';
 import { fenceOf } from './fence.ts';
-import { type HandsAct, perform } from './perform.ts';
+import { type ExternalAction, perform } from './perform.ts';
 import { MemoryApi } from './testing/memory-api.ts';
 import { clusterId, observedCluster, recordingMembers } from './testing/observed.ts';
 
@@ -23,7 +23,7 @@ function setUp(
   const calls: unknown[][] = [];
   const members = recordingMembers(calls, answers);
   const fence = fenceOf({ isLeader: true, validUntilMs }, { nowMs: () => 500 });
-  const run = (act: HandsAct) => perform(act, observed, { api, members, fence });
+  const run = (action: ExternalAction) => perform(action, observed, { api, members, fence });
   return { api, calls, run };
 }
 
@@ -39,7 +39,7 @@ function claim(change: { uid?: string; resourceVersion?: string; incarnation?: s
   };
 }
 
-const deletion: Extract<Act, { kind: 'DeleteVolume' }> = {
+const deletion: Extract<Action, { kind: 'DeleteVolume' }> = {
   kind: 'DeleteVolume',
   volume,
   incarnation: 'gone',
@@ -77,7 +77,7 @@ test('an eviction that a budget refuses says so', async () => {
   assert.deepEqual(await run({ kind: 'EvictPod', pod }), { kind: 'Refused', why: 'the budget db needs 2' });
 });
 
-for (const [what, act] of [
+for (const [what, action] of [
   ['are stopped', { kind: 'ScaleSet', set: 'Voters', replicas: 0, start: 0, resourceVersion: '4' }],
   ['go with their RaftCluster', { kind: 'RemoveFinalizer', toShield: [], podsStay: false }],
   ['go with their namespace', { kind: 'LetStop', slots: ['db-0', 'db-1', 'db-2'] }],
@@ -95,13 +95,13 @@ for (const [what, act] of [
     );
     api.put('StatefulSet', { metadata: { name: 'db', uid: 'set-uid', resourceVersion: '4' } });
     api.put('RaftCluster', { metadata: { name: 'db', uid: 'cluster-uid', resourceVersion: '7' } });
-    assert.deepEqual(await run(act), { kind: 'Done' });
+    assert.deepEqual(await run(action), { kind: 'Done' });
     assert.deepEqual(calls, [
       ['stopTogether', 'db-0'],
       ['stopTogether', 'db-1'],
       ['stopTogether', 'db-2'],
     ]);
-    assert.equal(api.writes.length, act.kind === 'LetStop' ? 0 : 1);
+    assert.equal(api.writes.length, action.kind === 'LetStop' ? 0 : 1);
   });
 }
 
@@ -125,7 +125,7 @@ test('membership changes carry the index that they were decided on, and ask the 
 });
 
 test('a configuration that has moved on supersedes the act, one that is busy refuses it, a lost answer fails', async () => {
-  const promote: HandsAct = { kind: 'Promote', memberId: 3, name: 'db-2', expectedConfigIndex: 9 };
+  const promote: ExternalAction = { kind: 'Promote', memberId: 3, name: 'db-2', expectedConfigIndex: 9 };
   const failing = (code: 'config_index_mismatch' | 'configuration_pending' | 'timeout') =>
     setUp({
       promote: () => {
@@ -173,13 +173,13 @@ for (const [what, present, answer] of unsafe) {
 
 test('Argo CD is told to leave a volume alone, as soon as it is marked and when somebody has taken that away', async () => {
   const incarnation = { incarnation: 'i', clusterId: null, memberId: null, restoredFrom: null };
-  for (const act of [
+  for (const action of [
     { kind: 'MarkVolume', volume, ...incarnation },
     { kind: 'ShieldVolumes', volumes: [volume] },
   ] as const) {
     const { api, run } = setUp();
     api.put('PersistentVolumeClaim', claim());
-    assert.deepEqual(await run(act), { kind: 'Done' });
+    assert.deepEqual(await run(action), { kind: 'Done' });
     const { metadata } = api.writes[0]!.body as { metadata: { annotations: Record<string, string> } };
     assert.equal(metadata.annotations['argocd.argoproj.io/sync-options'], 'Prune=false,Delete=false');
   }

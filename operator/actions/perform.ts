@@ -7,12 +7,12 @@ import { QuorateError } from '../../client/errors.ts';
 import type { ApiBootstrap } from '../../client/types.ts';
 import { setName } from '../api/names.ts';
 import { finalizer, foregroundFinalizer } from '../api/types.ts';
-import type { Act, PodRef } from '../decide/types.ts';
+import type { Action, PodRef } from '../decide/types.ts';
 import { isStaleView } from '../kube/errors.ts';
 import { podKind, statefulSetKind } from '../kube/kinds.ts';
 import { raftClusterKind } from '../observe/cluster-kind.ts';
 import type { Observed } from '../observe/types.ts';
-import type { Hands, Outcome } from './context.ts';
+import type { ActionContext, Outcome } from './context.ts';
 import { membersToAsk } from './reachable-members.ts';
 import {
   deleteVolume,
@@ -25,12 +25,12 @@ import {
 } from './volumes.ts';
 
 /** All acts but `Record`, which the pass itself writes, with the rest of the status. */
-export type HandsAct = Exclude<Act, { kind: 'Record' }>;
+export type ExternalAction = Exclude<Action, { kind: 'Record' }>;
 
 /** @throws KubeError, QuorateError when the act did not work, or nobody knows whether it did */
-export async function perform(act: HandsAct, observed: Observed, hands: Hands): Promise<Outcome> {
+export async function perform(action: ExternalAction, observed: Observed, context: ActionContext): Promise<Outcome> {
   try {
-    return (await attempt(act, observed, hands)) ?? { kind: 'Done' };
+    return (await attempt(action, observed, context)) ?? { kind: 'Done' };
   } catch (error) {
     if (isStaleView(error)) return { kind: 'Superseded', why: error.message };
     if (error instanceof QuorateError && superseded.has(error.code)) return { kind: 'Superseded', why: error.message };
@@ -50,66 +50,74 @@ const refused: ReadonlySet<string> = new Set([
   'no_leader',
 ]);
 
-async function attempt(act: HandsAct, observed: Observed, hands: Hands): Promise<Outcome | undefined> {
-  const { api, members, fence } = hands;
+async function attempt(
+  action: ExternalAction,
+  observed: Observed,
+  context: ActionContext,
+): Promise<Outcome | undefined> {
+  const { api, members, fence } = context;
   const { namespace, name } = observed.cluster.metadata;
-  switch (act.kind) {
+  switch (action.kind) {
     case 'Bootstrap':
-      return bootstrap(act, hands);
+      return bootstrap(action, context);
     case 'AddLearner':
       fence.check('add a member');
       await members.addMember(membersToAsk(observed), {
-        name: act.slot,
-        peer_address: act.peerAddress,
-        incarnation: act.incarnation,
-        expected_config_index: act.expectedConfigIndex,
+        name: action.slot,
+        peer_address: action.peerAddress,
+        incarnation: action.incarnation,
+        expected_config_index: action.expectedConfigIndex,
       });
       return;
     case 'Join':
       fence.check('tell a member to join');
-      await members.join(act.slot, act.record);
+      await members.join(action.slot, action.record);
       return;
     case 'Promote':
       fence.check('promote a member');
-      await members.promote(membersToAsk(observed), act.memberId, { expected_config_index: act.expectedConfigIndex });
+      await members.promote(membersToAsk(observed), action.memberId, {
+        expected_config_index: action.expectedConfigIndex,
+      });
       return;
     case 'SetVoters':
       fence.check('change the voters');
       await members.replaceVoters(membersToAsk(observed), {
-        voters: [...act.voters],
-        expected_config_index: act.expectedConfigIndex,
+        voters: [...action.voters],
+        expected_config_index: action.expectedConfigIndex,
       });
       return;
     case 'TransferLeader':
       fence.check('transfer leadership');
-      await members.transferLeader(membersToAsk(observed), act.to);
+      await members.transferLeader(membersToAsk(observed), action.to);
       return;
     case 'SetAuthentication':
       fence.check('set authentication');
-      await members.users(membersToAsk(observed)).setAuthentication(act.isEnabled);
+      await members.users(membersToAsk(observed)).setAuthentication(action.isEnabled);
       return;
     case 'RemoveMember':
       fence.check('remove a member');
-      await members.remove(membersToAsk(observed), act.memberId, { expected_config_index: act.expectedConfigIndex });
+      await members.remove(membersToAsk(observed), action.memberId, {
+        expected_config_index: action.expectedConfigIndex,
+      });
       return;
     case 'MarkVolume':
-      return markVolume(act, observed, hands);
+      return markVolume(action, observed, context);
     case 'DeleteVolume':
-      return deleteVolume(act, observed, hands);
+      return deleteVolume(action, observed, context);
     case 'ReleaseVolume':
-      return releaseVolume(act, observed, hands);
+      return releaseVolume(action, observed, context);
     case 'GrowVolume':
-      return growVolume(act, observed, hands);
+      return growVolume(action, observed, context);
     case 'ShieldVolumes':
-      return shieldVolumes(act, observed, hands);
+      return shieldVolumes(action, observed, context);
     case 'ScaleSet': {
-      if (act.set === 'Voters' && act.replicas === 0) await letStop(running(observed), hands);
-      const set = { namespace, name: setName(name, act.set) };
-      const preconditions = { resourceVersion: act.resourceVersion, ...uidOf(observed.sets[act.set]?.uid) };
+      if (action.set === 'Voters' && action.replicas === 0) await letStop(running(observed), context);
+      const set = { namespace, name: setName(name, action.set) };
+      const preconditions = { resourceVersion: action.resourceVersion, ...uidOf(observed.sets[action.set]?.uid) };
       await api.patch(
         statefulSetKind,
         set,
-        { spec: { replicas: act.replicas, ordinals: { start: act.start } } },
+        { spec: { replicas: action.replicas, ordinals: { start: action.start } } },
         { ...preconditions, ...fence.options },
       );
       return;
@@ -118,37 +126,37 @@ async function attempt(act: HandsAct, observed: Observed, hands: Hands): Promise
       // The eviction names only the uid. The API server takes an eviction out of the budget before it looks at the
       // preconditions, and gives it back minutes later: a resourceVersion, which any new label changes, would block
       // drains meanwhile.
-      const { uid } = act.pod;
-      const eviction = await api.evict({ namespace, name: act.pod.name }, { uid, ...fence.options });
+      const { uid } = action.pod;
+      const eviction = await api.evict({ namespace, name: action.pod.name }, { uid, ...fence.options });
       return eviction.outcome === 'Refused' ? { kind: 'Refused', why: eviction.message } : undefined;
     }
     case 'DeletePod': {
-      await api.delete(podKind, { namespace, name: act.pod.name }, { ...only(act.pod), ...fence.options });
+      await api.delete(podKind, { namespace, name: action.pod.name }, { ...only(action.pod), ...fence.options });
       return;
     }
     case 'RecoverQuorum':
       fence.check('recover the quorum');
-      await members.recover(act.slot, { cluster_id: act.clusterId, nonce: act.nonce });
+      await members.recover(action.slot, { cluster_id: action.clusterId, nonce: action.nonce });
       return;
     case 'DisposeVolume':
-      return disposeVolume(act, observed, hands);
+      return disposeVolume(action, observed, context);
     case 'LetStop':
-      await letStop(act.slots, hands);
+      await letStop(action.slots, context);
       return;
     case 'LeaveServices':
       fence.check('take a member out of the Services');
-      await members.leaveServices(act.slot);
+      await members.leaveServices(action.slot);
       return;
     case 'AddFinalizer':
-      return setFinalizers(observed, hands, (present) => [...present.filter(isOther), finalizer]);
+      return setFinalizers(observed, context, (present) => [...present.filter(isOther), finalizer]);
     case 'StopCascade':
-      return setFinalizers(observed, hands, (present) => present.filter((name) => name !== foregroundFinalizer));
+      return setFinalizers(observed, context, (present) => present.filter((name) => name !== foregroundFinalizer));
     case 'RemoveFinalizer':
-      await shieldWhereAllowed(act.toShield, observed, hands);
+      await shieldWhereAllowed(action.toShield, observed, context);
       // The StatefulSets go with the RaftCluster, which owns them, so the members are told first. Members that stay must go on
       // waiting for their quorum when a drain stops one of them.
-      if (!act.podsStay) await letStop(running(observed), hands);
-      return setFinalizers(observed, hands, (present) => present.filter(isOther));
+      if (!action.podsStay) await letStop(running(observed), context);
+      return setFinalizers(observed, context, (present) => present.filter(isOther));
   }
 }
 
@@ -156,7 +164,7 @@ async function attempt(act: HandsAct, observed: Observed, hands: Hands): Promise
  * Tells the members that all of them are about to be stopped: without this the last of a quorum would wait for the
  * others to come back. A member that cannot be told waits, and its wait is bounded; nothing depends on it.
  */
-async function letStop(slots: readonly string[], { members, fence }: Hands): Promise<void> {
+async function letStop(slots: readonly string[], { members, fence }: ActionContext): Promise<void> {
   fence.check('let the members stop together');
   await Promise.allSettled(slots.map(async (name) => members.stopTogether(name)));
 }
@@ -169,12 +177,15 @@ function running({ slots }: Observed): readonly string[] {
  * Tells all founders the same record; one that was told before says so again. The first founder says which snapshot it
  * has read, and the others are held to that.
  */
-async function bootstrap(act: Extract<Act, { kind: 'Bootstrap' }>, { members, fence }: Hands): Promise<undefined> {
+async function bootstrap(
+  action: Extract<Action, { kind: 'Bootstrap' }>,
+  { members, fence }: ActionContext,
+): Promise<undefined> {
   const tell = (slot: string, record: ApiBootstrap): Promise<ApiBootstrap> => {
     fence.check('form the cluster');
     return members.bootstrap(slot, record);
   };
-  let { record, slots } = act;
+  let { record, slots } = action;
   const [first] = slots;
   if (first !== undefined && record.snapshot_path !== undefined && record.snapshot_sha256 === undefined) {
     record = await tell(first, record);
@@ -186,7 +197,7 @@ async function bootstrap(act: Extract<Act, { kind: 'Bootstrap' }>, { members, fe
 
 async function setFinalizers(
   { cluster }: Observed,
-  { api, fence }: Hands,
+  { api, fence }: ActionContext,
   change: (present: readonly string[]) => readonly string[],
 ): Promise<undefined> {
   const { namespace, name, uid, resourceVersion, finalizers = [] } = cluster.metadata;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { endpointSliceKind, podDisruptionBudgetKind, serviceKind } from '../kube/kinds.ts';
 import type { KubeObject, Stored } from '../kube/types.ts';
 import type { ChildWrite } from './children.ts';
-import { leaderNote, refusedWriteNote, stalledNote, upkeepNotes } from './resource-events.ts';
+import { leaderEvent, refusedWriteEvent, stalledEvent, writeEvents } from './resource-events.ts';
 import type { Upkeep } from './resource-writes.ts';
 
 const pod = (name: string) => ({ name, uid: 'u', resourceVersion: '1' });
@@ -38,7 +38,7 @@ const writes: { readonly [Verb in Upkeep['verb']]: readonly Upkeep[] } = {
 
 test('each kind of write is told in one sentence, however many objects a pass writes', () => {
   const said = Object.entries(writes).map(([verb, done]) => {
-    const notes = upkeepNotes(done);
+    const notes = writeEvents(done);
     assert.equal(notes.length, 1, verb);
     assert.match(notes[0]!.reason, /^([A-Z][a-z]+)+$/);
     return `${notes[0]!.type} ${notes[0]!.message}`;
@@ -54,7 +54,7 @@ test('each kind of write is told in one sentence, however many objects a pass wr
 });
 
 test('all writes of a pass: a sentence for each kind, in the order of the pass', () => {
-  const reasons = upkeepNotes(Object.values(writes).flat()).map(({ reason }) => reason);
+  const reasons = writeEvents(Object.values(writes).flat()).map(({ reason }) => reason);
   assert.deepEqual(reasons, [
     'SecretsIssued',
     'ObjectsCreated',
@@ -66,13 +66,13 @@ test('all writes of a pass: a sentence for each kind, in the order of the pass',
 });
 
 test('an election is told once: not by the endpoint of the Service that follows it, too', () => {
-  assert.deepEqual(upkeepNotes([child('Change', endpointSliceKind, 'db-leader-ipv4', ['endpoints'])]), []);
-  assert.deepEqual(leaderNote('db-1'), { type: 'Normal', reason: 'LeaderChanged', message: 'db-1 leads.' });
+  assert.deepEqual(writeEvents([child('Change', endpointSliceKind, 'db-leader-ipv4', ['endpoints'])]), []);
+  assert.deepEqual(leaderEvent('db-1'), { type: 'Normal', reason: 'LeaderChanged', message: 'db-1 leads.' });
 });
 
 test('a refused write names the object, says why, and what to do', () => {
   const words = 'admission webhook "limits" denied the request: too many';
-  const note = refusedWriteNote({ kind: 'PodMonitor', name: 'db', task: 'create', words, advice: 'Find the policy.' });
+  const note = refusedWriteEvent({ kind: 'PodMonitor', name: 'db', task: 'create', words, advice: 'Find the policy.' });
   assert.equal(note.type, 'Warning');
   assert.equal(note.message, `Could not create the PodMonitor db: ${words}. Find the policy.`);
 });
@@ -83,9 +83,9 @@ test('a cluster that waits for its user is told once for each cause, and not whe
     return { conditions: [{ type: 'Stalled' as const, status, reason, message: 'Do this.', ...times }] };
   };
   const [well, full] = [waiting('False', 'NotStalled'), waiting('True', 'NoSpace')];
-  assert.deepEqual(stalledNote(well, full), { type: 'Warning', reason: 'NoSpace', message: 'Do this.' });
-  assert.equal(stalledNote({}, well), null);
-  assert.equal(stalledNote(full, full), null);
-  assert.equal(stalledNote(full, waiting('True', 'CannotGrow'))?.reason, 'CannotGrow');
-  assert.equal(stalledNote(well, waiting('True', 'QuorumLost')), null);
+  assert.deepEqual(stalledEvent(well, full), { type: 'Warning', reason: 'NoSpace', message: 'Do this.' });
+  assert.equal(stalledEvent({}, well), null);
+  assert.equal(stalledEvent(full, full), null);
+  assert.equal(stalledEvent(full, waiting('True', 'CannotGrow'))?.reason, 'CannotGrow');
+  assert.equal(stalledEvent(well, waiting('True', 'QuorumLost')), null);
 });

@@ -8,27 +8,27 @@ import { type RefusedWrite, refusalWithAdvice } from '../api/refused-write.ts';
 import { sentence } from '../api/sentence.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
 import { verb } from '../api/verb.ts';
-import type { ActEvent } from '../decide/types.ts';
+import type { ActionEvent } from '../decide/types.ts';
 import { endpointSliceKind } from '../kube/kinds.ts';
 import type { ChildWrite } from './children.ts';
 import { objectOf, type RoleLabel, type SecretIssue, type Upkeep } from './resource-writes.ts';
 
 /** The events of what was written, in the order in which it was written. */
-export function upkeepNotes(done: readonly Upkeep[]): readonly ActEvent[] {
+export function writeEvents(done: readonly Upkeep[]): readonly ActionEvent[] {
   const byVerb = Map.groupBy(done, (upkeep) => upkeep.verb);
   return [...byVerb].flatMap(([of, writes]) => {
-    const tell = tellings[of] as (writes: readonly Upkeep[]) => ActEvent | null;
+    const tell = eventBuilders[of] as (writes: readonly Upkeep[]) => ActionEvent | null;
     return tell(writes) ?? [];
   });
 }
 
 /** The event of a write that the API server refuses, with its words and with what there is to do. */
-export function refusedWriteNote(refused: RefusedWrite): ActEvent {
+export function refusedWriteEvent(refused: RefusedWrite): ActionEvent {
   return { type: 'Warning', reason: 'WriteRefused', message: refusalWithAdvice(refused) };
 }
 
 /** The event of objects in which others have the last word while they are written. */
-export function alteredNote(writes: readonly ChildWrite[]): ActEvent {
+export function mutatedEvent(writes: readonly ChildWrite[]): ActionEvent {
   const message = `Otherwise than the operator writes it, by an admission webhook or policy, and left so: ${listed(writes.map(withFields))}`;
   return { type: 'Warning', reason: 'ObjectsAltered', message: sentence(message) };
 }
@@ -37,19 +37,19 @@ export function alteredNote(writes: readonly ChildWrite[]): ActEvent {
  * The event of a new leader. It holds the name alone, so that leadership that goes to and fro is counted in one event
  * for each member.
  */
-export function leaderNote(leader: string): ActEvent {
+export function leaderEvent(leader: string): ActionEvent {
   return normal('LeaderChanged', `${leader} leads`);
 }
 
 /** Reasons that are not told here: the act that notes them in the status tells them. */
-const toldByAct: readonly string[] = ['QuorumLost', 'MembersDiffer', 'NoQuorumAgrees'];
+const reportedByAction: readonly string[] = ['QuorumLost', 'MembersDiffer', 'NoQuorumAgrees'];
 
 /** The event of a cluster that stays as it is until its user does something; null unless that, or its cause, is new. */
-export function stalledNote(before: RaftClusterStatus, after: RaftClusterStatus): ActEvent | null {
+export function stalledEvent(before: RaftClusterStatus, after: RaftClusterStatus): ActionEvent | null {
   const [was, is] = [before, after].map(({ conditions }) =>
     conditions?.find(({ type, status }) => type === 'Stalled' && status === 'True'),
   );
-  if (is === undefined || is.reason === was?.reason || toldByAct.includes(is.reason)) return null;
+  if (is === undefined || is.reason === was?.reason || reportedByAction.includes(is.reason)) return null;
   return { type: 'Warning', reason: is.reason, message: is.message };
 }
 
@@ -58,7 +58,7 @@ type WriteOf<Verb extends Upkeep['verb']> = Verb extends ChildWrite['verb']
   : Extract<Upkeep, { verb: Verb }>;
 
 /** A sentence for each kind of write; one without a sentence does not compile. */
-const tellings: { readonly [Verb in Upkeep['verb']]: (writes: readonly WriteOf<Verb>[]) => ActEvent | null } = {
+const eventBuilders: { readonly [Verb in Upkeep['verb']]: (writes: readonly WriteOf<Verb>[]) => ActionEvent | null } = {
   Issue: (writes) => normal('SecretsIssued', `Wrote ${listed(writes.flatMap(secretsOf))}`),
   Create: (writes) => normal('ObjectsCreated', `Created ${listed(writes.map(nameOf))}`),
   // A change of the leader's Service is left out: it follows an election, which is told as LeaderChanged.
@@ -75,7 +75,7 @@ const tellings: { readonly [Verb in Upkeep['verb']]: (writes: readonly WriteOf<V
   Label: (writes) => normal('PodsLabelled', `Labelled for the disruption budget: ${listed(rolesOf(writes))}`),
 };
 
-function normal(reason: string, text: string): ActEvent {
+function normal(reason: string, text: string): ActionEvent {
   return { type: 'Normal', reason, message: sentence(text) };
 }
 

@@ -1,29 +1,33 @@
 /** The acts on volumes, which are the only ones that can lose data. */
 import { annotations, argoCdLeaves } from '../api/names.ts';
-import type { Act, VolumeRef } from '../decide/types.ts';
+import type { Action, VolumeRef } from '../decide/types.ts';
 import { isKubeError } from '../kube/errors.ts';
 import { type PersistentVolumeClaim, persistentVolumeClaimKind } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
 import type { Observed } from '../observe/types.ts';
-import type { Hands, Outcome } from './context.ts';
+import type { ActionContext, Outcome } from './context.ts';
 import { membersToAsk } from './reachable-members.ts';
 
-type Of<Kind extends Act['kind']> = Extract<Act, { kind: Kind }>;
+type Of<Kind extends Action['kind']> = Extract<Action, { kind: Kind }>;
 
-export async function markVolume(act: Of<'MarkVolume'>, observed: Observed, { api, fence }: Hands): Promise<undefined> {
+export async function markVolume(
+  action: Of<'MarkVolume'>,
+  observed: Observed,
+  { api, fence }: ActionContext,
+): Promise<undefined> {
   const marks = {
-    [annotations.incarnation]: act.incarnation,
+    [annotations.incarnation]: action.incarnation,
     // A null removes an annotation that an earlier incarnation has left.
-    [annotations.clusterId]: act.clusterId,
-    [annotations.memberId]: act.memberId === null ? null : String(act.memberId),
-    [annotations.restoredFrom]: act.restoredFrom,
+    [annotations.clusterId]: action.clusterId,
+    [annotations.memberId]: action.memberId === null ? null : String(action.memberId),
+    [annotations.restoredFrom]: action.restoredFrom,
     // A volume that is adopted is this RaftCluster's from now on.
     [annotations.ownerUid]: observed.cluster.metadata.uid,
     [annotations.home]: `${observed.cluster.metadata.namespace}/${observed.cluster.metadata.name}`,
     ...argoCdLeaves,
   };
   const patch = { metadata: { annotations: marks } };
-  await api.patch(persistentVolumeClaimKind, nameOf(act, observed), patch, { ...only(act), ...fence.options });
+  await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, { ...only(action), ...fence.options });
 }
 
 /**
@@ -31,24 +35,24 @@ export async function markVolume(act: Of<'MarkVolume'>, observed: Observed, { ap
  * its volume.
  */
 export async function deleteVolume(
-  act: Of<'DeleteVolume'>,
+  action: Of<'DeleteVolume'>,
   observed: Observed,
-  { api, members, fence }: Hands,
+  { api, members, fence }: ActionContext,
 ): Promise<Outcome | undefined> {
-  const claim = await readClaim(act, observed, api);
-  if (claim === null) return { kind: 'Superseded', why: `the volume ${act.volume.name} is another one, or gone` };
-  if (claim.metadata.annotations?.[annotations.incarnation] !== act.incarnation) {
-    return { kind: 'Superseded', why: `the volume ${act.volume.name} does not hold ${act.incarnation}` };
+  const claim = await readClaim(action, observed, api);
+  if (claim === null) return { kind: 'Superseded', why: `the volume ${action.volume.name} is another one, or gone` };
+  if (claim.metadata.annotations?.[annotations.incarnation] !== action.incarnation) {
+    return { kind: 'Superseded', why: `the volume ${action.volume.name} does not hold ${action.incarnation}` };
   }
   const configuration = await members.cluster(membersToAsk(observed));
-  if (configuration.cluster_id !== act.clusterId) {
+  if (configuration.cluster_id !== action.clusterId) {
     return { kind: 'Superseded', why: `the members answer for cluster ${configuration.cluster_id}` };
   }
-  if (configuration.members.some(({ incarnation }) => incarnation === act.incarnation)) {
-    return { kind: 'Superseded', why: `${act.volume.name} is a member's volume` };
+  if (configuration.members.some(({ incarnation }) => incarnation === action.incarnation)) {
+    return { kind: 'Superseded', why: `${action.volume.name} is a member's volume` };
   }
   const { uid, resourceVersion } = claim.metadata;
-  await api.delete(persistentVolumeClaimKind, nameOf(act, observed), { uid, resourceVersion, ...fence.options });
+  await api.delete(persistentVolumeClaimKind, nameOf(action, observed), { uid, resourceVersion, ...fence.options });
   return;
 }
 
@@ -57,32 +61,32 @@ export async function deleteVolume(
  * looked at.
  */
 export async function disposeVolume(
-  act: Of<'DisposeVolume'>,
+  action: Of<'DisposeVolume'>,
   observed: Observed,
-  { api, fence }: Hands,
+  { api, fence }: ActionContext,
 ): Promise<Outcome | undefined> {
-  const claim = await readClaim(act, observed, api);
-  if (claim === null) return { kind: 'Superseded', why: `the volume ${act.volume.name} is another one, or gone` };
-  if (claim.metadata.annotations?.[annotations.ownerUid] !== act.ownerUid) {
-    return { kind: 'Superseded', why: `the volume ${act.volume.name} was made for another RaftCluster` };
+  const claim = await readClaim(action, observed, api);
+  if (claim === null) return { kind: 'Superseded', why: `the volume ${action.volume.name} is another one, or gone` };
+  if (claim.metadata.annotations?.[annotations.ownerUid] !== action.ownerUid) {
+    return { kind: 'Superseded', why: `the volume ${action.volume.name} was made for another RaftCluster` };
   }
-  await api.delete(persistentVolumeClaimKind, nameOf(act, observed), { ...only(act), ...fence.options });
+  await api.delete(persistentVolumeClaimKind, nameOf(action, observed), { ...only(action), ...fence.options });
   return;
 }
 
 export async function releaseVolume(
-  act: Of<'ReleaseVolume'>,
+  action: Of<'ReleaseVolume'>,
   observed: Observed,
-  { api, fence }: Hands,
+  { api, fence }: ActionContext,
 ): Promise<undefined> {
   const patch = { metadata: { annotations: { [annotations.released]: 'true' } } };
-  await api.patch(persistentVolumeClaimKind, nameOf(act, observed), patch, { ...only(act), ...fence.options });
+  await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, { ...only(action), ...fence.options });
 }
 
 export async function shieldVolumes(
   { volumes }: Of<'ShieldVolumes'>,
   observed: Observed,
-  { api, fence }: Hands,
+  { api, fence }: ActionContext,
 ): Promise<undefined> {
   const patch = { metadata: { annotations: argoCdLeaves } };
   for (const volume of volumes) {
@@ -101,29 +105,33 @@ export async function shieldVolumes(
 export async function shieldWhereAllowed(
   volumes: readonly VolumeRef[],
   observed: Observed,
-  hands: Hands,
+  context: ActionContext,
 ): Promise<void> {
   for (const volume of volumes) {
     try {
-      await shieldVolumes({ kind: 'ShieldVolumes', volumes: [volume] }, observed, hands);
+      await shieldVolumes({ kind: 'ShieldVolumes', volumes: [volume] }, observed, context);
     } catch (error) {
       if (!isKubeError(error, 'Forbidden', 'Unauthorized', 'Invalid', 'BadRequest')) throw error;
     }
   }
 }
 
-export async function growVolume(act: Of<'GrowVolume'>, observed: Observed, { api, fence }: Hands): Promise<undefined> {
-  const patch = { spec: { resources: { requests: { storage: act.size } } } };
-  await api.patch(persistentVolumeClaimKind, nameOf(act, observed), patch, { ...only(act), ...fence.options });
+export async function growVolume(
+  action: Of<'GrowVolume'>,
+  observed: Observed,
+  { api, fence }: ActionContext,
+): Promise<undefined> {
+  const patch = { spec: { resources: { requests: { storage: action.size } } } };
+  await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, { ...only(action), ...fence.options });
 }
 
 async function readClaim(
-  act: { readonly volume: Of<'DeleteVolume'>['volume'] },
+  action: { readonly volume: Of<'DeleteVolume'>['volume'] },
   observed: Observed,
-  api: Hands['api'],
+  api: ActionContext['api'],
 ): Promise<Stored<PersistentVolumeClaim> | null> {
-  const claim = await api.get(persistentVolumeClaimKind, nameOf(act, observed));
-  return claim?.metadata.uid === act.volume.uid ? claim : null;
+  const claim = await api.get(persistentVolumeClaimKind, nameOf(action, observed));
+  return claim?.metadata.uid === action.volume.uid ? claim : null;
 }
 
 function nameOf({ volume }: { readonly volume: { readonly name: string } }, { cluster }: Observed) {

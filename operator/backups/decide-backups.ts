@@ -7,7 +7,7 @@
 import type { RaftBackupStatus } from '../api/backup.ts';
 import { isLeaving } from '../api/deletion.ts';
 import type { BackupStatus, RaftCluster } from '../api/types.ts';
-import type { ActEvent } from '../decide/types.ts';
+import type { ActionEvent } from '../decide/types.ts';
 import type { BackupRun } from '../observe/types.ts';
 import { dueTimeMs } from './due-time.ts';
 import { oldRuns } from './expired-runs.ts';
@@ -30,7 +30,7 @@ export type BackupTelling = {
   readonly kind: 'Tell';
   readonly run: BackupRun;
   readonly status: RaftBackupStatus;
-  readonly event: ActEvent | null;
+  readonly event: ActionEvent | null;
 };
 
 export type BackupPlan = {
@@ -116,7 +116,7 @@ function isSame(a: RaftBackupStatus, b: RaftBackupStatus): boolean {
   return before?.reason === after?.reason && before?.message === after?.message;
 }
 
-function eventOf(name: string, { conditions = [], revision }: RaftBackupStatus): ActEvent | null {
+function eventOf(name: string, { conditions = [], revision }: RaftBackupStatus): ActionEvent | null {
   const [{ reason, message } = { reason: '', message: '' }] = conditions;
   if (reason === 'Failed') return { type: 'Warning', reason: 'BackupFailed', message: `Backup ${name}: ${message}` };
   if (reason !== 'Proved') return null;

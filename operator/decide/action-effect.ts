@@ -7,9 +7,9 @@ import type { SetName } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
 import type { RaftCluster, RaftClusterStatus } from '../api/types.ts';
 import type { VolumeView } from '../observe/types.ts';
-import type { Act } from './types.ts';
+import type { Action } from './types.ts';
 
-export type Consequence =
+export type Effect =
   /** These fields of the status are replaced; those that are undefined are removed. */
   | { readonly kind: 'StatusWritten'; readonly fields: Partial<RaftClusterStatus> }
   | { readonly kind: 'FinalizerAdded' }
@@ -42,24 +42,21 @@ export type Consequence =
   | { readonly kind: 'Open' };
 
 /** @param cluster the RaftCluster that the act is for */
-export function consequenceOf(
-  act: Act,
-  cluster: Pick<RaftCluster['metadata'], 'namespace' | 'name' | 'uid'>,
-): Consequence {
-  switch (act.kind) {
+export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 'namespace' | 'name' | 'uid'>): Effect {
+  switch (action.kind) {
     case 'Record':
-      return { kind: 'StatusWritten', fields: act.status };
+      return { kind: 'StatusWritten', fields: action.status };
     case 'AddFinalizer':
       return { kind: 'FinalizerAdded' };
     case 'RemoveFinalizer':
       return { kind: 'ClusterGone' };
     case 'Bootstrap': {
-      const { record, slots } = act;
+      const { record, slots } = action;
       const members = record.founders.map((founder): ApiMember => ({ ...founder, role: 'Voter' }));
       return { kind: 'Formed', record, members, slots };
     }
     case 'AddLearner': {
-      const { slot: name, peerAddress: peer_address, incarnation } = act;
+      const { slot: name, peerAddress: peer_address, incarnation } = action;
       const after = (members: readonly ApiMember[], id: number): readonly ApiMember[] => [
         ...members,
         { id, name, peer_address, incarnation, role: 'Learner' },
@@ -67,52 +64,52 @@ export function consequenceOf(
       return { kind: 'MembersChanged', after };
     }
     case 'Join':
-      return { kind: 'Joined', slot: act.slot, record: act.record };
+      return { kind: 'Joined', slot: action.slot, record: action.record };
     case 'Promote':
-      return votesGiven([act.memberId]);
+      return votesGiven([action.memberId]);
     case 'SetVoters':
-      return votesGiven(act.voters);
+      return votesGiven(action.voters);
     case 'RemoveMember':
-      return { kind: 'MembersChanged', after: (members) => members.filter(({ id }) => id !== act.memberId) };
+      return { kind: 'MembersChanged', after: (members) => members.filter(({ id }) => id !== action.memberId) };
     case 'TransferLeader':
-      return { kind: 'LeaderChanged', to: act.to };
+      return { kind: 'LeaderChanged', to: action.to };
     case 'SetAuthentication':
-      return { kind: 'AuthenticationSet', isEnabled: act.isEnabled };
+      return { kind: 'AuthenticationSet', isEnabled: action.isEnabled };
     case 'RecoverQuorum':
-      return { kind: 'QuorumRecovered', slot: act.slot, clusterId: act.clusterId };
+      return { kind: 'QuorumRecovered', slot: action.slot, clusterId: action.clusterId };
     case 'MarkVolume': {
-      const { incarnation, clusterId, memberId, restoredFrom } = act;
+      const { incarnation, clusterId, memberId, restoredFrom } = action;
       const home = `${cluster.namespace}/${cluster.name}`;
       const marks = { incarnation, clusterId, memberId, home, restoredFrom, ownerUid: cluster.uid, isArgoCdTold: true };
-      return { kind: 'VolumesChanged', names: [act.volume.name], fields: marks };
+      return { kind: 'VolumesChanged', names: [action.volume.name], fields: marks };
     }
     case 'ShieldVolumes':
-      return { kind: 'VolumesChanged', names: act.volumes.map(({ name }) => name), fields: { isArgoCdTold: true } };
+      return { kind: 'VolumesChanged', names: action.volumes.map(({ name }) => name), fields: { isArgoCdTold: true } };
     case 'ReleaseVolume':
-      return { kind: 'VolumesChanged', names: [act.volume.name], fields: { isReleased: true } };
+      return { kind: 'VolumesChanged', names: [action.volume.name], fields: { isReleased: true } };
     case 'DeleteVolume':
     case 'DisposeVolume':
-      return { kind: 'VolumesChanged', names: [act.volume.name], fields: { isTerminating: true } };
+      return { kind: 'VolumesChanged', names: [action.volume.name], fields: { isTerminating: true } };
     case 'GrowVolume': {
-      const bytes = quantityValue(act.size);
+      const bytes = quantityValue(action.size);
       if (bytes === null) return { kind: 'Open' };
       const fields = { requestedBytes: bytes, capacityBytes: bytes };
-      return { kind: 'VolumesChanged', names: [act.volume.name], fields };
+      return { kind: 'VolumesChanged', names: [action.volume.name], fields };
     }
     case 'ScaleSet':
-      return { kind: 'SetScaled', set: act.set, replicas: act.replicas, start: act.start };
+      return { kind: 'SetScaled', set: action.set, replicas: action.replicas, start: action.start };
     case 'EvictPod':
     case 'DeletePod':
-      return { kind: 'PodStopped', name: act.pod.name };
+      return { kind: 'PodStopped', name: action.pod.name };
     case 'LeaveServices':
-      return { kind: 'LeftServices', name: act.slot };
+      return { kind: 'LeftServices', name: action.slot };
     case 'LetStop':
     case 'StopCascade':
       return { kind: 'Open' };
   }
 }
 
-function votesGiven(ids: readonly number[]): Consequence {
+function votesGiven(ids: readonly number[]): Effect {
   const after = (members: readonly ApiMember[]): readonly ApiMember[] =>
     members.map((member) => (ids.includes(member.id) ? { ...member, role: 'Voter' } : member));
   return { kind: 'MembersChanged', after };

@@ -12,7 +12,7 @@ import {
   placesOf,
 } from './cluster-view.ts';
 import { whySilent } from './pod-diagnosis.ts';
-import { act, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
+import { action, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
 import { isTooSmallToJoin, wantedSizeIn } from './volume-size.ts';
 
 export const addMembers: Rule<ConfiguredView> = (view) => firstOf([addVoter(view), addReader(view)]);
@@ -41,7 +41,7 @@ function addFirst(view: ConfiguredView, places: readonly Place[]): Outcome {
   const next = newcomers.find((place) => isMarkedEmpty(place) && !isTooSmallToJoin(view, place));
   if (next !== undefined && next.incarnation !== null) {
     const { name, peerAddress, incarnation } = next;
-    return act(
+    return action(
       { kind: 'AddLearner', slot: name, peerAddress, incarnation, expectedConfigIndex: configuration.config_index },
       name,
       'it is empty and wanted',

@@ -5,13 +5,13 @@
  */
 import type { VolumeView } from '../observe/types.ts';
 import { type ClusterView, ref } from './cluster-view.ts';
-import { act, type Outcome, skip } from './rule.ts';
+import { action, type Outcome, skip } from './rule.ts';
 
 export function shieldVolumes(view: ClusterView): Outcome {
   const volumes = unshieldedVolumes(view);
   if (volumes.length === 0) return skip;
   const names = volumes.map(({ name }) => name).join(', ');
-  return act({ kind: 'ShieldVolumes', volumes: volumes.map(ref) }, names, 'Argo CD could take them for its own');
+  return action({ kind: 'ShieldVolumes', volumes: volumes.map(ref) }, names, 'Argo CD could take them for its own');
 }
 
 export function unshieldedVolumes({ places }: ClusterView): readonly VolumeView[] {

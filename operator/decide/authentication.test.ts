@@ -16,7 +16,7 @@ function deciding(authentication: 'Enabled' | 'Disabled' | undefined, told: read
 }
 
 test('authentication is set where it is not as asked for, and the plan says first who is locked out', () => {
-  for (const [asked, is, act] of [
+  for (const [asked, is, action] of [
     [undefined, false, null],
     [undefined, true, null],
     ['Enabled', true, null],
@@ -24,15 +24,15 @@ test('authentication is set where it is not as asked for, and the plan says firs
     ['Enabled', false, { kind: 'SetAuthentication', isEnabled: true }],
     ['Disabled', true, { kind: 'SetAuthentication', isEnabled: false }],
   ] as const) {
-    assert.deepEqual(deciding(asked, [is, is, is]).act, act);
+    assert.deepEqual(deciding(asked, [is, is, is]).action, action);
   }
   const { reason } = deciding('Enabled', [false, false, false]).plan;
   assert.equal(reason, 'clients that show no user are refused from then on, as spec.authentication says');
 });
 
 test('while a member is of an older version, it waits, and the cluster does not count as stuck', () => {
-  const { act, plan, withoutDeadline } = deciding('Enabled', [false, false, undefined]);
-  assert.equal(act, null);
+  const { action, plan, withoutDeadline } = deciding('Enabled', [false, false, undefined]);
+  assert.equal(action, null);
   assert.match(plan.reason, /waits until db-2 can say/);
   assert.deepEqual(withoutDeadline, plan.blockers);
 });

@@ -3,7 +3,7 @@
  * holds now, since data may come from elsewhere: from volumes that were kept, from a backup, from `quorate auth enable`.
  */
 import type { ConfiguredView } from './cluster-view.ts';
-import { act, leftToOthers, type Rule, skip } from './rule.ts';
+import { action, leftToOthers, type Rule, skip } from './rule.ts';
 
 export const authentication: Rule<ConfiguredView> = ({ spec, places, leader, cluster }) => {
   if (spec.authentication === undefined || leader?.status?.role !== 'Leader') return skip;
@@ -21,5 +21,5 @@ export const authentication: Rule<ConfiguredView> = ({ spec, places, leader, clu
   const reason = isEnabled
     ? 'clients that show no user are refused from then on, as spec.authentication says'
     : 'everybody who reaches the members may do everything from then on, as spec.authentication says';
-  return act({ kind: 'SetAuthentication', isEnabled }, cluster.metadata.name, reason);
+  return action({ kind: 'SetAuthentication', isEnabled }, cluster.metadata.name, reason);
 };

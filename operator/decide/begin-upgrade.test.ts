@@ -46,8 +46,8 @@ function latched(
 }
 
 function latchedImage(observed: Observed): string | null {
-  const { act } = decide(viewOf(observed));
-  return act?.kind === 'Record' ? (act.status.image ?? null) : null;
+  const { action } = decide(viewOf(observed));
+  return action?.kind === 'Record' ? (action.status.image ?? null) : null;
 }
 
 test("a broken image that is taken out of the spec gives way to the operator's, without hands", () => {
@@ -165,5 +165,5 @@ test('who waits for a window says until when, and heals and rolls meanwhile', ()
 
   const outdated = waiting.slots.map((slot) => ({ ...slot, pod: { ...slot.pod!, templateHash: 'before' } }));
   const edited = { ...waiting, nowMs: startMs + 60_000, slots: outdated, sets: { Voters: votersSet, Readers: null } };
-  assert.equal(decide(viewOf(edited)).act?.kind, 'EvictPod', 'a setting of your own is rolled out');
+  assert.equal(decide(viewOf(edited)).action?.kind, 'EvictPod', 'a setting of your own is rolled out');
 });

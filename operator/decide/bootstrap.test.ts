@@ -66,22 +66,22 @@ const acceptedSlot = (ordinal: number): Slot =>
 const unreachable: Partial<Slot> = { report: { kind: 'Unreachable', error: 'no answer' } };
 
 test('the first founder is asked first what the snapshot is', () => {
-  const { act } = decide(viewOf(forming([emptySlot(2), emptySlot(0), emptySlot(1)], before)));
-  assert.deepEqual(act, { kind: 'Bootstrap', record: founding, slots: ['db-0', 'db-1', 'db-2'] });
+  const { action } = decide(viewOf(forming([emptySlot(2), emptySlot(0), emptySlot(1)], before)));
+  assert.deepEqual(action, { kind: 'Bootstrap', record: founding, slots: ['db-0', 'db-1', 'db-2'] });
 });
 
 test('while it is away nobody else is: it may have read something else already', () => {
-  const { act, plan } = decide(
+  const { action, plan } = decide(
     viewOf(forming([{ ...emptySlot(0), ...unreachable }, emptySlot(1), emptySlot(2)], before)),
   );
-  assert.equal(act, null);
+  assert.equal(action, null);
   assert.deepEqual(plan.blockers, ['db-0 does not answer']);
 });
 
 test('founders that come late are held to what the others have read, and keep their pods until then', () => {
   const status = { hasFormed: true, clusterID: clusterId };
-  const { act } = decide(viewOf(forming([acceptedSlot(0), acceptedSlot(1), emptySlot(2, 'before')], status)));
-  assert.deepEqual(act, { kind: 'Bootstrap', record: read, slots: ['db-2'] });
+  const { action } = decide(viewOf(forming([acceptedSlot(0), acceptedSlot(1), emptySlot(2, 'before')], status)));
+  assert.deepEqual(action, { kind: 'Bootstrap', record: read, slots: ['db-2'] });
 });
 
 test('a founder that was restarted without the snapshot before it had accepted is replaced', () => {
@@ -93,9 +93,9 @@ test('a founder that was restarted without the snapshot before it had accepted i
     slotOf(1, { volume: volume(1), report: { kind: 'Answered', status: answerOf(1, { founding: read }) } }),
     { ...emptySlot(2), volume: volume(2) },
   ];
-  const { act } = decide(viewOf({ ...forming(slots, status), configuration: configurationOf(3) }));
-  assert.ok(act?.kind === 'Record', JSON.stringify(act));
-  assert.equal(act.status.replacing?.name, 'db-2');
+  const { action } = decide(viewOf({ ...forming(slots, status), configuration: configurationOf(3) }));
+  assert.ok(action?.kind === 'Record', JSON.stringify(action));
+  assert.equal(action.status.replacing?.name, 'db-2');
 });
 
 test('before the record is written down, each founder’s pod must have the snapshot, and none holds a volume that goes', () => {
@@ -104,13 +104,13 @@ test('before the record is written down, each founder’s pod must have the snap
     ...emptySlot(ordinal),
     pod: podOf(ordinal, { isReady: false, snapshot: source }),
   });
-  const actOf = (slots: readonly Slot[]) => decide(viewOf(forming(slots, unwritten))).act;
-  const ready = actOf([0, 1, 2].map(withSnapshot));
+  const actionOf = (slots: readonly Slot[]) => decide(viewOf(forming(slots, unwritten))).action;
+  const ready = actionOf([0, 1, 2].map(withSnapshot));
   assert.ok(ready?.kind === 'Record' && ready.status.founding !== undefined);
-  const older = actOf([emptySlot(0), withSnapshot(1), withSnapshot(2)]);
+  const older = actionOf([emptySlot(0), withSnapshot(1), withSnapshot(2)]);
   assert.ok(older?.kind === 'DeletePod');
   assert.equal(older.pod.name, 'db-0');
-  const corrected = actOf(
+  const corrected = actionOf(
     [0, 1, 2].map((ordinal) => ({
       ...emptySlot(ordinal),
       ...unreachable,
@@ -119,7 +119,7 @@ test('before the record is written down, each founder’s pod must have the snap
   );
   assert.ok(corrected?.kind === 'DeletePod', 'a pod that can never fetch its snapshot begins anew with the right one');
   const going = volumeOf(1, { clusterId: null, memberId: null, isTerminating: true });
-  const held = actOf([withSnapshot(0), { ...withSnapshot(1), volume: going }, withSnapshot(2)]);
+  const held = actionOf([withSnapshot(0), { ...withSnapshot(1), volume: going }, withSnapshot(2)]);
   assert.ok(held?.kind === 'DeletePod');
   assert.equal(held.pod.name, 'db-1');
 });
@@ -128,6 +128,6 @@ test('a founder that has not heard of the record is told by a RaftCluster that w
   const { snapshot_path: _, ...record } = founding;
   const told = slotOf(0, { report: { kind: 'Answered', status: answerOf(0, { founding: record }) } });
   const slots = [told, slotOf(1), { ...emptySlot(2), volume: volumeOf(2) }];
-  const { act } = decide(viewOf(settledOf({}, {}, { slots })));
-  assert.deepEqual(act, { kind: 'Bootstrap', record, slots: ['db-2'] });
+  const { action } = decide(viewOf(settledOf({}, {}, { slots })));
+  assert.deepEqual(action, { kind: 'Bootstrap', record, slots: ['db-2'] });
 });

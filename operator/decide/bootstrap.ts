@@ -25,7 +25,7 @@ import { digest } from './digest.ts';
 import { whySilent } from './pod-diagnosis.ts';
 import { noteRestored } from './record-restore.ts';
 import { objectionToForming } from './refused-writes.ts';
-import { act, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
+import { action, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 import { scaleSet } from './scale-statefulset.ts';
 import { sizeText } from './size-text.ts';
 import { endHolder } from './terminating-volumes.ts';
@@ -87,17 +87,17 @@ function found(view: ClusterView): Outcome {
   // Two restores of one archive may come to two states, and the spec may name another snapshot by now.
   const other = founders.find(({ pod }) => pod !== null && pod.deletionDueMs === null && pod.snapshot !== wanted)?.pod;
   if (other != null && view.sets.Voters?.snapshot === wanted && view.sets.Voters.isObserved) {
-    return act({ kind: 'DeletePod', pod: ref(other) }, other.name, 'it was made without the snapshot to begin with');
+    return action({ kind: 'DeletePod', pod: ref(other) }, other.name, 'it was made without the snapshot to begin with');
   }
   const objection = objectionToForming(view, peerService(view.cluster.metadata.name));
   if (objection !== null) return wait(objection, []);
   const ending = endHolder(view.places);
-  if (ending.kind === 'Act') return ending;
+  if (ending.kind === 'Action') return ending;
   if (blockers.length > 0) return wait('waits for all founders', blockers, { requeueAfterMs: SOON_MS });
   if (other != null)
     return wait('the StatefulSet learns of the snapshot to begin with', [], { requeueAfterMs: SOON_MS });
   const noting = noteRestored(view, founders);
-  if (noting.kind === 'Act') return noting;
+  if (noting.kind === 'Action') return noting;
   const founding = foundingRecord(view, founders);
   const message = `Forming cluster ${founding.cluster_id} with ${founders.map(({ name }) => name).join(', ')}`;
   return record({ founding }, 'Normal', 'Forming', message, view.cluster.metadata.name);
@@ -127,7 +127,7 @@ function sendRecord(view: ClusterView, founding: NonNullable<ClusterView['status
   if (live === null) return wait('the StatefulSet is being made', [], { requeueAfterMs: SOON_MS });
   if (live.replicas < size || live.start !== 0) {
     const { resourceVersion } = live;
-    return act(
+    return action(
       { kind: 'ScaleSet', set: 'Voters', replicas: size, start: 0, resourceVersion },
       cluster.metadata.name,
       'the founders are needed to form the cluster',
@@ -188,7 +188,7 @@ function describeFounder(place: Place | null, name: string): string {
 
 function bootstrap(record: ApiBootstrap, founders: readonly ApiFounder[], reason: string): Outcome {
   const slots = founders.map(({ name }) => name);
-  return act({ kind: 'Bootstrap', record, slots }, slots.join(', '), reason);
+  return action({ kind: 'Bootstrap', record, slots }, slots.join(', '), reason);
 }
 
 /** The record is made from the founders alone, so whoever decides this makes the same one. */

@@ -51,8 +51,8 @@ test('a leader whose pod is stopping leads, for rules and users alike, and its S
 });
 
 test('a leader whose pod is stopping hands over before it is scaled away, as any leader does', () => {
-  const { act } = decide(viewOf(withStoppingLeader({ replicas: 1 })));
-  assert.equal(act?.kind, 'TransferLeader');
+  const { action } = decide(viewOf(withStoppingLeader({ replicas: 1 })));
+  assert.equal(action?.kind, 'TransferLeader');
 });
 
 test('a leader whose pod is stopping still tells who keeps up, and who does not', () => {
@@ -79,7 +79,7 @@ test('a leader that does not answer the operator is the one that the others name
   const learner = memberOf(1, { role: 'Learner' });
   const members = configurationOf(3).members.map((member) => (member.name === learner.name ? learner : member));
   const configuration = { ...configurationOf(3), members };
-  const { act, plan } = decide(viewOf(withStoppingLeader({}, { slots: silent, configuration })));
-  assert.equal(act, null);
+  const { action, plan } = decide(viewOf(withStoppingLeader({}, { slots: silent, configuration })));
+  assert.equal(action, null);
   assert.match(plan.blockers.join('; '), /db-1 must catch up before the vote/);
 });

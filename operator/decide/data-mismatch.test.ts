@@ -13,7 +13,7 @@ const noted = (...members: string[]): RaftClusterStatus => ({ dataMismatch: { me
 const observed = (status: RaftClusterStatus, change: Partial<Observed>): Observed => settledOf({}, status, change);
 
 test('what is found is written down, with an event that says it; and so is its end', () => {
-  const found = decide(viewOf(observed({}, { comparison: differs(['db-1']) }))).act;
+  const found = decide(viewOf(observed({}, { comparison: differs(['db-1']) }))).action;
   assert.ok(found?.kind === 'Record');
   assert.deepEqual(found.event, {
     type: 'Warning',
@@ -21,41 +21,41 @@ test('what is found is written down, with an event that says it; and so is its e
     message: 'db-1 holds other keys than a quorum of the members: writes are refused until that is mended',
   });
   assert.partialDeepStrictEqual(found.status.dataMismatch, { members: ['db-1'], isDecided: true });
-  const over = decide(viewOf(observed(noted('db-1'), {}))).act;
+  const over = decide(viewOf(observed(noted('db-1'), {}))).action;
   assert.ok(over?.kind === 'Record' && over.event?.reason === 'DataConsistent');
   assert.equal(over.status.dataMismatch, undefined);
   assert.ok('dataMismatch' in over.status);
 });
 
 test('a follower that differs is left as it is, and the plan says what its user does', () => {
-  const { act, plan } = decide(viewOf(observed(noted('db-1'), { comparison: differs(['db-1']) })));
-  assert.equal(act, null);
+  const { action, plan } = decide(viewOf(observed(noted('db-1'), { comparison: differs(['db-1']) })));
+  assert.equal(action, null);
   assert.deepEqual(plan.blockers, [
     'db-1 holds other keys than a quorum: to have a member replaced, delete its volume claim and its pod (runbook QuorateCorrupt)',
   ]);
 });
 
 test('a leader that differs gives up the lead, since whoever joins or falls behind gets its keys', () => {
-  const { act } = decide(viewOf(observed(noted('db-0'), { comparison: differs(['db-0']) })));
-  assert.ok(act?.kind === 'TransferLeader' && act.toName !== 'db-0');
+  const { action } = decide(viewOf(observed(noted('db-0'), { comparison: differs(['db-0']) })));
+  assert.ok(action?.kind === 'TransferLeader' && action.toName !== 'db-0');
 });
 
 test('no healthy member restarts meanwhile', () => {
   const outdated = ledSlots(
     ...[0, 1, 2].map((n): [number, Partial<Slot>] => [n, { pod: podOf(n, { templateHash: 'old' }) }]),
   );
-  const { act, plan } = decide(viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), slots: outdated })));
-  assert.equal(act, null);
+  const { action, plan } = decide(viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), slots: outdated })));
+  assert.equal(action, null);
   assert.ok(plan.blockers.includes('the rollout waits until db-1 holds the same keys as a quorum'));
 });
 
 test('nor is another that is lost replaced, when those that agree would be no quorum', () => {
   const parked = answerOf(2, { state: 'Parked', reason: 'Damaged', leader: 0 });
   const lost: Partial<Slot> = { report: { kind: 'Answered', status: parked } };
-  const { act, plan } = decide(
+  const { action, plan } = decide(
     viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), slots: ledSlots([2, lost]) })),
   );
-  assert.equal(act, null);
+  assert.equal(action, null);
   assert.match(plan.blockers.join(), /db-2 is not replaced: without db-2 there would be 2 voters, of which only 1/);
 });
 
@@ -66,18 +66,18 @@ test('once its user has deleted the volume it is replaced like any other whose d
     volume: volumeOf(1, { incarnation: 'new', clusterId: null, memberId: null }),
     report: { kind: 'Answered', status },
   };
-  const { act } = decide(
+  const { action } = decide(
     viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), slots: ledSlots([1, emptied]) })),
   );
-  assert.ok(act?.kind === 'Record');
-  assert.equal(act.status.replacing?.memberID, '2');
+  assert.ok(action?.kind === 'Record');
+  assert.equal(action.status.replacing?.memberID, '2');
 });
 
 test('while nobody knows whose keys are right nobody joins, leaves or restarts', () => {
   const status = { dataMismatch: { members: [], isDecided: false, since: 's' } };
   const configuration = configurationOf(2);
-  const { act, plan } = decide(viewOf(observed(status, { comparison: differs([], false), configuration })));
-  assert.equal(act, null);
+  const { action, plan } = decide(viewOf(observed(status, { comparison: differs([], false), configuration })));
+  assert.equal(action, null);
   assert.equal(plan.reason, 'the members hold different keys, and nobody knows whose are right');
 });
 
@@ -106,6 +106,6 @@ test('a survivor that differs is not gone on from before its user has named it',
     );
   };
   assert.match(consenting().plan.blockers.join(), /db-0 holds other keys than a quorum did: say by/);
-  const { act } = consenting('db-0');
-  assert.ok(act?.kind === 'Record' && act.status.quorumRecovery?.survivor === 'db-0');
+  const { action } = consenting('db-0');
+  assert.ok(action?.kind === 'Record' && action.status.quorumRecovery?.survivor === 'db-0');
 });

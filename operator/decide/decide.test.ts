@@ -84,8 +84,8 @@ function mustBeWhole(world: World): void {
     }
   }
   if (isWhole(world)) return;
-  const { plan, act } = decide(viewOf(observeWorld(world)));
-  assert.equal(act, null);
+  const { plan, action } = decide(viewOf(observeWorld(world)));
+  assert.equal(action, null);
   assert.ok(
     legitimate.some((reason) => reason.test(plan.reason)),
     `at rest, but not whole: ${JSON.stringify(plan)}`,
@@ -188,9 +188,9 @@ test('the survivor with the newest term in its log comes first, though the log o
     if (report?.kind !== 'Answered') return slot;
     return { ...slot, report: { ...report, status: { ...report.status, ...logs[name] } } };
   });
-  const { act } = decide(viewOf({ ...observed, slots }));
-  assert.ok(act?.kind === 'Record');
-  assert.deepEqual(act.status.quorumRecovery?.survivors, ['c-4', 'c-3']);
+  const { action } = decide(viewOf({ ...observed, slots }));
+  assert.ok(action?.kind === 'Record');
+  assert.deepEqual(action.status.quorumRecovery?.survivors, ['c-4', 'c-3']);
 });
 
 test('five become three only once the one that stays and is down is back; one that goes and is down goes first', () => {
@@ -216,9 +216,9 @@ test('a healthy member leaves the Services before the cluster, and one that cann
   const kinds: string[] = [];
   const spy: Decide = (view) => {
     const decision = decide(view);
-    const { act } = decision;
-    if (act?.kind === 'LeaveServices') kinds.push(`${act.slot} leaves`);
-    if (act?.kind === 'RemoveMember') kinds.push(`${act.name} is removed`);
+    const { action } = decision;
+    if (action?.kind === 'LeaveServices') kinds.push(`${action.slot} leaves`);
+    if (action?.kind === 'RemoveMember') kinds.push(`${action.name} is removed`);
     return decision;
   };
   untilQuiet(world, spy, []);
@@ -230,8 +230,8 @@ test('a healthy member leaves the Services before the cluster, and one that cann
   const observed = observeWorld(stubborn);
   const since = new Date(observed.nowMs - 15_000).toISOString();
   const status = { ...observed.cluster.status, leaving: { name: 'c-2', incarnation, since } };
-  const { act } = decide(viewOf({ ...observed, cluster: { ...observed.cluster, status } }));
-  assert.equal(act?.kind, 'RemoveMember');
+  const { action } = decide(viewOf({ ...observed, cluster: { ...observed.cluster, status } }));
+  assert.equal(action?.kind, 'RemoveMember');
 });
 
 test('a StatefulSet that someone has scaled down is put back, though there is no quorum to ask', () => {
@@ -245,7 +245,7 @@ test('a StatefulSet that someone has scaled down is put back, though there is no
 test('what is whole and quiet stays as it is', () => {
   const world = structuredClone(three);
   const before = JSON.stringify(world);
-  assert.equal(decide(viewOf(observeWorld(world))).act, null);
+  assert.equal(decide(viewOf(observeWorld(world))).action, null);
   assert.equal(decide(viewOf(observeWorld(world))).plan.action, 'Steady');
   untilQuiet(world, decide, []);
   assert.equal(JSON.stringify(world), before);

@@ -29,10 +29,10 @@ export function decide(view: ClusterView): Decision {
         if (outcome.mayTakeAnyTime) withoutDeadline.push(...outcome.blockers);
         requeueAfterMs = sooner(requeueAfterMs, outcome.requeueAfterMs);
         continue;
-      case 'Act': {
-        const { act, subject, reason } = outcome;
-        const plan = { action: act.kind, subject, reason, blockers: [] };
-        return { act, plan, withoutDeadline: [], shape: shapeOf(view, true), requeueAfterMs: null };
+      case 'Action': {
+        const { action, subject, reason } = outcome;
+        const plan = { action: action.kind, subject, reason, blockers: [] };
+        return { action, plan, withoutDeadline: [], shape: shapeOf(view, true), requeueAfterMs: null };
       }
       case 'Wait':
         return waiting(view, outcome, [...causes, ...consequences], requeueAfterMs);
@@ -44,7 +44,7 @@ export function decide(view: ClusterView): Decision {
       ? { action: 'Wait', subject: '', reason: blockers[0]!, blockers }
       : { action: 'Steady', subject: '', reason: 'the cluster is as it shall be', blockers };
   return {
-    act: null,
+    action: null,
     plan,
     withoutDeadline,
     shape: shapeOf(view, true),
@@ -72,7 +72,7 @@ function waiting(
     blockers: [...outcome.blockers, ...remarks, ...refusedWrites(view)],
   };
   return {
-    act: null,
+    action: null,
     plan,
     withoutDeadline: outcome.mayTakeAnyTime ? [plan.reason, ...plan.blockers] : [],
     shape: shapeOf(view, outcome.mayApply),

@@ -17,25 +17,25 @@ function deleted(change: Partial<Observed>): Observed {
 }
 
 test('in a namespace that is being deleted the finalizer goes, and nothing is created', () => {
-  const { act, shape } = decide(viewOf(deleted({ isNamespaceTerminating: true })));
-  assert.equal(act?.kind, 'RemoveFinalizer');
+  const { action, shape } = decide(viewOf(deleted({ isNamespaceTerminating: true })));
+  assert.equal(action?.kind, 'RemoveFinalizer');
   assert.equal(shape.mayApply, false);
 });
 
 test('in such a namespace pods go before the RaftCluster: their members are told not to wait for each other', () => {
   const going = observedCluster({ isNamespaceTerminating: true });
   const slots = going.slots.map((slot) => ({ ...slot, pod: { ...podOf(slot.ordinal), deletionDueMs: 60_000 } }));
-  const { act, shape } = decide(viewOf({ ...going, slots }));
-  assert.deepEqual(act, { kind: 'LetStop', slots: ['db-0', 'db-1', 'db-2'] });
+  const { action, shape } = decide(viewOf({ ...going, slots }));
+  assert.deepEqual(action, { kind: 'LetStop', slots: ['db-0', 'db-1', 'db-2'] });
   assert.equal(shape.mayApply, false);
   const silent = slots.map((slot) => ({ ...slot, report: null }));
-  assert.equal(decide(viewOf({ ...going, slots: silent })).act, null);
-  assert.equal(decide(viewOf(going)).act, null);
+  assert.equal(decide(viewOf({ ...going, slots: silent })).action, null);
+  assert.equal(decide(viewOf(going)).action, null);
 });
 
 test('elsewhere a RaftCluster that keeps its volumes goes at once, also without a quorum', () => {
-  const { act, shape } = decide(viewOf(deleted({ configuration: null, configurationError: 'no member answers' })));
-  assert.equal(act?.kind, 'RemoveFinalizer');
+  const { action, shape } = decide(viewOf(deleted({ configuration: null, configurationError: 'no member answers' })));
+  assert.equal(action?.kind, 'RemoveFinalizer');
   assert.equal(shape.mayApply, false, 'a child object that is refused would hold it up for ever');
 });
 
@@ -46,8 +46,8 @@ function heldBack(change: Partial<Observed>, finalizers: readonly string[] = [fi
 }
 
 test('one that is protected is looked after as before', () => {
-  const { act, shape } = decide(viewOf(heldBack({})));
-  assert.equal(act, null);
+  const { action, shape } = decide(viewOf(heldBack({})));
+  assert.equal(action, null);
   assert.equal(shape.mayApply, true);
 });
 
@@ -64,20 +64,20 @@ test('one that lets its pods go on leaves them their volumes, whatever its polic
   const { cluster, ...observed } = deleted({ slots: [slotOf(0)] });
   const storage = { ...cluster.spec.storage, reclaimPolicy: 'Delete' as const };
   const spec = { ...cluster.spec, storage };
-  const actWith = (change: Partial<Observed>) =>
-    decide(viewOf({ ...observed, cluster: { ...cluster, spec }, ...change })).act;
-  assert.equal(actWith({})?.kind, 'DisposeVolume');
+  const actionWith = (change: Partial<Observed>) =>
+    decide(viewOf({ ...observed, cluster: { ...cluster, spec }, ...change })).action;
+  assert.equal(actionWith({})?.kind, 'DisposeVolume');
   const sets = { Voters: { ...votersSet, ownerUid: null }, Readers: null };
   const metadata = { ...cluster.metadata, finalizers: [finalizer, 'orphan'] };
   for (const change of [{ sets }, { cluster: { ...cluster, metadata, spec } }]) {
-    const act = actWith(change);
-    assert.ok(act?.kind === 'RemoveFinalizer' && act.podsStay);
+    const action = actionWith(change);
+    assert.ok(action?.kind === 'RemoveFinalizer' && action.podsStay);
   }
 });
 
 test('Kubernetes does not go on deleting the pods of a protected one that was deleted in the foreground', () => {
-  const { act } = decide(viewOf(heldBack({}, [finalizer, 'foregroundDeletion'])));
-  assert.equal(act?.kind, 'StopCascade');
+  const { action } = decide(viewOf(heldBack({}, [finalizer, 'foregroundDeletion'])));
+  assert.equal(action?.kind, 'StopCascade');
 });
 
 test('volumes that stay are shielded from Argo CD as the StatefulSet goes, whatever the policy', () => {
@@ -88,10 +88,10 @@ test('volumes that stay are shielded from Argo CD as the StatefulSet goes, whate
   ];
   const observed = deleted({});
   const slots = observed.slots.map((slot, ordinal) => ({ ...slot, volume: volumes[ordinal]! }));
-  const { act } = decide(viewOf({ ...observed, slots }));
-  assert.ok(act?.kind === 'RemoveFinalizer');
+  const { action } = decide(viewOf({ ...observed, slots }));
+  assert.ok(action?.kind === 'RemoveFinalizer');
   assert.deepEqual(
-    act.toShield.map(({ name }) => name),
+    action.toShield.map(({ name }) => name),
     ['data-db-0', 'data-db-2'],
   );
   const { cluster } = observed;
@@ -103,5 +103,5 @@ test('volumes that stay are shielded from Argo CD as the StatefulSet goes, whate
       slots: slots.map((slot) => (slot.ordinal === 2 ? slot : { ...slot, volume: null })),
     }),
   );
-  assert.ok(released.act?.kind === 'RemoveFinalizer' && released.act.toShield.length === 1);
+  assert.ok(released.action?.kind === 'RemoveFinalizer' && released.action.toShield.length === 1);
 });

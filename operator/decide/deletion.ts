@@ -7,7 +7,7 @@ import { finalizer, foregroundFinalizer, orphanFinalizer } from '../api/types.ts
 import type { SetView } from '../observe/types.ts';
 import { unshieldedVolumes } from './argocd-protection.ts';
 import { type ClusterView, ref, setNames } from './cluster-view.ts';
-import { act, leftToOthers, type Outcome, type Rule, skip, wait } from './rule.ts';
+import { action, leftToOthers, type Outcome, type Rule, skip, wait } from './rule.ts';
 
 export const deletion: Rule = (view) => {
   const { metadata } = view.cluster;
@@ -20,14 +20,14 @@ export const deletion: Rule = (view) => {
   }
   if (view.observed.isNamespaceTerminating) {
     const reason = 'the namespace is being deleted, and the volumes with it';
-    return act({ kind: 'RemoveFinalizer', toShield: [], podsStay: false }, metadata.name, reason);
+    return action({ kind: 'RemoveFinalizer', toShield: [], podsStay: false }, metadata.name, reason);
   }
   if (isHeldBack(view.cluster)) {
     // Whoever deletes in the foreground, as Argo CD does, has Kubernetes delete all that belongs to the RaftCluster first: the
     // StatefulSet with all pods, as often as it is made anew.
     if (metadata.finalizers.includes(foregroundFinalizer)) {
       const reason = 'the RaftCluster is protected, and Kubernetes would go on deleting its pods';
-      return act({ kind: 'StopCascade' }, metadata.name, reason);
+      return action({ kind: 'StopCascade' }, metadata.name, reason);
     }
     // Kubernetes takes the RaftCluster off its objects one by one, and whatever is written on them meanwhile would put it back.
     if (metadata.finalizers.includes(orphanFinalizer)) {
@@ -60,7 +60,11 @@ function letStop({ observed }: ClusterView): Outcome | null {
     .filter(({ pod, report }) => pod !== null && pod.deletionDueMs !== null && report?.kind === 'Answered')
     .map(({ name }) => name);
   if (slots.length === 0) return null;
-  return act({ kind: 'LetStop', slots }, slots.join(', '), 'the namespace is being deleted, and all members with it');
+  return action(
+    { kind: 'LetStop', slots },
+    slots.join(', '),
+    'the namespace is being deleted, and all members with it',
+  );
 }
 
 /**
@@ -74,11 +78,11 @@ function deleteVolumes(view: ClusterView): Outcome {
     const live = sets[set];
     if (live === null || live.isTerminating || live.ownerUid !== uid || live.replicas === 0) continue;
     const { resourceVersion, start } = live;
-    return act({ kind: 'ScaleSet', set, replicas: 0, start, resourceVersion }, name, 'the RaftCluster is deleted');
+    return action({ kind: 'ScaleSet', set, replicas: 0, start, resourceVersion }, name, 'the RaftCluster is deleted');
   }
   for (const { volume } of places) {
     if (volume === null || volume.isTerminating || volume.isReleased || volume.ownerUid !== uid) continue;
-    return act(
+    return action(
       { kind: 'DisposeVolume', volume: ref(volume), ownerUid: uid },
       volume.name,
       'the RaftCluster is deleted with the policy Delete',
@@ -93,5 +97,5 @@ function deleteVolumes(view: ClusterView): Outcome {
  */
 function letGo(view: ClusterView, reason: string, podsStay = false): Outcome {
   const toShield = unshieldedVolumes(view).map(ref);
-  return act({ kind: 'RemoveFinalizer', toShield, podsStay }, view.cluster.metadata.name, reason);
+  return action({ kind: 'RemoveFinalizer', toShield, podsStay }, view.cluster.metadata.name, reason);
 }

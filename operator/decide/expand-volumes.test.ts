@@ -20,17 +20,17 @@ function decideOf(size: string, volume: Partial<VolumeView>, pod: Partial<PodVie
 
 test('a growth that failed is taken back to what is asked for now, and nothing shrinks below what it has', () => {
   const failed = { requestedBytes: gibibytes(10_240), capacityBytes: gibibytes(5), hasGrowthFailed: true };
-  const { act } = decideOf('10Gi', failed);
-  assert.ok(act?.kind === 'GrowVolume');
-  assert.deepEqual([act.volume.name, act.size], ['data-db-1', '10Gi']);
-  assert.equal(decideOf('10Gi', { requestedBytes: gibibytes(20), capacityBytes: gibibytes(20) }).act, null);
+  const { action } = decideOf('10Gi', failed);
+  assert.ok(action?.kind === 'GrowVolume');
+  assert.deepEqual([action.volume.name, action.size], ['data-db-1', '10Gi']);
+  assert.equal(decideOf('10Gi', { requestedBytes: gibibytes(20), capacityBytes: gibibytes(20) }).action, null);
 });
 
 test('a pod restarts for its file system only when that has not grown by itself for minutes', () => {
   const grown = { requestedBytes: gibibytes(10), capacityBytes: gibibytes(5) };
-  assert.equal(decideOf('10Gi', { ...grown, resizePendingSinceMs: startMs - 240_000 }).act, null);
-  const { act, plan } = decideOf('10Gi', { ...grown, resizePendingSinceMs: startMs - 360_000 });
-  assert.equal(act, null);
+  assert.equal(decideOf('10Gi', { ...grown, resizePendingSinceMs: startMs - 240_000 }).action, null);
+  const { action, plan } = decideOf('10Gi', { ...grown, resizePendingSinceMs: startMs - 360_000 });
+  assert.equal(action, null);
   assert.match(plan.reason, /the rollout waits until db-\d has been ready for 5 s/);
   const together = { createdMs: startMs - 360_000 };
   const isDue =
@@ -68,8 +68,8 @@ function filling(
 }
 
 function chosenSize(view: ClusterView): string | undefined {
-  const { act } = decide(view);
-  return act?.kind === 'Record' ? act.status.volumeGrowth?.size : undefined;
+  const { action } = decide(view);
+  return action?.kind === 'Record' ? action.status.volumeGrowth?.size : undefined;
 }
 
 test('all volumes get a quarter more when one has less than a fifth free, up to storage.growTo', () => {
@@ -95,13 +95,13 @@ test('volumes grow again after six hours, and not before the storage has given w
 test('the size that was chosen holds for all volumes, and a larger one of the spec counts more', () => {
   const status = { volumeGrowth: { size: '5Gi', at: hoursAgo(0) } };
   const sizeFor = (size: string) => {
-    const { act } = decide(filling(2, { spec: { storage: { size, growTo: '100Gi' } }, status }));
-    return act?.kind === 'GrowVolume' ? [act.volume.name, act.size] : act;
+    const { action } = decide(filling(2, { spec: { storage: { size, growTo: '100Gi' } }, status }));
+    return action?.kind === 'GrowVolume' ? [action.volume.name, action.size] : action;
   };
   assert.deepEqual(sizeFor('4Gi'), ['data-db-0', '5Gi']);
   assert.deepEqual(sizeFor('20Gi'), ['data-db-0', '20Gi']);
   const larger = { requestedBytes: gibibytes(9), capacityBytes: gibibytes(9) };
-  assert.equal(decide(filling(2, { status, volumes: larger })).act, null, 'what somebody else has enlarged stays');
+  assert.equal(decide(filling(2, { status, volumes: larger })).action, null, 'what somebody else has enlarged stays');
 });
 
 test('after the status was lost, volumes grow from the size that they have', () => {
@@ -114,10 +114,10 @@ test('a growth that the storage cannot give is taken back by a lower storage.gro
   const spec = { storage: { size: '4Gi', growTo: '6Gi' } };
   const chosen = (size: string) => ({ volumeGrowth: { size, at: hoursAgo(1) } });
   assert.equal(chosenSize(filling(0.5, { spec, volumes: failed, status: chosen('8Gi') })), '6Gi');
-  const { act } = decide(filling(0.5, { spec, volumes: failed, status: chosen('6Gi') }));
-  assert.equal(act?.kind === 'GrowVolume' && act.size, '6Gi');
+  const { action } = decide(filling(0.5, { spec, volumes: failed, status: chosen('6Gi') }));
+  assert.equal(action?.kind === 'GrowVolume' && action.size, '6Gi');
   const given = { requestedBytes: gibibytes(8), capacityBytes: gibibytes(8) };
-  assert.equal(decide(filling(2, { spec, volumes: given, status: chosen('8Gi') })).act, null, 'none shrinks');
+  assert.equal(decide(filling(2, { spec, volumes: given, status: chosen('8Gi') })).action, null, 'none shrinks');
 });
 
 test('why no volume grows by itself is told by plan and status, and makes no cluster not ready, however long', () => {
@@ -130,7 +130,7 @@ test('why no volume grows by itself is told by plan and status, and makes no clu
     [filling(0, { status }), /again at 2026-01-02T09:04:05\.000Z, six hours after the last time$/],
   ] as const) {
     const decision = decide(view);
-    assert.equal(decision.act, null);
+    assert.equal(decision.action, null);
     assert.match(decision.plan.reason, why);
     const since = { ...view.status, plan: { ...decision.plan, blockers: [], since: hoursAgo(24) } };
     const { conditions = [] } = statusOf(view, decision, { ...since, observedGeneration: 1 });
@@ -166,19 +166,23 @@ function joining(volume: Partial<VolumeView>) {
 
 test('a newcomer gets a volume like those of the members, and joins when it has that', () => {
   const template = { requestedBytes: gibibytes(4), capacityBytes: gibibytes(4) };
-  const { act } = joining(template);
-  assert.deepEqual(act?.kind === 'GrowVolume' && [act.volume.name, act.size], ['data-db-2', '9Gi']);
+  const { action } = joining(template);
+  assert.deepEqual(action?.kind === 'GrowVolume' && [action.volume.name, action.size], ['data-db-2', '9Gi']);
   const asked = joining({ ...template, requestedBytes: gibibytes(9) });
-  assert.equal(asked.act, null);
+  assert.equal(asked.action, null);
   assert.equal(asked.plan.reason, 'db-2 joins when its volume has grown to 9Gi');
   const grown = { requestedBytes: gibibytes(9), capacityBytes: gibibytes(9) };
-  assert.equal(joining(grown).act?.kind, 'AddLearner');
-  assert.equal(joining({ ...template, canExpand: false }).act?.kind, 'AddLearner', 'a smaller one is better than none');
+  assert.equal(joining(grown).action?.kind, 'AddLearner');
+  assert.equal(
+    joining({ ...template, canExpand: false }).action?.kind,
+    'AddLearner',
+    'a smaller one is better than none',
+  );
 });
 
 test('volumes grow also while a full disk has stopped the quorum', () => {
   const spec = { storage: { size: '8Gi' } };
   const { observed } = filling(2, { spec });
   const stopped = { ...observed, configuration: null, configurationError: 'nobody answers' };
-  assert.equal(decide(viewOf(stopped)).act?.kind, 'GrowVolume');
+  assert.equal(decide(viewOf(stopped)).action?.kind, 'GrowVolume');
 });

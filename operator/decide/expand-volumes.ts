@@ -5,7 +5,7 @@
 import { quantityValue } from '../api/quantity.ts';
 import type { VolumeView } from '../observe/types.ts';
 import { isoTime, ref } from './cluster-view.ts';
-import { act, firstOf, leftToOthers, note, type Rule, record, skip } from './rule.ts';
+import { action, firstOf, leftToOthers, note, type Rule, record, skip } from './rule.ts';
 import { growthOf, wantedSizeIn } from './volume-size.ts';
 
 /** Writes the size down before any volume is asked to grow, so that all get it, and those of later members too. */
@@ -42,7 +42,7 @@ export const growVolumes: Rule = (view) =>
         return note(`volume ${volume.name} cannot grow: its storage class does not allow it`, null);
       const why =
         size === view.spec.storage.size ? `spec.storage.size is ${size}` : `the members' volumes have, or get, ${size}`;
-      return act({ kind: 'GrowVolume', volume: ref(volume), size }, volume.name, why);
+      return action({ kind: 'GrowVolume', volume: ref(volume), size }, volume.name, why);
     }),
   );
 
@@ -58,7 +58,7 @@ export const takeBackGrowth: Rule = (view) =>
       if (volume === null || volume.isTerminating || volume.isReleased) return skip;
       const size = wantedSizeIn(view, place);
       if (!isBeyond(volume, quantityValue(size))) return skip;
-      return act(
+      return action(
         { kind: 'GrowVolume', volume: ref(volume), size },
         volume.name,
         `it cannot grow further than to ${size}`,

@@ -13,7 +13,7 @@ import {
   quorumOf,
 } from './cluster-view.ts';
 import { objectionToVoters } from './refused-writes.ts';
-import { act, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
+import { action, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
 
 export const finishJoins: Rule<ConfiguredView> = (view) =>
   firstOf([...view.places.map((place) => tell(view, place)), promote(view)]);
@@ -32,7 +32,7 @@ function tell(view: ConfiguredView, place: Place): Outcome {
       .filter(({ id }) => id !== member.id)
       .map(({ id, peer_address, incarnation }) => ({ id, peer_address, incarnation })),
   };
-  return act({ kind: 'Join', slot: place.name, record }, place.name, `it was added as member ${member.id}`);
+  return action({ kind: 'Join', slot: place.name, record }, place.name, `it was added as member ${member.id}`);
 }
 
 function promote(view: ConfiguredView): Outcome {
@@ -51,7 +51,7 @@ function promote(view: ConfiguredView): Outcome {
     if (behind.length > 0) return catchingUp(behind);
     const pair = learners.slice(0, 2);
     if (healthyVotersExcept(view, null) < 1) return note('the only voter is not healthy', SOON_MS);
-    return act(
+    return action(
       {
         kind: 'SetVoters',
         voters: [...voters, ...pair.map(({ member }) => member!)].map(({ id }) => id),
@@ -68,7 +68,7 @@ function promote(view: ConfiguredView): Outcome {
     return note(`${ready.name} gets no vote yet: of ${voters.length + 1} voters only ${healthy} would be healthy`);
   }
   const { id, name } = ready.member!;
-  return act({ kind: 'Promote', memberId: id, name, expectedConfigIndex }, name, 'the learner is in sync');
+  return action({ kind: 'Promote', memberId: id, name, expectedConfigIndex }, name, 'the learner is in sync');
 }
 
 function catchingUp(places: readonly Place[]): Outcome {

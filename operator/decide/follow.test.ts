@@ -43,20 +43,20 @@ test('a pod has the cluster follow, until that has taken over; then nothing has 
   assert.deepEqual(before.pods[0]?.containers[0]?.args, ['follow', endpoints.join(',')]);
 
   const begun = look({ revision: 9, following: SOURCE });
-  assert.deepEqual(begun.act?.kind === 'Record' && begun.act.status, { follow: following });
+  assert.deepEqual(begun.action?.kind === 'Record' && begun.action.status, { follow: following });
 
   const ended = look({ revision: 9 }, { follow: following }, { mode: 'Switch' });
   const follow = { clusterID: SOURCE, state: 'TakenOver' } as const;
-  assert.deepEqual(ended.act?.kind === 'Record' && ended.act.status, { follow });
+  assert.deepEqual(ended.action?.kind === 'Record' && ended.action.status, { follow });
 
   // A new leader may have it to apply yet that the cluster follows.
-  assert.equal(look({ revision: 1 }, { follow: following }, { mode: 'Switch' }).act, null);
+  assert.equal(look({ revision: 1 }, { follow: following }, { mode: 'Switch' }).action, null);
 
   const after = look({ revision: 10 }, { follow }, { mode: 'Switch' });
   assert.deepEqual([after.plan.action, after.pods], ['Steady', []]);
   // Somebody has made it a standby once more, by hand.
   const again = look({ revision: 10, following: SOURCE }, { follow }, { mode: 'Switch' });
-  assert.deepEqual([again.act, again.pods], [null, []]);
+  assert.deepEqual([again.action, again.pods], [null, []]);
 });
 
 test('a standby is well for as long as it follows, and says what it waits for', () => {
@@ -70,12 +70,12 @@ test('a standby is well for as long as it follows, and says what it waits for', 
 });
 
 test('whether users are needed is left to the source for as long as the cluster follows', () => {
-  const actWhile = (told: { readonly following?: string }) => {
+  const actionWhile = (told: { readonly following?: string }) => {
     const says = { revision: 9, role: 'Leader', auth_enabled: false, ...told } as const;
-    return look(says, { follow: following }, { mode: 'Switch' }, { authentication: 'Enabled' }).act;
+    return look(says, { follow: following }, { mode: 'Switch' }, { authentication: 'Enabled' }).action;
   };
-  assert.equal(actWhile({ following: SOURCE }), null);
-  assert.equal(actWhile({})?.kind, 'Record');
+  assert.equal(actionWhile({ following: SOURCE }), null);
+  assert.equal(actionWhile({})?.kind, 'Record');
 });
 
 test('a cluster takes over once it is written down whom it follows, so that nobody misses it', () => {

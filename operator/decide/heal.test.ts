@@ -27,12 +27,12 @@ function losing(
 }
 
 const replaced = (observed: Observed): string | null => {
-  const { act } = decide(viewOf(observed));
-  return act?.kind === 'Record' ? (act.status.replacing?.name ?? null) : null;
+  const { action } = decide(viewOf(observed));
+  return action?.kind === 'Record' ? (action.status.replacing?.name ?? null) : null;
 };
 const whyNot = (observed: Observed): string => {
-  const { act, plan } = decide(viewOf(observed));
-  assert.equal(act, null, plan.reason);
+  const { action, plan } = decide(viewOf(observed));
+  assert.equal(action, null, plan.reason);
   return plan.blockers.join('; ');
 };
 
@@ -69,10 +69,10 @@ test('no more are replaced in an hour than may be, and older replacements do not
   const why = whyNot(losing(crashing, 6, before(10, 50)));
   assert.match(why, /db-2 is not replaced now: 2 were replaced in the last hour, 2 may be/);
   assert.equal(replaced(losing(crashing, 6, before(10, 61))), 'db-2');
-  const { act } = decide(viewOf(losing(crashing, 6, before(10, 61))));
-  assert.ok(act?.kind === 'Record');
+  const { action } = decide(viewOf(losing(crashing, 6, before(10, 61))));
+  assert.ok(action?.kind === 'Record');
   assert.deepEqual(
-    act.status.replacements?.map(({ name, at }) => [name, at]),
+    action.status.replacements?.map(({ name, at }) => [name, at]),
     [
       ['db-1', minutesAgo(10)],
       ['db-2', minutesAgo(0)],

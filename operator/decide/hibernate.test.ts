@@ -15,8 +15,8 @@ test('volumes that a user brings back while the first members wake have theirs w
   const slots = [slotOf(0, { report: null }), asleep(1), asleep(2)];
   const sizeAfter = (replicas: number): number => {
     const sets = { Voters: { ...votersSet, replicas }, Readers: null };
-    const { act } = decide(viewOf(settledOf({}, status, { ...unknown, slots, sets })));
-    return act?.kind === 'ScaleSet' ? act.replicas : replicas;
+    const { action } = decide(viewOf(settledOf({}, status, { ...unknown, slots, sets })));
+    return action?.kind === 'ScaleSet' ? action.replicas : replicas;
   };
   assert.deepEqual([sizeAfter(1), sizeAfter(3)], [3, 3]);
 });
@@ -26,6 +26,6 @@ test('a founder wakes whose volume did not learn of its cluster before the RaftC
   const slots = [asleep(0), asleep(1, unmarked), asleep(2, { ...unmarked, incarnation: null })];
   const status = { hasFormed: false, clusterID: undefined };
   const sets = { Voters: null, Readers: null };
-  const { act } = decide(viewOf(settledOf({}, status, { ...unknown, slots, sets })));
-  assert.deepEqual(act?.kind === 'Record' && act.status.hibernation, { replicas: 3, readReplicas: 0 });
+  const { action } = decide(viewOf(settledOf({}, status, { ...unknown, slots, sets })));
+  assert.deepEqual(action?.kind === 'Record' && action.status.hibernation, { replicas: 3, readReplicas: 0 });
 });

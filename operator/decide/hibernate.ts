@@ -4,7 +4,7 @@
  */
 import type { SetName } from '../api/names.ts';
 import { type ClusterView, endOfData } from './cluster-view.ts';
-import { act, note, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
+import { action, note, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 import { scaleSet } from './scale-statefulset.ts';
 
 export const hibernate: Rule = (view) => {
@@ -23,7 +23,7 @@ function fallAsleep(view: ClusterView): Outcome {
     const { start, replicas } = sets.Voters;
     const hibernation = { replicas: start + replicas, readReplicas: sets.Readers?.replicas ?? 0 };
     const message = `Stopping ${replicas} members; their volumes stay`;
-    return act(
+    return action(
       { kind: 'Record', status: { hibernation }, event: { type: 'Normal', reason: 'Hibernating', message } },
       name,
       'spec.replicas is 0',

@@ -1,13 +1,13 @@
 /** Writes down what has to come before everything else: the finalizer, then the image and the size. */
 import { finalizer } from '../api/types.ts';
-import { act, type Rule, record, skip } from './rule.ts';
+import { action, type Rule, record, skip } from './rule.ts';
 import { sizeText } from './size-text.ts';
 
 export const initial: Rule = (view) => {
   const { cluster, spec, status, places, observed } = view;
   const { name, finalizers, generation, deletionTimestamp } = cluster.metadata;
   if (finalizers?.includes(finalizer) !== true && deletionTimestamp === undefined) {
-    return act({ kind: 'AddFinalizer' }, name, 'its volumes shall not be forgotten when it is deleted');
+    return action({ kind: 'AddFinalizer' }, name, 'its volumes shall not be forgotten when it is deleted');
   }
   if (status.image !== undefined && status.target !== undefined) return skip;
   // The image of a running pod is taken: a status that was lost must not roll a cluster that runs.

@@ -5,7 +5,7 @@
 import { type Place, ref } from './cluster-view.ts';
 import { homeOf } from './moved-cluster.ts';
 import { originIn } from './restore-conflict.ts';
-import { act, type Rule, skip } from './rule.ts';
+import { action, type Rule, skip } from './rule.ts';
 
 export const markVolumes: Rule = (view) => {
   for (const place of view.places) {
@@ -23,7 +23,7 @@ export const markVolumes: Rule = (view) => {
       volume.home === homeOf(view.cluster) &&
       volume.ownerUid === view.cluster.metadata.uid;
     if (isMarked) continue;
-    return act(
+    return action(
       { kind: 'MarkVolume', volume: ref(volume), incarnation: status.incarnation, clusterId, memberId, restoredFrom },
       volume.name,
       `it holds incarnation ${status.incarnation}${memberId === null ? '' : `, member ${memberId}`}`,

@@ -28,7 +28,7 @@ function finding(count: number, volume: Partial<VolumeView>): Observed {
 test('volumes from another namespace or of another name are refused before pods start on them, with the way', () => {
   const observed = finding(3, { home: 'shop/db' });
   const decision = decide(viewOf(observed));
-  assert.deepEqual([decision.act, decision.shape.mayApply], [null, false]);
+  assert.deepEqual([decision.action, decision.shape.mayApply], [null, false]);
   assert.match(decision.plan.blockers.join(), /those of the RaftCluster shop\/db, .* apply the RaftCluster there/);
   const { conditions = [] } = statusOf(viewOf(observed), decision, observed.cluster.status);
   assert.equal(conditions.find(({ type }) => type === 'Stalled')?.reason, 'MembersMoved');
@@ -36,8 +36,8 @@ test('volumes from another namespace or of another name are refused before pods 
 
 test('those of before are adopted at home, and a member that is alone anywhere', () => {
   for (const observed of [finding(3, {}), finding(3, { home: null }), finding(1, { home: 'shop/db' })]) {
-    const { act } = decide(viewOf(observed));
-    assert.ok(act?.kind === 'Record' && act.status.hasFormed === true);
+    const { action } = decide(viewOf(observed));
+    assert.ok(action?.kind === 'Record' && action.status.hasFormed === true);
   }
 });
 

@@ -43,9 +43,9 @@ test('one that hangs on a dead node does not hold up the others, nor does one th
 
 test('a StatefulSet that was let go by its RaftCluster is taken over as it runs, once it is written down whose it was', () => {
   const sets = { Voters: { ...votersSet, ownerUid: null, madeForUid: 'former' }, Readers: null };
-  const { act } = decide(viewOf(settledOf({}, {}, { sets })));
-  assert.deepEqual(act?.kind === 'Record' && act.status, { adoptedUID: 'former' });
-  const { act: next, plan, shape } = decide(viewOf(settledOf({}, { adoptedUID: 'former' }, { sets })));
+  const { action } = decide(viewOf(settledOf({}, {}, { sets })));
+  assert.deepEqual(action?.kind === 'Record' && action.status, { adoptedUID: 'former' });
+  const { action: next, plan, shape } = decide(viewOf(settledOf({}, { adoptedUID: 'former' }, { sets })));
   assert.deepEqual([next, plan.action, shape.mayApply], [null, 'Steady', true]);
 });
 
@@ -59,7 +59,7 @@ test('a RaftCluster that lets its StatefulSet go does not take it back', () => {
   const letGo = (finalizers: readonly string[]) =>
     decide(viewOf({ ...observed, cluster: { ...observed.cluster, metadata: { ...metadata, finalizers } } }));
   for (const finalizers of [[finalizer, 'orphan'], [finalizer]]) {
-    const { act, shape } = letGo(finalizers);
-    assert.deepEqual([act, shape.mayApply], [null, false]);
+    const { action, shape } = letGo(finalizers);
+    assert.deepEqual([action, shape.mayApply], [null, false]);
   }
 });

@@ -32,7 +32,8 @@ function afterMinutes(minutes: number, change: Partial<Slot>): Decision {
   return decide(viewOf(settledOf({}, { members }, { slots, configuration: null, configurationError: 'no leader' })));
 }
 
-const isOffered = ({ act }: Decision): boolean => act?.kind === 'Record' && act.status.quorumRecovery !== undefined;
+const isOffered = ({ action }: Decision): boolean =>
+  action?.kind === 'Record' && action.status.quorumRecovery !== undefined;
 
 test('members that are silent for longer than the threshold are given up for lost', () => {
   assert.equal(isOffered(afterMinutes(4, { report: null })), false);
@@ -59,7 +60,7 @@ test('members that still open their data get as much longer as before a replacem
     report: { kind: 'Unreachable', error: 'it still opens its data', isOpening: true },
   };
   const decision = afterMinutes(59, opening);
-  assert.equal(decision.act, null);
+  assert.equal(decision.action, null);
   assert.match(
     decision.plan.blockers.join('; '),
     /2 are away: db-1, db-2; db-1 is alive and still opens its data; db-2 is alive and still opens its data/,

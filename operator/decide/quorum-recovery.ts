@@ -5,7 +5,7 @@
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import { type ClusterView, holds, type Place, placeNamed, ref } from './cluster-view.ts';
-import { act, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
+import { action, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 import { scaleSet } from './scale-statefulset.ts';
 import { runAllWithData } from './start-members-with-data.ts';
 
@@ -72,7 +72,7 @@ function recover(view: ClusterView, recovery: Recovery): Outcome {
   if ((survivor.status.leader ?? 0) !== 0) {
     return wait('the survivor knows a leader', [`${survivor.name} refuses to recover while it has one`]);
   }
-  return act(
+  return action(
     { kind: 'RecoverQuorum', slot: survivor.name, clusterId: clusterID, nonce },
     survivor.name,
     `the user has consented with ${nonce}`,
@@ -96,7 +96,7 @@ function wipeOthers(view: ClusterView, recovery: Recovery): Outcome {
     else if (volume.ownerUid !== cluster.metadata.uid) {
       blockers.push(`volume ${volume.name} was made for another RaftCluster: delete it yourself`);
     } else if (!holds(configuration, volume.incarnation)) {
-      return act(
+      return action(
         { kind: 'DeleteVolume', volume: ref(volume), incarnation: volume.incarnation, clusterId: clusterID },
         volume.name,
         `cluster ${clusterID} goes on without it`,

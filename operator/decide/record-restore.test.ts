@@ -20,14 +20,14 @@ function noted(restore: Restore | null, said: FetchedSnapshot | null, status: Ra
   const spec = { replicas: 1, ...(restore === null ? {} : { bootstrap: { restore } }) };
   const view = viewOf(observedOf({ cluster: clusterOf(spec, status), slots }));
   const outcome = noteRestored(view, view.places);
-  return outcome.kind === 'Act' && outcome.act.kind === 'Record' ? outcome.act : null;
+  return outcome.kind === 'Action' && outcome.action.kind === 'Record' ? outcome.action : null;
 }
 
 const archive = { destination: { s3: { bucket: 'backups', prefix: 'quorate' } }, time: '2026-12-25T00:00:00Z' };
 
 test('what was restored, from where and as of when is in the status and an event, once', () => {
-  const act = noted({ archive }, fetched);
-  const { restored } = act!.status;
+  const action = noted({ archive }, fetched);
+  const { restored } = action!.status;
   assert.deepEqual(restored, {
     from: 's3://backups/quorate',
     clusterID: 'aa',
@@ -36,7 +36,7 @@ test('what was restored, from where and as of when is in the status and an event
     asOf: '2026-12-24T06:47:43Z',
   });
   const what = 'revision 4711 of cluster aa, as of 2026-12-24T06:47:43Z, from the backup b in s3://backups/quorate';
-  assert.deepEqual(act!.event, { type: 'Normal', reason: 'Restored', message: `The cluster begins with ${what}` });
+  assert.deepEqual(action!.event, { type: 'Normal', reason: 'Restored', message: `The cluster begins with ${what}` });
   // The API server hands fields out in order of their names.
   const stored = Object.fromEntries(Object.entries(restored!).sort(([a], [b]) => (a < b ? -1 : 1))) as typeof restored;
   assert.equal(noted({ archive }, fetched, { restored: stored }), null);

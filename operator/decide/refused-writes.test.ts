@@ -37,21 +37,21 @@ function withPods(pods: readonly Partial<PodView>[], refused: readonly RefusedWr
 
 test('at rest the plan waits, and names the object and the words of the API server', () => {
   const settled = { readyChangedMs: 0 };
-  const { act, plan } = withPods([settled, settled, settled], [refusal('PodMonitor', 'create')]);
-  assert.equal(act, null);
+  const { action, plan } = withPods([settled, settled, settled], [refusal('PodMonitor', 'create')]);
+  assert.equal(action, null);
   assert.equal(plan.action, 'Wait');
   assert.deepEqual(plan.blockers, ['could not create the PodMonitor db: the quota is used up']);
 });
 
 test('a rollout goes on without a PodMonitor, and waits for the disruption budget and the labels that it counts', () => {
   const pods = [outdated, outdated, outdated];
-  assert.equal(withPods(pods, [refusal('PodMonitor')]).act?.kind, 'EvictPod');
+  assert.equal(withPods(pods, [refusal('PodMonitor')]).action?.kind, 'EvictPod');
   for (const refused of [refusal('PodDisruptionBudget'), refusal('Pod', 'label', 'db-1')]) {
-    const { act, plan } = withPods(pods, [refused]);
-    assert.equal(act, null);
+    const { action, plan } = withPods(pods, [refused]);
+    assert.equal(action, null);
     assert.match(plan.reason, /^db-2 is not restarted now: could not (change|label) the .*: the quota is used up$/);
   }
-  assert.equal(withPods(pods, [refusal('PodDisruptionBudget', 'delete')]).act?.kind, 'EvictPod');
+  assert.equal(withPods(pods, [refusal('PodDisruptionBudget', 'delete')]).action?.kind, 'EvictPod');
 });
 
 test('the label of a read replica holds up no rollout, unless the budget counts it as a voter', () => {
@@ -61,7 +61,7 @@ test('the label of a read replica holds up no rollout, unless the budget counts 
     const pod = podOf(0, { name, readyChangedMs: 0, roleLabel });
     const reader = slotOf(0, { set: 'Readers', name, pod, volume: null, report: null });
     const refused = [refusal('Pod', 'label', name)];
-    return decide(viewOf(settledOf({}, {}, { slots: [...ledSlots(...pods), reader], refused }))).act?.kind;
+    return decide(viewOf(settledOf({}, {}, { slots: [...ledSlots(...pods), reader], refused }))).action?.kind;
   };
   assert.equal(withReader(null), 'EvictPod');
   assert.equal(withReader('voter'), undefined);
@@ -71,9 +71,9 @@ test('a member that is lost is replaced whatever is refused', () => {
   const kinds = ['PodDisruptionBudget', 'Pod', 'Service', 'EndpointSlice', 'StatefulSet', 'Secret', 'PodMonitor'];
   const volume = volumeOf(2, { incarnation: 'another', memberId: null, clusterId: null });
   const slots = ledSlots([2, { volume, report: null }]);
-  const { act } = decide(viewOf(settledOf({}, {}, { slots, refused: kinds.map((kind) => refusal(kind)) })));
-  assert.ok(act?.kind === 'Record');
-  assert.equal(act.status.replacing?.name, 'db-2');
+  const { action } = decide(viewOf(settledOf({}, {}, { slots, refused: kinds.map((kind) => refusal(kind)) })));
+  assert.ok(action?.kind === 'Record');
+  assert.equal(action.status.replacing?.name, 'db-2');
 });
 
 test('a vote waits only where the budget that is there would let a drain take the quorum', () => {
@@ -97,11 +97,11 @@ test('a vote waits only where the budget that is there would let a drain take th
       ),
     );
   const refused = [refusal('PodDisruptionBudget')];
-  assert.equal(joining(3, refused).act?.kind, 'Promote');
-  assert.equal(joining(null, refused).act?.kind, 'Promote');
-  assert.equal(joining(2, []).act?.kind, 'Promote');
-  const { act, plan } = joining(2, refused);
-  assert.equal(act, null);
+  assert.equal(joining(3, refused).action?.kind, 'Promote');
+  assert.equal(joining(null, refused).action?.kind, 'Promote');
+  assert.equal(joining(2, []).action?.kind, 'Promote');
+  const { action, plan } = joining(2, refused);
+  assert.equal(action, null);
   assert.match(plan.blockers.join(), /db-3 must wait for the vote: its PodDisruptionBudget would let a drain/);
 });
 
@@ -123,8 +123,8 @@ test('nothing forms where members do not find each other', () => {
     const bare = { cluster: { ...cluster, metadata, status }, slots, configuration: null, refused: refusals };
     return decide(viewOf(settledOf({}, {}, bare)));
   };
-  const { act } = forming([]);
-  assert.ok(act?.kind === 'Record' && act.status.founding !== undefined);
-  assert.equal(forming(refused).act, null);
+  const { action } = forming([]);
+  assert.ok(action?.kind === 'Record' && action.status.founding !== undefined);
+  assert.equal(forming(refused).action, null);
   assert.deepEqual(forming(refused).plan.blockers, ['could not create the Service db-peers: the quota is used up']);
 });

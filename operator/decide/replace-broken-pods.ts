@@ -3,7 +3,7 @@
  * This heals a rollout of an image that does not start, once the spec is put back.
  */
 import { type ClusterView, isEmpty, type Place, ref } from './cluster-view.ts';
-import { act, type Rule, skip } from './rule.ts';
+import { action, type Rule, skip } from './rule.ts';
 
 export const replaceBrokenPods: Rule = (view) => {
   if (view.spec.updateStrategy.type === 'Manual') return skip;
@@ -12,7 +12,7 @@ export const replaceBrokenPods: Rule = (view) => {
     if (pod === null || pod.deletionDueMs !== null || pod.isReady || !canBeUpdated(view, place)) continue;
     if (status !== null && status.state !== 'Parked') continue;
     if (isLateFounder(view, place)) continue;
-    return act({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'it is outdated and takes no part');
+    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'it is outdated and takes no part');
   }
   return skip;
 };

@@ -3,7 +3,7 @@
  * deleted, then its pod, which comes back empty and joins as any other.
  */
 import { type ClusterView, type ConfiguredView, holds, objectionToRemoval, placeNamed, ref } from './cluster-view.ts';
-import { act, note, type Outcome, type Rule, record, SOON_MS, skip } from './rule.ts';
+import { action, note, type Outcome, type Rule, record, SOON_MS, skip } from './rule.ts';
 
 export const continueReplacement: Rule<ConfiguredView> = (view) => {
   const { configuration, status } = view;
@@ -16,7 +16,7 @@ export const continueReplacement: Rule<ConfiguredView> = (view) => {
     if (place?.isThere === true) return finish(view, 'Recovered', `${name} is back before it was replaced`);
     const objection = objectionToRemoval(view, member);
     if (objection !== null) return note(`${name} is not replaced now: ${objection}`);
-    return act(
+    return action(
       {
         kind: 'RemoveMember',
         memberId: member.id,
@@ -39,14 +39,14 @@ function wipe(view: ConfiguredView, name: string, incarnation: string): Outcome 
   if (!volume.isTerminating) {
     if (volume.ownerUid !== cluster.metadata.uid || status.clusterID === undefined) return null;
     if (holds(configuration, incarnation)) return null;
-    return act(
+    return action(
       { kind: 'DeleteVolume', volume: ref(volume), incarnation, clusterId: status.clusterID },
       volume.name,
       `its member is no longer in the configuration`,
     );
   }
   if (pod !== null && pod.deletionDueMs === null) {
-    return act({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'it gets a new volume');
+    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'it gets a new volume');
   }
   return note(`volume ${volume.name} is being deleted`, SOON_MS);
 }

@@ -28,8 +28,8 @@ const kindsOf = (observed: Observed): string[] => {
 
 test('there are no founders before the archive is restored, and no Deployment once the cluster has formed', () => {
   for (const restorer of [null, { kind: 'Starting' }, { kind: 'Restoring' }] as const) {
-    const { act, plan } = decide(viewOf(beginning(restorer)));
-    assert.deepEqual([act, plan.reason], [null, 'the archive is restored before there are founders']);
+    const { action, plan } = decide(viewOf(beginning(restorer)));
+    assert.deepEqual([action, plan.reason], [null, 'the archive is restored before there are founders']);
     const kinds = kindsOf(beginning(restorer));
     assert.ok(kinds.includes('Deployment') && !kinds.includes('StatefulSet'));
   }
@@ -76,7 +76,7 @@ test('all founders have fetched from the same pod: one that has the bytes of ano
     const slots = urls.map((url, ordinal) => founderWith(ordinal, url));
     return decide(
       viewOf(beginning(serving, { slots, sets: { Voters: { ...votersSet, snapshot: url }, Readers: null } })),
-    ).act;
+    ).action;
   };
   const mixed = decideWith([url, 'http://10.0.0.7:2380/before', url]);
   assert.ok(mixed?.kind === 'DeletePod' && mixed.pod.name === 'db-1');

@@ -25,8 +25,8 @@ function made(spec: RaftClusterSpecInput, volume: Partial<VolumeView>) {
 const restored: RaftClusterSpecInput = { bootstrap: { restore: { url: 'http://backup/' } } };
 
 test('a cluster that shall begin with a snapshot adopts no volumes of a deleted one, and starts nothing on them', () => {
-  const { act, plan, shape } = made(restored, { ownerUid: 'former' });
-  assert.equal(act, null);
+  const { action, plan, shape } = made(restored, { ownerUid: 'former' });
+  assert.equal(action, null);
   assert.equal(shape.mayApply, false);
   const [advice] = plan.blockers;
   assert.equal(
@@ -36,17 +36,17 @@ test('a cluster that shall begin with a snapshot adopts no volumes of a deleted 
 });
 
 test('without a snapshot they are adopted, and so is its own data after its status was lost', () => {
-  for (const { act } of [made({}, { ownerUid: 'former' }), made(restored, { ownerUid: 'cluster-uid' })]) {
-    assert.ok(act?.kind === 'Record' && act.status.hasFormed === true);
+  for (const { action } of [made({}, { ownerUid: 'former' }), made(restored, { ownerUid: 'cluster-uid' })]) {
+    assert.ok(action?.kind === 'Record' && action.status.hasFormed === true);
   }
 });
 
 test('the manifest of a cluster that began with a snapshot adopts its volumes, when it is applied again', () => {
   const restoredFrom = digest({ url: 'http://backup/' });
-  const { act } = made(restored, { ownerUid: 'former', restoredFrom });
-  assert.ok(act?.kind === 'Record' && act.status.hasFormed === true);
+  const { action } = made(restored, { ownerUid: 'former', restoredFrom });
+  assert.ok(action?.kind === 'Record' && action.status.hasFormed === true);
   assert.equal(
-    made({ bootstrap: { restore: { url: 'http://other/' } } }, { ownerUid: 'former', restoredFrom }).act,
+    made({ bootstrap: { restore: { url: 'http://other/' } } }, { ownerUid: 'former', restoredFrom }).action,
     null,
   );
 });
@@ -59,9 +59,9 @@ test('volumes are marked with what their cluster began with, also when the spec 
       [1, { volume: volumeOf(1, { restoredFrom: others }) }],
       [2, { volume: volumeOf(2, { memberId: null }) }],
     );
-    const { act } = decide(viewOf(settledOf(spec, {}, { slots })));
-    assert.equal(act?.kind, 'MarkVolume');
-    return act.restoredFrom;
+    const { action } = decide(viewOf(settledOf(spec, {}, { slots })));
+    assert.equal(action?.kind, 'MarkVolume');
+    return action.restoredFrom;
   };
   assert.equal(marked(restored, null), restoredFrom);
   assert.equal(marked({}, restoredFrom), restoredFrom);

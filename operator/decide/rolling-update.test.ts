@@ -16,34 +16,34 @@ function rolling(pods: readonly Partial<PodView>[], spec: RaftClusterSpecInput =
 }
 
 test('followers from the highest ordinal down, by eviction; the leader last, when another leads', () => {
-  const first = rolling([before, before, before]).act;
+  const first = rolling([before, before, before]).action;
   assert.ok(first?.kind === 'EvictPod' && first.pod.name === 'db-2');
-  const second = rolling([before, before, done]).act;
+  const second = rolling([before, before, done]).action;
   assert.ok(second?.kind === 'EvictPod' && second.pod.name === 'db-1');
-  const third = rolling([before, done, done]).act;
+  const third = rolling([before, done, done]).action;
   assert.ok(third?.kind === 'TransferLeader' && third.toName !== 'db-0');
 });
 
 test('the next one waits until the last has been ready for long enough', () => {
   const young: Partial<PodView> = { readyChangedMs: startMs - 2000 };
-  const { act, plan, requeueAfterMs } = rolling([before, before, young]);
-  assert.equal(act, null);
+  const { action, plan, requeueAfterMs } = rolling([before, before, young]);
+  assert.equal(action, null);
   assert.deepEqual(plan.blockers, ['the rollout waits until db-2 has been ready for 5 s']);
   assert.equal(requeueAfterMs, 3000);
-  assert.equal(rolling([before, before, young], { updateStrategy: { minReadySeconds: 1 } }).act?.kind, 'EvictPod');
+  assert.equal(rolling([before, before, young], { updateStrategy: { minReadySeconds: 1 } }).action?.kind, 'EvictPod');
 });
 
 test('the budget has the last word, and with Manual the user has', () => {
   const spent = rolling([before, before, before], {}, { pdb: { minAvailable: 2, disruptionsAllowed: 0 } });
-  assert.equal(spent.act, null);
+  assert.equal(spent.action, null);
   assert.deepEqual(spent.plan.blockers, ['the PodDisruptionBudget allows no eviction of db-2 now']);
   const missing = rolling([before, before, before], {}, { pdb: null });
-  assert.equal(missing.act, null);
+  assert.equal(missing.action, null);
   assert.deepEqual(missing.plan.blockers, ['db-2 is not restarted now: its PodDisruptionBudget is not there yet']);
   const unwanted = rolling([before, before, before], { disruption: { mode: 'Disabled' } }, { pdb: null });
-  assert.equal(unwanted.act?.kind, 'DeletePod');
+  assert.equal(unwanted.action?.kind, 'DeletePod');
   const manual = rolling([before, done, done], { updateStrategy: { type: 'Manual' } });
-  assert.equal(manual.act, null);
+  assert.equal(manual.action, null);
   assert.match(
     manual.plan.blockers.join(),
     /^outdated, and left to you since spec\.updateStrategy\.type is Manual: delete pod db-0$/,
@@ -54,8 +54,8 @@ test('kubectl rollout restart of the StatefulSet restarts its pods in order, eac
   const restartedAt = '2026-01-02T03:00:00Z';
   const sets = { Voters: { ...votersSet, restartedAt }, Readers: null };
   const restarted = { ...done, restartedAt };
-  const { act } = rolling([done, done, restarted], {}, { sets });
-  assert.ok(act?.kind === 'EvictPod' && act.pod.name === 'db-1');
+  const { action } = rolling([done, done, restarted], {}, { sets });
+  assert.ok(action?.kind === 'EvictPod' && action.pod.name === 'db-1');
   assert.equal(rolling([restarted, restarted, restarted], {}, { sets }).plan.action, 'Steady');
   assert.equal(
     rolling([restarted, restarted, restarted]).plan.action,

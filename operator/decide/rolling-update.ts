@@ -8,7 +8,7 @@ import { type ClusterView, type ConfiguredView, objectionToRestart, type Place, 
 import { troubleOf } from './pod-diagnosis.ts';
 import { objectionToRestartUnprotected } from './refused-writes.ts';
 import { canBeUpdated } from './replace-broken-pods.ts';
-import { act, firstOf, leftToOthers, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
+import { action, firstOf, leftToOthers, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
 import { handOver } from './transfer-leadership.ts';
 import { otherVersion } from './upgrade-path.ts';
 
@@ -80,12 +80,12 @@ function rank({ leader }: ClusterView, { member, name }: Place): number {
 export function restart(view: ClusterView, place: Place, reason: string): Outcome {
   const pod = place.pod!;
   const { name, member } = place;
-  if (member?.role !== 'Voter') return act({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
+  if (member?.role !== 'Voter') return action({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
   const objection = objectionToRestartUnprotected(view) ?? objectionToRestart(view, place);
   if (objection !== null) return note(`${name} is not restarted now: ${objection}`);
   if (view.leader?.name === name && view.voters.length > 1) return handOver(view, place, reason);
   const { pdb } = view.observed;
-  if (pdb === null) return act({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
+  if (pdb === null) return action({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
   if (pdb.disruptionsAllowed === 0) return note(`the PodDisruptionBudget allows no eviction of ${name} now`, SOON_MS);
-  return act({ kind: 'EvictPod', pod: ref(pod) }, name, reason);
+  return action({ kind: 'EvictPod', pod: ref(pod) }, name, reason);
 }

@@ -4,10 +4,10 @@
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import type { ClusterView } from './cluster-view.ts';
-import type { Act, ActEvent } from './types.ts';
+import type { Action, ActionEvent } from './types.ts';
 
 export type Outcome =
-  | { readonly kind: 'Act'; readonly act: Act; readonly subject: string; readonly reason: string }
+  | { readonly kind: 'Action'; readonly action: Action; readonly subject: string; readonly reason: string }
   /**
    * Stops the pass: nothing further down the list may be done at present. With `mayApply: false` child objects may not
    * be written either. With `mayTakeAnyTime: true` the cluster is not stuck, however long it waits.
@@ -44,19 +44,19 @@ export const skip: Outcome = { kind: 'Skip' };
 export const SOON_MS = 1_000;
 const LATER_MS = 5_000;
 
-export function act(what: Act, subject: string, reason: string): Outcome {
-  return { kind: 'Act', act: what, subject, reason };
+export function action(what: Action, subject: string, reason: string): Outcome {
+  return { kind: 'Action', action: what, subject, reason };
 }
 
 /** Writes fields to the status, and says so in an event; a field that is undefined is removed. */
 export function record(
   status: Partial<RaftClusterStatus>,
-  type: ActEvent['type'],
+  type: ActionEvent['type'],
   reason: string,
   message: string,
   subject: string,
 ): Outcome {
-  return act({ kind: 'Record', status, event: { type, reason, message } }, subject, message);
+  return action({ kind: 'Record', status, event: { type, reason, message } }, subject, message);
 }
 
 export function wait(
@@ -91,7 +91,7 @@ export function firstOf(outcomes: Iterable<Outcome>): Outcome {
   let requeueAfterMs: number | null = null;
   let mayTakeAnyTime = true;
   for (const outcome of outcomes) {
-    if (outcome.kind === 'Act' || outcome.kind === 'Wait') return outcome;
+    if (outcome.kind === 'Action' || outcome.kind === 'Wait') return outcome;
     if (outcome.kind === 'Skip') continue;
     blockers.push(...outcome.blockers);
     requeueAfterMs = sooner(requeueAfterMs, outcome.requeueAfterMs);

@@ -10,11 +10,11 @@ test('a member keeps its volume when somebody has taken the mark and the ordinal
   const slots = ledSlots([2, { pod: null, report: null, volume }]);
   const sets = { Voters: { ...votersSet, replicas: 2 }, Readers: null };
   const spec = { storage: { scaleDownPolicy: 'Delete' } } as const;
-  const { act } = decide(viewOf(settledOf(spec, {}, { slots, sets })));
-  assert.ok(act?.kind === 'ScaleSet' && act.replicas === 3);
+  const { action } = decide(viewOf(settledOf(spec, {}, { slots, sets })));
+  assert.ok(action?.kind === 'ScaleSet' && action.replicas === 3);
 
   const target = { replicas: 2, readReplicas: 0, generation: 1 };
   const without = { slots, sets, configuration: configurationOf(2) };
   const unused = decide(viewOf(settledOf({ ...spec, replicas: 2 }, { target }, without)));
-  assert.equal(unused.act?.kind, 'DisposeVolume');
+  assert.equal(unused.action?.kind, 'DisposeVolume');
 });

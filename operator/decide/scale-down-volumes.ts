@@ -5,7 +5,7 @@
  * have taken the mark away.
  */
 import { type ConfiguredView, holds, type Place, ref } from './cluster-view.ts';
-import { act, firstOf, type Outcome, type Rule, skip } from './rule.ts';
+import { action, firstOf, type Outcome, type Rule, skip } from './rule.ts';
 
 export const disposeVolumes: Rule<ConfiguredView> = (view) => firstOf(view.places.map((place) => dispose(view, place)));
 
@@ -19,11 +19,11 @@ function dispose(view: ConfiguredView, { set, ordinal, pod, volume, member }: Pl
   if (incarnation === null) {
     if (member !== null || spec.storage.scaleDownPolicy !== 'Delete') return skip;
     const { uid } = cluster.metadata;
-    return act({ kind: 'DisposeVolume', volume: ref(volume), ownerUid: uid }, volume.name, 'it never held a member');
+    return action({ kind: 'DisposeVolume', volume: ref(volume), ownerUid: uid }, volume.name, 'it never held a member');
   }
   if (holds(configuration, incarnation)) return skip;
   if (spec.storage.scaleDownPolicy === 'Delete') {
-    return act(
+    return action(
       { kind: 'DeleteVolume', volume: ref(volume), incarnation, clusterId: status.clusterID },
       volume.name,
       'its member was scaled away',
@@ -31,7 +31,7 @@ function dispose(view: ConfiguredView, { set, ordinal, pod, volume, member }: Pl
   }
   // A volume that never held a member's data is as good as new to the next member.
   if (volume.clusterId === null) return skip;
-  return act(
+  return action(
     { kind: 'ReleaseVolume', volume: ref(volume) },
     volume.name,
     'its member was scaled away, and the policy is Retain',

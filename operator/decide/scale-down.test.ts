@@ -32,22 +32,22 @@ function shrinking(pod: Partial<PodView>, voters = 5, awayMinutes = 10) {
 }
 
 test('a healthy member goes before one that stays is back, if that one finds no node', () => {
-  const { act, plan } = shrinking({ unschedulable: null });
-  assert.equal(act, null);
+  const { action, plan } = shrinking({ unschedulable: null });
+  assert.equal(action, null);
   assert.match(plan.blockers.join(), /db-4 is not scaled away now: first db-1, which stays, must be healthy again/);
-  const next = shrinking({ unschedulable: NO_ROOM }).act;
+  const next = shrinking({ unschedulable: NO_ROOM }).action;
   assert.ok(next?.kind === 'Record' && next.status.leaving?.name === 'db-4');
 });
 
 test('nobody goes for a pod that more room would not help, or that waits for a short time', () => {
-  const isWaited = (unschedulable: string, minutes: number) => shrinking({ unschedulable }, 5, minutes).act === null;
+  const isWaited = (unschedulable: string, minutes: number) => shrinking({ unschedulable }, 5, minutes).action === null;
   assert.ok(isWaited('1 node(s) were unschedulable, 3 node(s) had volume node affinity conflict', 10));
   assert.ok(isWaited(NO_ROOM, 1), 'a new node may come');
   assert.equal(isWaited(NO_ROOM, 10), false);
 });
 
 test('the next one stays until the pod of the last has made room', () => {
-  const { act, plan } = shrinking({ unschedulable: NO_ROOM }, 4);
-  assert.equal(act, null);
+  const { action, plan } = shrinking({ unschedulable: NO_ROOM }, 4);
+  assert.equal(action, null);
   assert.match(plan.blockers.join(), /db-3 is not scaled away now: first db-1/);
 });

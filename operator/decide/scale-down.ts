@@ -20,7 +20,7 @@ import {
 } from './cluster-view.ts';
 import { lostForMs } from './lost-members.ts';
 import { lacksRoom } from './pod-diagnosis.ts';
-import { act, firstOf, note, type Outcome, type Rule, record, skip } from './rule.ts';
+import { action, firstOf, note, type Outcome, type Rule, record, skip } from './rule.ts';
 import { handOver } from './transfer-leadership.ts';
 
 /**
@@ -48,7 +48,7 @@ function remove(view: ConfiguredView, victim: Place): Outcome {
   if (leader?.name === name && member.role === 'Voter') return handOver(view, victim, 'it is scaled away');
   const leaving = leaveServices(view, victim, member);
   if (leaving !== null) return leaving;
-  return act(
+  return action(
     {
       kind: 'RemoveMember',
       memberId: member.id,
@@ -74,7 +74,7 @@ function leaveServices(view: ClusterView, { name, pod }: Place, { incarnation }:
     return record({ leaving: { name, incarnation, since } }, 'Normal', 'LeavingServices', message, name);
   }
   if (view.nowMs - Date.parse(leaving.since) >= LEAVING_MS) return null;
-  return act({ kind: 'LeaveServices', slot: name }, name, 'it is scaled away');
+  return action({ kind: 'LeaveServices', slot: name }, name, 'it is scaled away');
 }
 
 /**

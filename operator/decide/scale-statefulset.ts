@@ -1,7 +1,7 @@
 /** Sets which ordinals of a StatefulSet run. */
 import type { SetName } from '../api/names.ts';
 import type { ClusterView } from './cluster-view.ts';
-import { act, type Outcome } from './rule.ts';
+import { action, type Outcome } from './rule.ts';
 
 /** Sets the ordinals; null when the StatefulSet runs these already, or does not exist. */
 export function scaleSet(
@@ -13,5 +13,5 @@ export function scaleSet(
   const live = view.sets[set];
   if (live === null || (live.replicas === replicas && live.start === start)) return null;
   const { resourceVersion } = live;
-  return act({ kind: 'ScaleSet', set, replicas, start, resourceVersion }, view.cluster.metadata.name, reason);
+  return action({ kind: 'ScaleSet', set, replicas, start, resourceVersion }, view.cluster.metadata.name, reason);
 }

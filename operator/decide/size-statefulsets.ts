@@ -4,7 +4,7 @@
  */
 import type { SetName } from '../api/names.ts';
 import { type ClusterView, type ConfiguredView, endOfMembers, placesOf, setNames } from './cluster-view.ts';
-import { act, firstOf, note, type Outcome, type Rule, SOON_MS, skip, wait } from './rule.ts';
+import { action, firstOf, note, type Outcome, type Rule, SOON_MS, skip, wait } from './rule.ts';
 
 export const sizeSets: Rule<ConfiguredView> = (view) => firstOf(setNames.map((set) => size(view, set)));
 
@@ -18,7 +18,7 @@ function size(view: ClusterView, set: SetName): Outcome {
   const replicas = obstacle?.ordinal ?? wanted;
   const { resourceVersion } = live;
   if (live.replicas !== replicas || live.start !== 0) {
-    return act(
+    return action(
       { kind: 'ScaleSet', set, replicas, start: 0, resourceVersion },
       view.cluster.metadata.name,
       replicas > live.replicas || live.start !== 0

@@ -12,13 +12,13 @@ const shared: CriticalNode = { name: 'b', voters: ['db-0', 'db-1'], ways: { 'db-
 
 function sharing(status: RaftClusterStatus = {}, criticalNode = shared, pod = calm, spec: RaftClusterSpecInput = {}) {
   const slots = ledSlots(...[0, 1, 2].map((n): [number, { pod: PodView }] => [n, { pod: podOf(n, pod) }]));
-  return decide(viewOf(settledOf(spec, status, { slots, criticalNode }))).act;
+  return decide(viewOf(settledOf(spec, status, { slots, criticalNode }))).action;
 }
 
 test('a follower moves, by eviction, once it is written down where it could go', () => {
-  const act = sharing();
-  assert.ok(act?.kind === 'Record');
-  const { lastMove } = act.status;
+  const action = sharing();
+  assert.ok(action?.kind === 'Record');
+  const { lastMove } = action.status;
   assert.deepEqual(lastMove, { name: 'db-1', podUID: 'pod-1', nodes: ['c'], at: new Date(startMs).toISOString() });
   const next = sharing({ lastMove });
   assert.ok(next?.kind === 'EvictPod' && next.pod.name === 'db-1');
@@ -26,9 +26,9 @@ test('a follower moves, by eviction, once it is written down where it could go',
 
 test('leadership goes first when only the leader can move', () => {
   const ways = { 'db-0': ['c'], 'db-1': [] };
-  const act = sharing({}, { ...shared, ways });
-  assert.ok(act?.kind === 'Record' && act.status.lastMove?.name === 'db-0');
-  assert.equal(sharing({ lastMove: act.status.lastMove }, { ...shared, ways })?.kind, 'TransferLeader');
+  const action = sharing({}, { ...shared, ways });
+  assert.ok(action?.kind === 'Record' && action.status.lastMove?.name === 'db-0');
+  assert.equal(sharing({ lastMove: action.status.lastMove }, { ...shared, ways })?.kind, 'TransferLeader');
 });
 
 test('nobody moves where no other node can take one, nor again after the scheduler chose the same node', () => {
@@ -60,6 +60,6 @@ test('a voter moves though the volume of one that was scaled away is kept', () =
     {},
     { slots: [...slots, kept], configuration: configurationOf(3), criticalNode: shared },
   );
-  const { act } = decide(viewOf(observed));
-  assert.ok(act?.kind === 'Record' && act.status.lastMove?.name === 'db-1');
+  const { action } = decide(viewOf(observed));
+  assert.ok(action?.kind === 'Record' && action.status.lastMove?.name === 'db-1');
 });

@@ -11,21 +11,21 @@ const unscheduled: Partial<PodView> = {
   node: null,
   unschedulable: 'persistentvolumeclaim "data-db-2" not found',
 };
-const actFor = (pod: Partial<PodView>, volume = null as ReturnType<typeof volumeOf> | null) =>
+const actionFor = (pod: Partial<PodView>, volume = null as ReturnType<typeof volumeOf> | null) =>
   decide(
     viewOf(
       settledOf({}, {}, { slots: ledSlots([2, { pod: podOf(2, { ...unscheduled, ...pod }), volume, report: null }]) }),
     ),
-  ).act;
+  ).action;
 
 test('a pod that has lost its claim before it had a node is made anew, with a new claim', () => {
-  const act = actFor({ createdMs: startMs - 10_000 });
-  assert.ok(act?.kind === 'DeletePod' && act.pod.name === 'db-2');
+  const action = actionFor({ createdMs: startMs - 10_000 });
+  assert.ok(action?.kind === 'DeletePod' && action.pod.name === 'db-2');
 });
 
 test('one that was made a moment ago, has its claim, or runs is left alone', () => {
-  assert.equal(actFor({ createdMs: startMs - 1000 }), null);
-  assert.equal(actFor({ createdMs: startMs - 10_000 }, volumeOf(2)), null);
+  assert.equal(actionFor({ createdMs: startMs - 1000 }), null);
+  assert.equal(actionFor({ createdMs: startMs - 10_000 }, volumeOf(2)), null);
   const { node } = podOf(2);
-  assert.equal(actFor({ createdMs: startMs - 10_000, node }), null);
+  assert.equal(actionFor({ createdMs: startMs - 10_000, node }), null);
 });

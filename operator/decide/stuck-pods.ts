@@ -5,7 +5,7 @@
  */
 import type { NodeView } from '../observe/types.ts';
 import { ref } from './cluster-view.ts';
-import { act, firstOf, note, type Rule, skip } from './rule.ts';
+import { action, firstOf, note, type Rule, skip } from './rule.ts';
 
 /** A claim is made before its pod, but a list of claims may have been read before one of pods. */
 const CLAIM_SEEN_MS = 5_000;
@@ -16,13 +16,17 @@ export const stuckPods: Rule = ({ places, nowMs }) =>
       if (pod === null) return skip;
       if (pod.node === null && volume === null && pod.deletionDueMs === null && nowMs - pod.createdMs > CLAIM_SEEN_MS) {
         // A StatefulSet makes the claim with the pod. For one that is there it does so when the scheduler next tries, after minutes.
-        return act({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'its volume is gone, and a new pod gets a new one');
+        return action(
+          { kind: 'DeletePod', pod: ref(pod) },
+          pod.name,
+          'its volume is gone, and a new pod gets a new one',
+        );
       }
       if (pod.node === null || pod.node.isReady) return skip;
       if (pod.deletionDueMs === null) {
         // The garbage collector takes only pods that were told to stop, and one that tolerates the taint never was.
         if (!pod.node.isOutOfService) return skip;
-        return act({ kind: 'DeletePod', pod: ref(pod) }, pod.name, `its node ${pod.node.name} is out of service`);
+        return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, `its node ${pod.node.name} is out of service`);
       }
       if (nowMs < pod.deletionDueMs) return skip;
       return note(`pod ${pod.name} cannot be proved to have stopped: ${howToProve(pod.node)}`);

@@ -13,12 +13,12 @@ function deciding(members: number, isReleased: boolean) {
 
 test('a pod that holds the deleted volume of a former member is ended, so that a new one can join', () => {
   for (const isReleased of [false, true]) {
-    const { act } = deciding(2, isReleased);
-    assert.ok(act?.kind === 'DeletePod');
-    assert.equal(act.pod.name, 'db-2');
+    const { action } = deciding(2, isReleased);
+    assert.ok(action?.kind === 'DeletePod');
+    assert.equal(action.pod.name, 'db-2');
   }
 });
 
 test('a member keeps its pod, though somebody has deleted its volume', () => {
-  assert.equal(deciding(3, false).act, null);
+  assert.equal(deciding(3, false).action, null);
 });

@@ -3,7 +3,7 @@
  * in that place. The user may have deleted it, or the operator for a replacement that a lost status told of.
  */
 import { type ConfiguredView, type Place, ref } from './cluster-view.ts';
-import { act, type Outcome, type Rule, skip } from './rule.ts';
+import { action, type Outcome, type Rule, skip } from './rule.ts';
 
 /** A member of the configuration keeps its pod: it serves from the deleted volume until it restarts. */
 export const letVolumesGo: Rule<ConfiguredView> = ({ places }) =>
@@ -13,7 +13,7 @@ export const letVolumesGo: Rule<ConfiguredView> = ({ places }) =>
 export function endHolder(places: readonly Place[]): Outcome {
   for (const { pod, volume } of places) {
     if (volume?.isTerminating !== true || pod === null || pod.deletionDueMs !== null) continue;
-    return act({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'its volume is being deleted, and waits for it');
+    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'its volume is being deleted, and waits for it');
   }
   return skip;
 }

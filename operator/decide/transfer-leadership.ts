@@ -1,13 +1,13 @@
 /** Gives leadership to another voter before the leader restarts or leaves. */
 import { answerOfLeader, type ClusterView, type Place } from './cluster-view.ts';
 import { canBeUpdated } from './replace-broken-pods.ts';
-import { act, note, type Outcome } from './rule.ts';
+import { action, note, type Outcome } from './rule.ts';
 
 /** @param reason why the leader has to give leadership up */
 export function handOver(view: ClusterView, leader: Place, reason: string): Outcome {
   const successor = successorOf(view, leader);
   if (successor === null) return note(`${leader.name} leads, and nobody can take over`);
-  return act(
+  return action(
     { kind: 'TransferLeader', to: successor.member!.id, toName: successor.name },
     leader.name,
     `${reason}; it hands leadership over to ${successor.name} first`,

@@ -5,7 +5,7 @@ import type { RaftClusterStatus } from '../api/types.ts';
 
 export type Decision = {
   /** The one thing to do in this pass; null when there is nothing to do but to wait, or nothing at all. */
-  readonly act: Act | null;
+  readonly action: Action | null;
   readonly plan: Plan;
   /** Those of the plan's texts that may stand there for any time: a cluster that waits for nothing else is not stuck. */
   readonly withoutDeadline: readonly string[];
@@ -53,12 +53,12 @@ export type Shape = {
  * An act. Each carries what makes a late or doubled one fail: uid and resourceVersion for Kubernetes, the expected
  * config index for membership, the whole record for forming.
  */
-export type Act =
+export type Action =
   /**
    * Writes intentions to status, before the acts that they announce. Fields given replace those there, as a whole; a
    * field given as undefined is removed.
    */
-  | { readonly kind: 'Record'; readonly status: Partial<RaftClusterStatus>; readonly event: ActEvent }
+  | { readonly kind: 'Record'; readonly status: Partial<RaftClusterStatus>; readonly event: ActionEvent }
   | { readonly kind: 'Bootstrap'; readonly record: ApiBootstrap; readonly slots: readonly string[] }
   | {
       readonly kind: 'AddLearner';
@@ -149,4 +149,4 @@ export type Act =
 
 export type VolumeRef = { readonly name: string; readonly uid: string; readonly resourceVersion: string };
 export type PodRef = { readonly name: string; readonly uid: string; readonly resourceVersion: string };
-export type ActEvent = { readonly type: 'Normal' | 'Warning'; readonly reason: string; readonly message: string };
+export type ActionEvent = { readonly type: 'Normal' | 'Warning'; readonly reason: string; readonly message: string };

@@ -46,7 +46,7 @@ const old = { version: '1.0.0', isNew: false };
 
 test('a version that the running one cannot become keeps the image as it is, and says so', () => {
   const spec = { image: 'quorate:1.2.0', version: '1.2.0' };
-  const { act, plan } = decide(
+  const { action, plan } = decide(
     viewOf(
       running(
         spec,
@@ -54,7 +54,7 @@ test('a version that the running one cannot become keeps the image as it is, and
       ),
     ),
   );
-  assert.equal(act, null);
+  assert.equal(action, null);
   assert.deepEqual(plan.blockers, [
     'spec.version is refused: from 1.0.0 to 1.2.0 skips a minor version: go to 1.1 first',
   ]);
@@ -62,11 +62,11 @@ test('a version that the running one cannot become keeps the image as it is, and
 
 test('an image that is another version than it was said to be stops the rollout at its first pod', () => {
   const spec = { image, version: '1.1.0' };
-  const { act, plan } = decide(viewOf(running(spec, [old, old, { version: '1.0.7', isNew: true }])));
-  assert.equal(act, null);
+  const { action, plan } = decide(viewOf(running(spec, [old, old, { version: '1.0.7', isNew: true }])));
+  assert.equal(action, null);
   assert.deepEqual(plan.blockers, ['the rollout stops: the image of db-2 is version 1.0.7, spec.version is 1.1.0']);
   const right = decide(viewOf(running(spec, [old, old, { version: '1.1.0', isNew: true }])));
-  assert.ok(right.act?.kind === 'EvictPod' && right.act.pod.name === 'db-1');
+  assert.ok(right.action?.kind === 'EvictPod' && right.action.pod.name === 'db-1');
 });
 
 test("a cluster that must have another version than the operator's keeps its image, and is well", () => {
@@ -74,11 +74,11 @@ test("a cluster that must have another version than the operator's keeps its ima
   const after = (version: string) =>
     viewOf({ ...running({ version }, members), operatorImage: 'quorate:1.1.0', operatorVersion: '1.1.0' });
   const kept = decide(after('1.0.0'));
-  assert.deepEqual([kept.act, kept.plan.action], [null, 'Steady']);
+  assert.deepEqual([kept.action, kept.plan.action], [null, 'Steady']);
   const { conditions } = statusOf(after('1.0.0'), kept, after('1.0.0').status);
   assert.equal(conditions?.find(({ type }) => type === 'MembersUpToDate')?.status, 'True');
-  const { act } = decide(after('1.1.0'));
-  assert.equal(act?.kind === 'Record' ? act.status.image : null, 'quorate:1.1.0');
+  const { action } = decide(after('1.1.0'));
+  assert.equal(action?.kind === 'Record' ? action.status.image : null, 'quorate:1.1.0');
   // No image is known that has this version.
   const { blockers } = decide(after('1.0.5')).plan;
   assert.deepEqual(blockers, ['the image of db-0 is version 1.0.0, spec.version is 1.0.5']);

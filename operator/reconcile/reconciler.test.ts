@@ -120,7 +120,7 @@ test('what an older CustomResourceDefinition does not keep is said, and tried le
     seconds += 1;
     const leaving = { name: 'db-2', incarnation: 'i2', since: `2026-01-01T00:00:0${seconds}Z` };
     const event = { type: 'Normal', reason: 'LeavingServices', message: 'db-2 leaves the Services' } as const;
-    return { ...decisionOf({}, { mayApply: false }), act: { kind: 'Record', status: { leaving }, event } };
+    return { ...decisionOf({}, { mayApply: false }), action: { kind: 'Record', status: { leaving }, event } };
   };
   // The API server answers with a status that has no `leaving`.
   const parts = { ...partsOf(told, ({ plan }) => shown.push(plan.blockers), planAlone), decide };

@@ -3,12 +3,12 @@
  * of a cache: where the cached view asks for a write, everything is read anew and decided again.
  */
 import { randomUUID } from 'node:crypto';
-import { doneNote } from '../actions/action-events.ts';
+import { doneEvent } from '../actions/action-events.ts';
 import { type Fence, fenceOf } from '../actions/fence.ts';
 import { differs } from '../actions/write-status.ts';
 import { sentence } from '../api/sentence.ts';
 import { stableMessage } from '../api/stable-message.ts';
-import type { ActEvent, Decision } from '../decide/types.ts';
+import type { ActionEvent, Decision } from '../decide/types.ts';
 import { isKubeError, isStaleView } from '../kube/errors.ts';
 import type { KubeApi, Leadership, ObjectName, Random } from '../kube/types.ts';
 import type { Work } from '../kube/work-queue.ts';
@@ -24,7 +24,7 @@ import { type DecidedView, decideAgain, type Evaluation, type EvaluationParts, e
 import { SECRETS_CHECK_MS } from './pending-secrets.ts';
 import { Reporter, type ReporterParts } from './reporter.ts';
 import { STALE_VIEW_MS } from './requeue-backoff.ts';
-import { actOnce } from './run-action.ts';
+import { runAction } from './run-action.ts';
 import { keepUp } from './sync-resources.ts';
 
 export type ReconcilerParts = Omit<EvaluationParts, 'observer'> &
@@ -135,16 +135,17 @@ export class Reconciler {
   /** Makes the writes of a pass: children, then the status, then the act that the status announces. */
   async #write(context: ReconcileContext, { upkeep, ...seen }: Evaluation): Promise<Work> {
     const { memory, reporter } = context;
-    const { act } = seen.decision;
+    const { action } = seen.decision;
     let decidedView: DecidedView = seen;
     let { cluster } = seen.view;
     try {
       // Children are not written before a `Record`, because that decides what they are. One that cannot be written down
       // decides nothing, and certificates must not expire over it.
       const comesFirst =
-        act?.kind === 'AddFinalizer' || (act?.kind === 'Record' && memory.heldUpAct.problemOf(act) === null);
+        action?.kind === 'AddFinalizer' ||
+        (action?.kind === 'Record' && memory.blockedAction.problemOf(action) === null);
       if (!comesFirst) {
-        const tell = (note: ActEvent): void => reporter.tell(cluster, 'Write', note);
+        const tell = (note: ActionEvent): void => reporter.tell(cluster, 'Write', note);
         const change = await keepUp(cluster, upkeep, { ...this.#parts, ...context, tell });
         // A decision that waited for an object is made anew, on a view that has it.
         if (change === 'Allowed') return { againAfterMs: STALE_VIEW_MS };
@@ -155,16 +156,16 @@ export class Reconciler {
       const saysNothing = isStaleView(error) ? !memory.requeueBackoff.isViewAlwaysStale : isKubeError(error, 'TooLate');
       if (!saysNothing) {
         const problem = stableMessage(error);
-        reporter.tell(cluster, 'Write', writeFailedNote(problem));
+        reporter.tell(cluster, 'Write', writeFailedEvent(problem));
         await reporter.showProblem(decidedView, cluster, problem);
       }
       throw error;
     }
-    if (decidedView.decision.act !== null) {
-      return actOnce(decidedView.decision.act, decidedView, cluster, { ...this.#parts, ...context });
+    if (decidedView.decision.action !== null) {
+      return runAction(decidedView.decision.action, decidedView, cluster, { ...this.#parts, ...context });
     }
     memory.requeueBackoff.idle();
-    memory.heldUpAct.clear();
+    memory.blockedAction.clear();
     return this.#requeue(context, decidedView.decision);
   }
 
@@ -179,7 +180,8 @@ export class Reconciler {
       if (seen === null || !changesImage(seen)) return seen;
       const { view, decision } = seen;
       await reporter.writeStatus(view.cluster, reporter.statusOf(seen));
-      if (decision.act !== null) reporter.tell(view.cluster, decision.act.kind, doneNote(decision.act, decision.plan));
+      if (decision.action !== null)
+        reporter.tell(view.cluster, decision.action.kind, doneEvent(decision.action, decision.plan));
       return this.#reevaluate(context, this.#fresh);
     });
     this.#imageTurn = turn.catch(() => undefined);
@@ -209,17 +211,17 @@ export class Reconciler {
 }
 
 function asksForWrite({ view, decision, upkeep }: Evaluation, reporter: Reporter): boolean {
-  if (decision.act !== null || upkeep.length > 0) return true;
+  if (decision.action !== null || upkeep.length > 0) return true;
   return differs(view.status, reporter.statusOf({ view, decision }));
 }
 
 /** Whether this cluster takes another image than the one that it runs. The first image of a cluster is no change. */
-function changesImage({ view, decision: { act } }: DecidedView): boolean {
-  return act?.kind === 'Record' && act.status.image !== undefined && view.status.image !== undefined;
+function changesImage({ view, decision: { action } }: DecidedView): boolean {
+  return action?.kind === 'Record' && action.status.image !== undefined && view.status.image !== undefined;
 }
 
 /** The event of an error that ends a pass before its act, as when the status is refused. */
-function writeFailedNote(problem: string): ActEvent {
+function writeFailedEvent(problem: string): ActionEvent {
   const message = `${sentence(`Could not write what belongs to the cluster, or its status: ${problem}`)} It is tried again.`;
   return { type: 'Warning', reason: 'WriteFailed', message };
 }

@@ -1,11 +1,11 @@
 /** Tells users what a pass finds and does: in the status of the RaftCluster, and in events. */
 import { blockedPlan } from '../actions/blocked-plan.ts';
 import type { Fence } from '../actions/fence.ts';
-import { leaderNote, stalledNote } from '../actions/resource-events.ts';
+import { leaderEvent, stalledEvent } from '../actions/resource-events.ts';
 import { writeStatus } from '../actions/write-status.ts';
 import type { RaftCluster, RaftClusterStatus } from '../api/types.ts';
 import type { ClusterView } from '../decide/cluster-view.ts';
-import type { ActEvent, Decision } from '../decide/types.ts';
+import type { ActionEvent, Decision } from '../decide/types.ts';
 import { definedOf } from '../defined-of.ts';
 import type { EventRecorder, KubeApi } from '../kube/types.ts';
 import type { Log } from '../logging.ts';
@@ -26,11 +26,11 @@ type EventSubject = Parameters<typeof clusterEventSubject>[0];
 /** The report of one pass. */
 export class Reporter {
   readonly #parts: ReporterParts;
-  readonly #memory: Pick<ClusterMemory, 'heldUpAct' | 'goodSecrets'>;
+  readonly #memory: Pick<ClusterMemory, 'blockedAction' | 'goodSecrets'>;
   readonly #fence: Fence;
   readonly #log: Log;
 
-  constructor(parts: ReporterParts, memory: Pick<ClusterMemory, 'heldUpAct' | 'goodSecrets'>, fence: Fence, log: Log) {
+  constructor(parts: ReporterParts, memory: Pick<ClusterMemory, 'blockedAction' | 'goodSecrets'>, fence: Fence, log: Log) {
     this.#parts = parts;
     this.#memory = memory;
     this.#fence = fence;
@@ -40,9 +40,9 @@ export class Reporter {
   /** The status of this pass. It holds what a `Record` writes down, and what keeps the next act from being made. */
   statusOf({ view, decision: decided }: DecidedView): RaftClusterStatus {
     const { status } = view.cluster;
-    const problem = decided.act === null ? null : this.#memory.heldUpAct.problemOf(decided.act);
+    const problem = decided.action === null ? null : this.#memory.blockedAction.problemOf(decided.action);
     const decision = problem === null ? decided : { ...decided, plan: blockedPlan(decided.plan, problem) };
-    const recorded = decision.act?.kind === 'Record' ? definedOf({ ...status, ...decision.act.status }) : status;
+    const recorded = decision.action?.kind === 'Record' ? definedOf({ ...status, ...decision.action.status }) : status;
     return this.#withCertificates(this.#parts.statusOf(view, decision, recorded));
   }
 
@@ -53,8 +53,8 @@ export class Reporter {
     this.#parts.metrics.statusWrites.inc();
     this.#log.write('debug', 'status_written');
     const { leader } = status;
-    if (leader !== undefined && leader !== cluster.status.leader) this.tell(cluster, 'Observe', leaderNote(leader));
-    const stalled = stalledNote(cluster.status, status);
+    if (leader !== undefined && leader !== cluster.status.leader) this.tell(cluster, 'Observe', leaderEvent(leader));
+    const stalled = stalledEvent(cluster.status, status);
     if (stalled !== null) this.tell(cluster, 'Observe', stalled);
     return written;
   }
@@ -72,7 +72,7 @@ export class Reporter {
   }
 
   /** @param action what the operator did, or was doing: the kind of the act, `Write` or `Observe` */
-  tell({ metadata }: { readonly metadata: EventSubject }, action: string, note: ActEvent): void {
+  tell({ metadata }: { readonly metadata: EventSubject }, action: string, note: ActionEvent): void {
     this.#parts.events.record(clusterEventSubject(metadata), { ...note, action });
   }
 

@@ -4,10 +4,10 @@ import { RequeueBackoff } from './requeue-backoff.ts';
 
 test('an act that is made again and again waits longer each time, up to ten seconds; another one does not', () => {
   const requeueBackoff = new RequeueBackoff();
-  const act = { kind: 'RemoveFinalizer', toShield: [], podsStay: false } as const;
-  const delays = Array.from({ length: 9 }, () => requeueBackoff.afterAct(act));
+  const action = { kind: 'RemoveFinalizer', toShield: [], podsStay: false } as const;
+  const delays = Array.from({ length: 9 }, () => requeueBackoff.afterAction(action));
   assert.deepEqual(delays, [0, 250, 500, 1000, 2000, 4000, 8000, 10_000, 10_000]);
-  assert.equal(requeueBackoff.afterAct({ kind: 'AddFinalizer' }), 0);
+  assert.equal(requeueBackoff.afterAction({ kind: 'AddFinalizer' }), 0);
 });
 
 test('a view that stays old is no old view but a failure, until a pass gets through', () => {

@@ -2,7 +2,7 @@
  * Keeps an act that changes nothing, or a pass over one RaftCluster that gets nowhere, from being made over and over
  * without a pause.
  */
-import type { Act } from '../decide/types.ts';
+import type { Action } from '../decide/types.ts';
 
 const FIRST_MS = 250;
 const MOST_MS = 10_000;
@@ -13,15 +13,15 @@ const MAX_STALE_VIEWS = 10;
 
 export class RequeueBackoff {
   /** The last act, and how often it was made in a row. */
-  #last: { readonly act: string; readonly times: number } | null = null;
+  #last: { readonly action: string; readonly times: number } | null = null;
   /** Passes in a row that ended because their view was old. */
   #staleViews = 0;
 
   /** How long to wait before the next pass, in milliseconds: 0 after an act that differs from the one before it. */
-  afterAct(act: Act): number {
-    const text = JSON.stringify(act);
-    const times = this.#last?.act === text ? this.#last.times + 1 : 1;
-    this.#last = { act: text, times };
+  afterAction(action: Action): number {
+    const text = JSON.stringify(action);
+    const times = this.#last?.action === text ? this.#last.times + 1 : 1;
+    this.#last = { action: text, times };
     return times === 1 ? 0 : Math.min(MOST_MS, FIRST_MS * 2 ** (times - 2));
   }
 

@@ -4,7 +4,7 @@ import { childWrites } from '../actions/children.ts';
 import { fenceOf } from '../actions/fence.ts';
 import type { Upkeep } from '../actions/resource-writes.ts';
 import { MemoryApi } from '../actions/testing/memory-api.ts';
-import type { ActEvent } from '../decide/types.ts';
+import type { ActionEvent } from '../decide/types.ts';
 import { KubeError } from '../kube/errors.ts';
 import { podDisruptionBudgetKind, serviceKind } from '../kube/kinds.ts';
 import type { Kind, KubeErrorCode, KubeObject, Stored } from '../kube/types.ts';
@@ -33,7 +33,7 @@ const upkeep: readonly Upkeep[] = [serviceKind, podDisruptionBudgetKind].map((ki
 
 function setUp() {
   const api = new StrictApi();
-  const told: ActEvent[] = [];
+  const told: ActionEvent[] = [];
   const clock = { nowMs: () => 0, wallMs: () => 0, after: () => ({ cancel: () => undefined }) };
   const metrics = createOperatorMetrics();
   const parts: KeeperParts = {

@@ -6,11 +6,11 @@
 import { alteredFields, type ChildWrite, wasInVain } from '../actions/children.ts';
 import type { Fence } from '../actions/fence.ts';
 import { refusalOf } from '../actions/refusal.ts';
-import { alteredNote, refusedWriteNote, upkeepNotes } from '../actions/resource-events.ts';
+import { mutatedEvent, refusedWriteEvent, writeEvents } from '../actions/resource-events.ts';
 import { objectOf, type Upkeep, writeUpkeep } from '../actions/resource-writes.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { ActEvent } from '../decide/types.ts';
+import type { ActionEvent } from '../decide/types.ts';
 import { errorCode } from '../error-code.ts';
 import { isKubeError } from '../kube/errors.ts';
 import type { Clock, KubeApi } from '../kube/types.ts';
@@ -26,7 +26,7 @@ export type KeeperParts = {
   readonly memory: Pick<ClusterMemory, 'refusals' | 'mutations'>;
   readonly fence: Fence;
   readonly log: Log;
-  readonly tell: (note: ActEvent) => void;
+  readonly tell: (note: ActionEvent) => void;
 };
 
 /**
@@ -64,7 +64,7 @@ export async function keepUp(
         if (refused === null) throw error;
         log.write('warn', 'write_refused', { verb, kind, name, message: (error as Error).message });
         metrics.reconcileErrors.inc({ error: errorCode(error) });
-        tell(refusedWriteNote(refused));
+        tell(refusedWriteEvent(refused));
         isRefused = refusals.note(one, refused, clock.nowMs()) || isRefused;
         if (isKubeError(error, 'Timeout')) slow = refused;
         continue;
@@ -72,8 +72,8 @@ export async function keepUp(
       isAllowed = refusals.written(one) || isAllowed;
     }
   } finally {
-    for (const note of upkeepNotes(done)) tell(note);
-    if (altered.length > 0) tell(alteredNote(altered));
+    for (const note of writeEvents(done)) tell(note);
+    if (altered.length > 0) tell(mutatedEvent(altered));
   }
   if (isAllowed) return 'Allowed';
   return isRefused ? 'Refused' : null;

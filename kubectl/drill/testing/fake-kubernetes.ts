@@ -30,7 +30,7 @@ const AWAY = 2;
 
 export class ModelledKubernetes {
   /** What was done, in order. */
-  readonly acts: string[] = [];
+  readonly actions: string[] = [];
   readonly cluster: RaftCluster;
   readonly #script: Script;
   readonly #pods = new Map(['db-0', 'db-1', 'db-2'].map((name) => [name, { uid: 1, away: 0 }]));
@@ -155,18 +155,18 @@ export class ModelledKubernetes {
     };
   }
 
-  #replace(act: string, names: readonly string[]): void {
+  #replace(action: string, names: readonly string[]): void {
     for (const name of names) {
       const pod = this.#pods.get(name)!;
       pod.uid++;
       pod.away = AWAY;
     }
-    this.#note(act);
+    this.#note(action);
   }
 
-  #note(act: string): void {
+  #note(action: string): void {
     this.#faults++;
-    this.acts.push(act);
+    this.actions.push(action);
   }
 }
 

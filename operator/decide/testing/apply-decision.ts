@@ -1,6 +1,6 @@
 /** Makes a decision come true in the modelled world, all at once and without fail. */
 import type { ApiMember } from '../../../client/types.ts';
-import { type Consequence, consequenceOf } from '../action-effect.ts';
+import { type Effect, effectOf } from '../action-effect.ts';
 import type { Decision } from '../types.ts';
 import { brokenBy, brokenQuorum, hasServing } from './invariants.ts';
 import { CLUSTER } from './observe-world.ts';
@@ -8,15 +8,15 @@ import { clusterIdOf, directoryOf, runs, type World } from './world.ts';
 
 /** Changes `world` as the decision would. @returns the promises that it broke */
 export function enact(world: World, decision: Decision): string[] {
-  const { act, shape } = decision;
+  const { action, shape } = decision;
   // Children are written first, as in a pass; but not before a `Record`, whose content they are made from.
-  if (shape.mayApply && act?.kind !== 'Record' && act?.kind !== 'AddFinalizer') applyShape(world, decision);
-  if (act === null) return [];
+  if (shape.mayApply && action?.kind !== 'Record' && action?.kind !== 'AddFinalizer') applyShape(world, decision);
+  if (action === null) return [];
   const { clusterID = '' } = world.status;
   const hadQuorum = hasServing(world, clusterID);
-  const problems = brokenBy(act, world);
-  apply(world, consequenceOf(act, { namespace: 'n', name: CLUSTER, uid: world.uid }));
-  return hadQuorum ? [...problems, ...brokenQuorum(world, clusterID, act)] : problems;
+  const problems = brokenBy(action, world);
+  apply(world, effectOf(action, { namespace: 'n', name: CLUSTER, uid: world.uid }));
+  return hadQuorum ? [...problems, ...brokenQuorum(world, clusterID, action)] : problems;
 }
 
 function applyShape(world: World, { shape }: Decision): void {
@@ -31,11 +31,11 @@ function applyShape(world: World, { shape }: Decision): void {
   }
 }
 
-function apply(world: World, consequence: Consequence): void {
+function apply(world: World, effect: Effect): void {
   const raft = world.rafts[world.status.clusterID ?? ''];
-  switch (consequence.kind) {
+  switch (effect.kind) {
     case 'StatusWritten':
-      world.status = JSON.parse(JSON.stringify({ ...world.status, ...consequence.fields })) as World['status'];
+      world.status = JSON.parse(JSON.stringify({ ...world.status, ...effect.fields })) as World['status'];
       return;
     case 'FinalizerAdded':
       world.hasFinalizer = true;
@@ -44,50 +44,50 @@ function apply(world: World, consequence: Consequence): void {
       world.isGone = true;
       return;
     case 'Formed':
-      return form(world, consequence);
+      return form(world, effect);
     case 'MembersChanged': {
       if (raft === undefined) return;
       raft.configIndex += 1;
-      raft.members = [...consequence.after(raft.members, raft.nextId)];
+      raft.members = [...effect.after(raft.members, raft.nextId)];
       raft.nextId = Math.max(raft.nextId, ...raft.members.map(({ id }) => id + 1));
       raft.marks = raft.marks.filter((mark) => mark === 0 || raft.members.some(({ id }) => id === mark));
       return;
     }
     case 'Joined': {
-      const { cluster_id: clusterId, member_id: id } = consequence.record;
-      const directory = directoryOf(world, consequence.slot);
+      const { cluster_id: clusterId, member_id: id } = effect.record;
+      const directory = directoryOf(world, effect.slot);
       if (directory !== null) directory.grant = { kind: 'Joiner', clusterId, id };
       return;
     }
     case 'LeaderChanged':
-      if (raft !== undefined) raft.leader = consequence.to;
+      if (raft !== undefined) raft.leader = effect.to;
       return;
     case 'AuthenticationSet':
-      if (raft !== undefined) raft.isAuthEnabled = consequence.isEnabled;
+      if (raft !== undefined) raft.isAuthEnabled = effect.isEnabled;
       return;
     case 'QuorumRecovered':
-      return goOnAlone(world, consequence);
+      return goOnAlone(world, effect);
     case 'VolumesChanged':
-      for (const name of consequence.names) {
+      for (const name of effect.names) {
         const volume = world.volumes[name] ?? {};
         // This world knows less of a volume than an observation does.
-        const known = Object.entries(consequence.fields).filter(([field]) => field in volume);
+        const known = Object.entries(effect.fields).filter(([field]) => field in volume);
         Object.assign(volume, Object.fromEntries(known));
       }
       return;
     case 'SetScaled': {
-      const { set, replicas, start } = consequence;
+      const { set, replicas, start } = effect;
       if (world.sets[set] !== null) world.sets[set] = { replicas, start };
       return;
     }
     case 'PodStopped': {
-      const pod = world.pods[consequence.name];
-      if (pod?.phase === 'Starting') delete world.pods[consequence.name];
+      const pod = world.pods[effect.name];
+      if (pod?.phase === 'Starting') delete world.pods[effect.name];
       else if (pod !== undefined) pod.phase = 'Terminating';
       return;
     }
     case 'LeftServices': {
-      const pod = world.pods[consequence.name];
+      const pod = world.pods[effect.name];
       if (pod !== undefined) pod.hasLeft = true;
       return;
     }
@@ -97,7 +97,7 @@ function apply(world: World, consequence: Consequence): void {
 }
 
 /** Tells the founders in these slots that run; the others are told by a later act, or never. */
-function form(world: World, { record, members, slots }: Extract<Consequence, { kind: 'Formed' }>): void {
+function form(world: World, { record, members, slots }: Extract<Effect, { kind: 'Formed' }>): void {
   for (const slot of slots) {
     const directory = directoryOf(world, slot);
     const id = members.find(({ incarnation }) => incarnation === directory?.incarnation)?.id;
@@ -114,7 +114,7 @@ function form(world: World, { record, members, slots }: Extract<Consequence, { k
   }
 }
 
-function goOnAlone(world: World, { slot, clusterId }: Extract<Consequence, { kind: 'QuorumRecovered' }>): void {
+function goOnAlone(world: World, { slot, clusterId }: Extract<Effect, { kind: 'QuorumRecovered' }>): void {
   const directory = directoryOf(world, slot);
   const former = directory === null ? null : clusterIdOf(directory);
   if (directory === null || directory.grant === null || former === null || former === clusterId) return;

@@ -2,7 +2,7 @@
 import type { Observed, Slot } from '../../observe/types.ts';
 import { viewOf } from '../cluster-view.ts';
 import { decide } from '../decide.ts';
-import type { Act } from '../types.ts';
+import type { Action } from '../types.ts';
 import type { Decide } from './model-checker.ts';
 
 export type Bug = {
@@ -42,9 +42,10 @@ export const bugs: readonly Bug[] = [
   {
     name: 'takes the ordinal before the member',
     make: () =>
-      changing((act, observed) => {
+      changing((action, observed) => {
         const live = observed.sets.Voters;
-        if (act.kind !== 'RemoveMember' || live === null || observed.cluster.status.replacing !== undefined) return act;
+        if (action.kind !== 'RemoveMember' || live === null || observed.cluster.status.replacing !== undefined)
+          return action;
         const { resourceVersion } = live;
         return { kind: 'ScaleSet', set: 'Voters', replicas: live.replicas - 1, start: 0, resourceVersion };
       }),
@@ -53,10 +54,12 @@ export const bugs: readonly Bug[] = [
   {
     name: 'destroys the volume before the member is removed',
     make: () =>
-      changing((act, observed) => {
-        const volume = observed.slots.find((slot) => act.kind === 'RemoveMember' && slot.name === act.name)?.volume;
-        if (act.kind !== 'RemoveMember' || volume?.incarnation !== act.incarnation) return act;
-        return { kind: 'DeleteVolume', volume, incarnation: act.incarnation, clusterId: '' };
+      changing((action, observed) => {
+        const volume = observed.slots.find(
+          (slot) => action.kind === 'RemoveMember' && slot.name === action.name,
+        )?.volume;
+        if (action.kind !== 'RemoveMember' || volume?.incarnation !== action.incarnation) return action;
+        return { kind: 'DeleteVolume', volume, incarnation: action.incarnation, clusterId: '' };
       }),
     caught: /destroyed, whose member counts/,
   },
@@ -70,8 +73,8 @@ export const bugs: readonly Bug[] = [
           set === 'Voters' && pod?.isReady === true && pod.templateHash !== observed.templateHashes.Voters,
       );
       const isWaiting =
-        decision.act === null && decision.plan.blockers.some((blocker) => /rollout waits/.test(blocker));
-      return isWaiting && next?.pod != null ? { ...decision, act: { kind: 'DeletePod', pod: next.pod } } : decision;
+        decision.action === null && decision.plan.blockers.some((blocker) => /rollout waits/.test(blocker));
+      return isWaiting && next?.pod != null ? { ...decision, action: { kind: 'DeletePod', pod: next.pod } } : decision;
     },
     caught: /takes the quorum/,
   },
@@ -83,12 +86,12 @@ export const bugs: readonly Bug[] = [
       const { configuration } = observed;
       const name = /(\S+) is not scaled away now: first/.exec(decision.plan.blockers.join('; '))?.[1];
       const member = configuration?.members.find((one) => one.name === name);
-      if (decision.act !== null || configuration === null || member === undefined) return decision;
+      if (decision.action !== null || configuration === null || member === undefined) return decision;
       const { id: memberId, incarnation } = member;
       const expectedConfigIndex = configuration.config_index;
       return {
         ...decision,
-        act: { kind: 'RemoveMember', memberId, name: member.name, incarnation, expectedConfigIndex },
+        action: { kind: 'RemoveMember', memberId, name: member.name, incarnation, expectedConfigIndex },
       };
     },
     caught: /is scaled away, though|the leader is removed/,
@@ -115,14 +118,14 @@ export const bugs: readonly Bug[] = [
   {
     name: 'sends the founding record without writing it down',
     make: () =>
-      changing((act, observed) =>
-        act.kind === 'Record' && act.status.founding !== undefined
+      changing((action, observed) =>
+        action.kind === 'Record' && action.status.founding !== undefined
           ? {
               kind: 'Bootstrap',
-              record: { ...act.status.founding, cluster_id: '1' } as never,
+              record: { ...action.status.founding, cluster_id: '1' } as never,
               slots: observed.slots.map(({ name }) => name),
             }
-          : act,
+          : action,
       ),
     caught: /not written down/,
   },
@@ -153,7 +156,7 @@ export const bugs: readonly Bug[] = [
     name: 'does the same for ever',
     make: () => (view) => ({
       ...decide(view),
-      act: {
+      action: {
         kind: 'Record',
         status: { learners: Number(view.status.learners ?? 0) + 1 },
         event: { type: 'Normal', reason: 'Again', message: 'The same once more' },
@@ -163,11 +166,11 @@ export const bugs: readonly Bug[] = [
   },
 ];
 
-function changing(change: (act: Act, observed: Observed) => Act): Decide {
+function changing(change: (action: Action, observed: Observed) => Action): Decide {
   return (view) => {
     const { observed } = view;
     const decision = decide(view);
-    return decision.act === null ? decision : { ...decision, act: change(decision.act, observed) };
+    return decision.action === null ? decision : { ...decision, action: change(decision.action, observed) };
   };
 }
 

@@ -4,7 +4,7 @@
  */
 import type { ApiMember } from '../../../client/types.ts';
 import { podName } from '../../api/names.ts';
-import type { Act } from '../types.ts';
+import type { Action } from '../types.ts';
 import { CLUSTER } from './observe-world.ts';
 import {
   clusterIdOf,
@@ -19,10 +19,10 @@ import {
 } from './world.ts';
 
 /** The promises that an act breaks, judged by the world before it. */
-export function brokenBy(act: Act, world: World): string[] {
-  switch (act.kind) {
+export function brokenBy(action: Action, world: World): string[] {
+  switch (action.kind) {
     case 'Record':
-      return [...forgotten(world, act.status), ...notTakenOver(world, act.status)];
+      return [...forgotten(world, action.status), ...notTakenOver(world, action.status)];
     case 'LetStop':
       return ['members that stay are told to stop'];
     case 'StopCascade':
@@ -30,15 +30,15 @@ export function brokenBy(act: Act, world: World): string[] {
     case 'RemoveFinalizer':
       return world.isDeleting ? [] : ['the finalizer of a RaftCluster that is not deleted is removed'];
     case 'Bootstrap':
-      return secondCluster(world, act);
+      return secondCluster(world, action);
     case 'AddLearner':
-      return byMembers(world, act.expectedConfigIndex, (raft) =>
-        raft.members.some(({ name }) => name === act.slot)
-          ? [`${act.slot} is added, whose name is held`]
-          : [...tooManyLearners(world, raft, act.slot), ...badSource(world)],
+      return byMembers(world, action.expectedConfigIndex, (raft) =>
+        raft.members.some(({ name }) => name === action.slot)
+          ? [`${action.slot} is added, whose name is held`]
+          : [...tooManyLearners(world, raft, action.slot), ...badSource(world)],
       );
     case 'Join': {
-      const { slot, record } = act;
+      const { slot, record } = action;
       const directory = directoryOf(world, slot);
       if (directory === null || directory.incarnation !== record.incarnation)
         return [`${slot} is told to join with another's record`];
@@ -47,56 +47,58 @@ export function brokenBy(act: Act, world: World): string[] {
       return badSource(world);
     }
     case 'Promote':
-      return byMembers(world, act.expectedConfigIndex, (raft) => {
-        const member = raft.members.find(({ id }) => id === act.memberId);
+      return byMembers(world, action.expectedConfigIndex, (raft) => {
+        const member = raft.members.find(({ id }) => id === action.memberId);
         if (member === undefined) return ['a member is promoted that is none'];
         return raft.marks.includes(member.id) ? [`${member.name} gets a vote, whose keys differ`] : [];
       });
     case 'SetVoters':
-      return byMembers(world, act.expectedConfigIndex, (raft) =>
-        votersOf(raft).every(({ id }) => act.voters.includes(id)) ? [] : ['a joint change drops a voter'],
+      return byMembers(world, action.expectedConfigIndex, (raft) =>
+        votersOf(raft).every(({ id }) => action.voters.includes(id)) ? [] : ['a joint change drops a voter'],
       );
     case 'RemoveMember':
-      return byMembers(world, act.expectedConfigIndex, (raft) => [
-        ...(leaderIn(world, world.status.clusterID ?? '') === act.memberId ? ['the leader is removed'] : []),
-        ...lostEvidence(world, raft, act.memberId),
-        ...lostSpare(world, raft, act.memberId),
+      return byMembers(world, action.expectedConfigIndex, (raft) => [
+        ...(leaderIn(world, world.status.clusterID ?? '') === action.memberId ? ['the leader is removed'] : []),
+        ...lostEvidence(world, raft, action.memberId),
+        ...lostSpare(world, raft, action.memberId),
       ]);
     case 'TransferLeader':
-      return badLeader(world, act.to);
+      return badLeader(world, action.to);
     case 'MarkVolume':
-      return byVolume(world, act.volume, ({ directory }) =>
-        directory?.incarnation === act.incarnation ? [] : [`${act.volume.name} is marked with what it does not hold`],
+      return byVolume(world, action.volume, ({ directory }) =>
+        directory?.incarnation === action.incarnation
+          ? []
+          : [`${action.volume.name} is marked with what it does not hold`],
       );
     case 'DeleteVolume':
-      return byVolume(world, act.volume, ({ directory }) =>
+      return byVolume(world, action.volume, ({ directory }) =>
         isCountedOn(world, directory?.incarnation ?? null)
-          ? [`${act.volume.name} is destroyed, whose member counts`]
+          ? [`${action.volume.name} is destroyed, whose member counts`]
           : [],
       );
     case 'DisposeVolume':
-      return byVolume(world, act.volume, ({ incarnation, directory }) => {
+      return byVolume(world, action.volume, ({ incarnation, directory }) => {
         const isAllowed = world.isDeleting && world.spec.storage.reclaimPolicy === 'Delete';
         const heldNobody = incarnation === null && !isCountedOn(world, directory?.incarnation ?? null);
-        return isAllowed || heldNobody ? [] : [`${act.volume.name} is disposed of, though it shall stay`];
+        return isAllowed || heldNobody ? [] : [`${action.volume.name} is disposed of, though it shall stay`];
       });
     case 'ReleaseVolume':
-      return byVolume(world, act.volume, ({ directory }) =>
+      return byVolume(world, action.volume, ({ directory }) =>
         isCountedOn(world, directory?.incarnation ?? null)
-          ? [`${act.volume.name} is given up, whose member counts`]
+          ? [`${action.volume.name} is given up, whose member counts`]
           : [],
       );
     case 'ScaleSet':
-      return lostOrdinals(world, act);
+      return lostOrdinals(world, action);
     case 'EvictPod':
     case 'DeletePod':
-      return world.pods[act.pod.name]?.id === act.pod.uid
+      return world.pods[action.pod.name]?.id === action.pod.uid
         ? []
-        : [`${act.pod.name} is not the pod that was decided about`];
+        : [`${action.pod.name} is not the pod that was decided about`];
     case 'RecoverQuorum':
-      return badRecovery(world, act);
+      return badRecovery(world, action);
     case 'SetAuthentication':
-      return (act.isEnabled ? 'Enabled' : 'Disabled') === world.spec.authentication
+      return (action.isEnabled ? 'Enabled' : 'Disabled') === world.spec.authentication
         ? []
         : ['authentication is set as nobody has asked for'];
     case 'AddFinalizer':
@@ -123,7 +125,7 @@ function notTakenOver({ rafts, status }: World, { follow }: Partial<World['statu
   return follow?.state === 'TakenOver' && isFollowing ? ['a cluster that follows is said to have taken over'] : [];
 }
 
-function secondCluster(world: World, { record, slots }: Extract<Act, { kind: 'Bootstrap' }>): string[] {
+function secondCluster(world: World, { record, slots }: Extract<Action, { kind: 'Bootstrap' }>): string[] {
   const problems =
     JSON.stringify(world.status.founding) === JSON.stringify(record)
       ? []
@@ -170,7 +172,7 @@ function byVolume(
     : check(volume);
 }
 
-function lostOrdinals(world: World, { set, replicas, start }: Extract<Act, { kind: 'ScaleSet' }>): string[] {
+function lostOrdinals(world: World, { set, replicas, start }: Extract<Action, { kind: 'ScaleSet' }>): string[] {
   const live = world.sets[set];
   if (live === null) return ['a StatefulSet is scaled that does not exist'];
   if (world.spec.replicas === 0 || world.isDeleting || isRecovering(world)) return [];
@@ -182,16 +184,16 @@ function lostOrdinals(world: World, { set, replicas, start }: Extract<Act, { kin
     .map((name) => `the ordinal of member ${name} is taken away`);
 }
 
-function badRecovery(world: World, act: Extract<Act, { kind: 'RecoverQuorum' }>): string[] {
-  const directory = directoryOf(world, act.slot);
-  if (directory === null || directory.grant === null || !runs(world, act.slot))
-    return [`${act.slot} cannot recover anything`];
-  if (clusterIdOf(directory) === act.clusterId) return [];
-  const running = Object.keys(world.pods).filter((name) => name !== act.slot);
+function badRecovery(world: World, action: Extract<Action, { kind: 'RecoverQuorum' }>): string[] {
+  const directory = directoryOf(world, action.slot);
+  if (directory === null || directory.grant === null || !runs(world, action.slot))
+    return [`${action.slot} cannot recover anything`];
+  if (clusterIdOf(directory) === action.clusterId) return [];
+  const running = Object.keys(world.pods).filter((name) => name !== action.slot);
   return [
-    ...(world.spec.quorumRecovery.acknowledge === act.nonce ? [] : ['a quorum is given up without consent']),
-    ...(world.status.clusterID === act.clusterId ? [] : ['a new cluster id is used that is not written down']),
-    ...(running.length === 0 ? [] : [`${running.join(', ')} may still run while ${act.slot} goes on alone`]),
+    ...(world.spec.quorumRecovery.acknowledge === action.nonce ? [] : ['a quorum is given up without consent']),
+    ...(world.status.clusterID === action.clusterId ? [] : ['a new cluster id is used that is not written down']),
+    ...(running.length === 0 ? [] : [`${running.join(', ')} may still run while ${action.slot} goes on alone`]),
   ];
 }
 
@@ -256,13 +258,13 @@ export function isRecovering({ status }: World): boolean {
  * Checks the quorum: if there was one, there is one after the act, whatever that stops, except for the restart of one
  * or two voters.
  */
-export function brokenQuorum(world: World, id: string, act: Act): string[] {
+export function brokenQuorum(world: World, id: string, action: Action): string[] {
   const raft = world.rafts[id];
   if (raft === undefined || hasServing(world, id)) return [];
   if (world.spec.replicas === 0 || world.isDeleting || isRecovering(world)) return [];
-  const isRestart = act.kind === 'DeletePod' || act.kind === 'EvictPod' || act.kind === 'TransferLeader';
+  const isRestart = action.kind === 'DeletePod' || action.kind === 'EvictPod' || action.kind === 'TransferLeader';
   if (isRestart && votersOf(raft).length <= 2) return [];
-  return [`${act.kind} takes the quorum`];
+  return [`${action.kind} takes the quorum`];
 }
 
 /**

@@ -19,8 +19,8 @@ export class Violation extends Error {
 /** Makes one pass of the operator. @throws Violation */
 export function reconcileOnce(world: World, decide: Decide, trace: string[]): Decision {
   const decision = decide(viewOf(observeWorld(world)));
-  if (decision.act !== null)
-    trace.push(`  operator: ${decision.act.kind} ${decision.plan.subject}: ${decision.plan.reason}`);
+  if (decision.action !== null)
+    trace.push(`  operator: ${decision.action.kind} ${decision.plan.subject}: ${decision.plan.reason}`);
   const problems = enact(world, decision);
   if (problems.length > 0) throw new Violation(problems, trace);
   return decision;
@@ -44,7 +44,7 @@ export function untilQuiet(world: World, decide: Decide, trace: string[]): Decis
       trace.push(moves[0]!.name);
       moves[0]!.apply(world);
     }
-    const isQuiet = (decision?.act ?? null) === null && JSON.stringify(world) === before;
+    const isQuiet = (decision?.action ?? null) === null && JSON.stringify(world) === before;
     if (isQuiet) return decision ?? decide(viewOf(observeWorld(world)));
   }
   throw new Violation([`no rest after ${MOST_ROUNDS} rounds`], trace.slice(-60));

@@ -216,7 +216,7 @@ export function decisionOf(
   withoutDeadline: readonly string[] = [],
 ): Decision {
   return {
-    act: null,
+    action: null,
     plan: { ...steady, ...plan },
     withoutDeadline,
     shape: {

@@ -19,7 +19,7 @@ export class EventAudit {
   }
 
   /** What this pass has written, but for the status. */
-  get acts(): readonly string[] {
+  get actions(): readonly string[] {
     return this.#written.filter((what) => what !== 'status');
   }
 

@@ -464,8 +464,8 @@ class Run {
   /** Checks that a process has done nothing in a pass in which the other operator was in charge. */
   #mustStandBy({ operatorName, audit }: Process, before: string | undefined): void {
     const isOthers = before !== undefined && before !== operatorName && this.#inCharge() === before;
-    if (isOthers && audit.acts.length > 0)
-      throw new Error(`${operatorName} has written ${audit.acts.join(', ')}, though ${before} is in charge`);
+    if (isOthers && audit.actions.length > 0)
+      throw new Error(`${operatorName} has written ${audit.actions.join(', ')}, though ${before} is in charge`);
   }
 
   /** Runs a pass to its end, or until it is stopped before a write; true in the second case. */
