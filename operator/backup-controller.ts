@@ -9,7 +9,7 @@ import { labels } from './api/names.ts';
 import { sentence } from './api/sentence.ts';
 import { stableMessage } from './api/stable-message.ts';
 import type { BackupStatus, RaftCluster, RaftClusterStatus } from './api/types.ts';
-import { type BackupStep, type BackupTelling, decideBackups, decideOrphans } from './backups/decide-backups.ts';
+import { type BackupEvent, type BackupStep, decideBackups, decideOrphans } from './backups/decide-backups.ts';
 import { isOver } from './backups/run-status.ts';
 import type { BackupCaches } from './caches.ts';
 import type { ActionEvent } from './decide/types.ts';
@@ -18,7 +18,7 @@ import { isKubeError, isStaleView } from './kube/errors.ts';
 import { type Deployment, jobKind, type Pod, podKind, serviceAccountKind } from './kube/kinds.ts';
 import type { Cache, Clock, EventRecorder, KubeApi, Leadership, ObjectName } from './kube/types.ts';
 import type { Work } from './kube/work-queue.ts';
-import { stateOfLog } from './log-archive-status.ts';
+import { logArchiveStatus } from './log-archive-status.ts';
 import type { Log } from './logging.ts';
 import type { OperatorMetrics } from './metrics.ts';
 import { backupRun, hasEnded, raftBackupKind } from './observe/backup-runs.ts';
@@ -36,7 +36,7 @@ import { backupJob, scheduledBackup } from './resources/backup-job.ts';
 import { backupAccount } from './resources/backup-pod.ts';
 import { childMeta } from './resources/child-meta.ts';
 
-export type BackupKeeperParts = {
+export type BackupControllerParts = {
   readonly api: KubeApi;
   readonly clusters: Cache<RaftClusterObject>;
   /** Null where the API server does not have the kind, or the operator may not use it. */
@@ -60,12 +60,12 @@ const STALE_VIEW_MS = 1000;
 /** How often it is looked why the log is not archived: pods tell nobody. */
 const LOG_AGAIN_MS = 10_000;
 
-export class BackupKeeper {
-  readonly #parts: BackupKeeperParts;
+export class BackupController {
+  readonly #parts: BackupControllerParts;
   readonly #refused = new RefusedJobs();
   readonly #warnings: Warnings;
 
-  constructor(parts: BackupKeeperParts) {
+  constructor(parts: BackupControllerParts) {
     this.#parts = parts;
     this.#warnings = new Warnings(parts.api, parts.clock);
   }
@@ -109,7 +109,9 @@ export class BackupKeeper {
     const { steps, summary, againAfterMs } = decideBackups(cluster, runs, clock.wallMs());
     for (const step of steps) await this.#run(step, cluster, fence);
     const told =
-      summary === undefined ? undefined : withLog(summary, await stateOfLog(cluster, this.#parts, this.#warnings.of));
+      summary === undefined
+        ? undefined
+        : withLog(summary, await logArchiveStatus(cluster, this.#parts, this.#warnings.of));
     await writeStatus(cluster, withBackup(cluster, told), this.#parts.api, fence);
     const isRefused = ({ uid, refused }: BackupRun): boolean =>
       refused === null && this.#refused.of(`${namespace}/${name}`, uid) !== null;
@@ -224,7 +226,7 @@ export class BackupKeeper {
     return { words, isNameTaken: true };
   }
 
-  async #tell(namespace: string, { run, status }: BackupTelling, fence: Fence): Promise<void> {
+  async #tell(namespace: string, { run, status }: BackupEvent, fence: Fence): Promise<void> {
     const { name, uid, resourceVersion } = run;
     const options = { subresource: 'status', uid, resourceVersion, ...fence.options } as const;
     await this.#parts.api.patch(raftBackupKind, { namespace, name }, { status }, options);

@@ -32,7 +32,7 @@ import { type RaftUserObject, raftUserKind } from './observe/user-kind.ts';
 import { grafanaDashboardKind } from './resources/grafana-dashboard.ts';
 import { podMonitorKind } from './resources/pod-monitor.ts';
 import { prometheusRuleKind } from './resources/prometheus-rule.ts';
-import { slimApi, slimNode, slimPersistentVolume, slimPod } from './trim-objects.ts';
+import { trimmingApi, trimNode, trimPersistentVolume, trimPod } from './trim-objects.ts';
 
 export type OperatorCaches = Caches & {
   readonly secrets: Cache<Secret>;
@@ -103,7 +103,7 @@ export async function startCaches({ api, clock, random, namespace, observer }: C
   return {
     clusters: start(raftClusterKind, scope),
     statefulSets: start(statefulSetKind, ours),
-    pods: start(podKind, ours, slimApi(api, slimPod)),
+    pods: start(podKind, ours, trimmingApi(api, trimPod)),
     claims: start(persistentVolumeClaimKind, ours),
     budgets: start(podDisruptionBudgetKind, ours),
     secrets: start(secretKind, ours),
@@ -116,8 +116,8 @@ export async function startCaches({ api, clock, random, namespace, observer }: C
     grafanaDashboards: hasDashboards ? start(grafanaDashboardKind, ours) : null,
     backups: hasBackups && mayReadJobs ? { runs: start(raftBackupKind, scope), jobs: start(jobKind, ours) } : null,
     users: hasUsers ? start(raftUserKind, scope) : null,
-    nodes: mayReadNodes ? start(nodeKind, {}, slimApi(api, slimNode)) : null,
-    persistentVolumes: mayReadDisks ? start(persistentVolumeKind, {}, slimApi(api, slimPersistentVolume)) : null,
+    nodes: mayReadNodes ? start(nodeKind, {}, trimmingApi(api, trimNode)) : null,
+    persistentVolumes: mayReadDisks ? start(persistentVolumeKind, {}, trimmingApi(api, trimPersistentVolume)) : null,
     storageClasses: mayReadClasses ? start(storageClassKind, {}) : null,
     namespaces: mayReadNamespaces ? start(namespaceKind, {}) : null,
     all,

@@ -10,7 +10,7 @@ import { type RaftClusterObject, readCluster } from './observe/cluster-kind.ts';
 import type { Caches } from './observe/source.ts';
 import type { ClusterMemories } from './reconcile/cluster-memory.ts';
 
-export type PulseParts = {
+export type LeaderPollerParts = {
   readonly clock: Clock;
   readonly caches: Caches;
   readonly memories: Pick<ClusterMemories, 'of'>;
@@ -22,14 +22,14 @@ export type PulseParts = {
 
 const PERIOD_MS = 1000;
 
-export class Pulse {
-  readonly #parts: PulseParts;
+export class LeaderPoller {
+  readonly #parts: LeaderPollerParts;
   readonly #asking = new Set<string>();
   /** Parsed RaftClusters by the object of the cache, which is replaced at each change: no spec is parsed every second. */
   readonly #read = new WeakMap<Stored<RaftClusterObject>, RaftCluster>();
   #timer: Timer | null = null;
 
-  constructor(parts: PulseParts) {
+  constructor(parts: LeaderPollerParts) {
     this.#parts = parts;
   }
 

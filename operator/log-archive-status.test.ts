@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { RaftCluster } from './api/types.ts';
 import type { Pod } from './kube/kinds.ts';
 import type { KubeApi } from './kube/types.ts';
-import { stateOfLog } from './log-archive-status.ts';
+import { logArchiveStatus } from './log-archive-status.ts';
 import type { Warned } from './observe/warning-events.ts';
 import { clusterOf } from './status/testing/healthy.ts';
 
@@ -25,7 +25,7 @@ async function told({ pods, warnings = [], readiness }: Answers) {
     readiness === undefined
       ? Promise.reject(new Error('connection refused'))
       : Response.json(readiness, { status: 503 });
-  const state = await stateOfLog(
+  const state = await logArchiveStatus(
     cluster,
     { api: { list } as unknown as KubeApi, deployments: null, fetch },
     async ({ by }) => {

@@ -9,7 +9,7 @@ import { whyNotReady } from './observe/backup-runs.ts';
 import type { WarningsOf } from './observe/warning-events.ts';
 import { archiverPort } from './resources/log-archiver.ts';
 
-export type LogStateParts = {
+export type LogArchiveStatusParts = {
   readonly api: KubeApi;
   readonly deployments: Cache<Deployment> | null;
   /** Reaches pods. */
@@ -17,9 +17,9 @@ export type LogStateParts = {
 };
 
 /** Null when that is not asked for, or nothing is written. */
-export async function stateOfLog(
+export async function logArchiveStatus(
   cluster: RaftCluster,
-  { api, deployments, fetch }: LogStateParts,
+  { api, deployments, fetch }: LogArchiveStatusParts,
   warningsOf: WarningsOf,
 ): Promise<BackupStatus['log'] | null> {
   const { metadata, spec } = cluster;
@@ -44,7 +44,7 @@ export async function stateOfLog(
   return { archived: false, message: warning ?? 'its pod has not started yet' };
 }
 
-async function saidBy({ status }: Pod, fetch: LogStateParts['fetch']): Promise<string | null> {
+async function saidBy({ status }: Pod, fetch: LogArchiveStatusParts['fetch']): Promise<string | null> {
   const ip = status?.podIP;
   return ip === undefined ? null : archiverTrouble(ip, archiverPort, fetch);
 }

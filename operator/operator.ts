@@ -2,14 +2,14 @@
 import { randomBytes } from 'node:crypto';
 import { VERSION } from '../node/process/version.ts';
 import type { RaftCluster } from './api/types.ts';
-import { BackupKeeper } from './backup-controller.ts';
+import { BackupController } from './backup-controller.ts';
 import { type OperatorCaches, onBackupChange, onClusterChange, onUserChange } from './caches.ts';
 import { decide } from './decide/decide.ts';
 import { queueObserver } from './instrumentation.ts';
 import type { Events } from './kube/events.ts';
 import type { Clock, KubeApi, Leadership, Random } from './kube/types.ts';
 import { WorkQueue } from './kube/work-queue.ts';
-import { Pulse } from './leader-poller.ts';
+import { LeaderPoller } from './leader-poller.ts';
 import type { Log } from './logging.ts';
 import { MemberAccess } from './member-access.ts';
 import type { OperatorMetrics } from './metrics.ts';
@@ -17,7 +17,7 @@ import { ClusterMemories } from './reconcile/cluster-memory.ts';
 import { Reconciler } from './reconcile/reconciler.ts';
 import { templateHash } from './resources/pod-template.ts';
 import { statusOf } from './status/status-of.ts';
-import { UserKeeper } from './user-controller.ts';
+import { UserController } from './user-controller.ts';
 
 export type OperatorParts = {
   readonly api: KubeApi;
@@ -52,7 +52,7 @@ const PASSWORD_BYTES = 32;
 export class Operator {
   readonly #parts: OperatorParts;
   readonly #access: MemberAccess;
-  readonly #pulse: Pulse;
+  readonly #leaderPoller: LeaderPoller;
   readonly #queue: WorkQueue;
   readonly #backupQueue: WorkQueue;
   readonly #userQueue: WorkQueue;
@@ -103,23 +103,30 @@ export class Operator {
         },
       },
     });
-    const keeper = new BackupKeeper({
+    const controller = new BackupController({
       ...parts,
       clusters: caches.clusters,
       backups: caches.backups,
       deployments: caches.deployments,
       fetch,
     });
-    this.#backupQueue = new WorkQueue({ worker: (key) => keeper.reconcile(key), workers: 1, clock, random });
+    this.#backupQueue = new WorkQueue({ worker: (key) => controller.reconcile(key), workers: 1, clock, random });
     const isLeader = () => leadership.isLeader;
-    const userKeeper = new UserKeeper({
+    const userController = new UserController({
       ...parts,
       membersOf,
       authorityOf: (cluster) => this.#access.authorityOf(cluster),
       newPassword: () => randomBytes(PASSWORD_BYTES).toString('base64url'),
     });
-    this.#userQueue = new WorkQueue({ worker: (key) => userKeeper.reconcile(key), workers: 1, clock, random });
-    this.#pulse = new Pulse({ clock, caches, memories, membersOf, isLeader, changed: (key) => this.#changed(key) });
+    this.#userQueue = new WorkQueue({ worker: (key) => userController.reconcile(key), workers: 1, clock, random });
+    this.#leaderPoller = new LeaderPoller({
+      clock,
+      caches,
+      memories,
+      membersOf,
+      isLeader,
+      changed: (key) => this.#changed(key),
+    });
     onClusterChange(caches, (key) => this.#changed(key));
     onBackupChange(caches, (key) => {
       if (isLeader()) this.#backupQueue.addAfter(key, COALESCE_MS);
@@ -143,12 +150,12 @@ export class Operator {
       this.#backupQueue.add(key);
       this.#userQueue.add(key);
     }
-    this.#pulse.start();
+    this.#leaderPoller.start();
   }
 
   /** Stops acting; its promise resolves when the last pass has ended. */
   async stop(): Promise<void> {
-    this.#pulse.stop();
+    this.#leaderPoller.stop();
     await Promise.all([this.#queue.shutDown(), this.#backupQueue.shutDown(), this.#userQueue.shutDown()]);
     await this.#access.close();
   }

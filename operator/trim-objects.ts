@@ -3,11 +3,11 @@ import { definedOf } from './defined-of.ts';
 import type { Node, PersistentVolume, Pod } from './kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, ObjectList, Stored, WatchEvent } from './kube/types.ts';
 
-export type Slim<T extends KubeObject> = (object: Stored<T>) => Stored<T>;
+export type Trim<T extends KubeObject> = (object: Stored<T>) => Stored<T>;
 
-export function slimApi<T extends KubeObject>(api: KubeApi, slim: Slim<T>): KubeApi {
+export function trimmingApi<T extends KubeObject>(api: KubeApi, trim: Trim<T>): KubeApi {
   // The cache that uses this API asks for one kind only, the one that `slim` is for.
-  const of = <K extends KubeObject>(object: Stored<K>) => slim(object as unknown as Stored<T>) as unknown as Stored<K>;
+  const of = <K extends KubeObject>(object: Stored<K>) => trim(object as unknown as Stored<T>) as unknown as Stored<K>;
   return {
     get: (kind, name, options) => api.get(kind, name, options),
     list: async <K extends KubeObject>(
@@ -36,26 +36,26 @@ export function slimApi<T extends KubeObject>(api: KubeApi, slim: Slim<T>): Kube
 }
 
 /** Drops a node's list of images, which is longer than all else that is known of it. */
-export const slimNode: Slim<Node> = ({ apiVersion, kind, metadata, spec, status }) => ({
+export const trimNode: Trim<Node> = ({ apiVersion, kind, metadata, spec, status }) => ({
   apiVersion,
   kind,
-  metadata: slimMetadata(metadata),
+  metadata: trimMetadata(metadata),
   spec: spec === undefined ? {} : definedOf({ taints: spec.taints, unschedulable: spec.unschedulable }),
   status: { conditions: (status?.conditions ?? []).filter(({ type }) => type === 'Ready').map(withoutHeartbeat) },
 });
 
 /** Keeps of each PersistentVolume only where its disk is. */
-export const slimPersistentVolume: Slim<PersistentVolume> = ({ apiVersion, kind, metadata, spec }) => ({
+export const trimPersistentVolume: Trim<PersistentVolume> = ({ apiVersion, kind, metadata, spec }) => ({
   apiVersion,
   kind,
   metadata: { name: metadata.name, uid: metadata.uid, resourceVersion: metadata.resourceVersion },
   spec: definedOf({ nodeAffinity: spec?.nodeAffinity }),
 });
 
-export const slimPod: Slim<Pod> = ({ apiVersion, kind, metadata, spec, status }) => ({
+export const trimPod: Trim<Pod> = ({ apiVersion, kind, metadata, spec, status }) => ({
   apiVersion,
   kind,
-  metadata: slimMetadata(metadata),
+  metadata: trimMetadata(metadata),
   spec: {
     ...definedOf({ nodeName: spec?.nodeName }),
     containers: (spec?.containers ?? []).map(({ name, image }) => ({ name, ...definedOf({ image }) })),
@@ -69,7 +69,7 @@ export const slimPod: Slim<Pod> = ({ apiVersion, kind, metadata, spec, status })
   }),
 });
 
-function slimMetadata<M extends Stored<KubeObject>['metadata']>(metadata: M): M {
+function trimMetadata<M extends Stored<KubeObject>['metadata']>(metadata: M): M {
   const { managedFields: _, ...kept } = metadata;
   return kept as unknown as M;
 }

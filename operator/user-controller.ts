@@ -31,7 +31,7 @@ import { roleOf, userPrefix } from './users/names.ts';
 import { type Access, namesLeft, nextSteps, removalOf, type UserStep } from './users/next-steps.ts';
 import type { Connection, SecretTexts } from './users/secret-data.ts';
 
-export type UserKeeperParts = {
+export type UserControllerParts = {
   readonly api: KubeApi;
   readonly caches: {
     readonly clusters: Cache<RaftClusterObject>;
@@ -75,12 +75,12 @@ const FAILED_MS = 15_000;
 /** How often it is looked whether somebody has changed users in the cluster, which tells nobody. */
 const RESYNC_MS = 600_000;
 
-export class UserKeeper {
-  readonly #parts: UserKeeperParts;
+export class UserController {
+  readonly #parts: UserControllerParts;
   /** Clusters that have no RaftUsers, and nothing of any. They are not asked again. */
   readonly #withoutUsers = new Set<string>();
 
-  constructor(parts: UserKeeperParts) {
+  constructor(parts: UserControllerParts) {
     this.#parts = parts;
   }
 
@@ -118,7 +118,7 @@ export class UserKeeper {
       pass = await this.#look(cluster, fence);
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
-      const why = membersToAsk(cluster).length === 0 ? 'none of them is ready yet' : stableMessage(error);
+      const why = reachableMembers(cluster).length === 0 ? 'none of them is ready yet' : stableMessage(error);
       const message = wholeSentence(`The members do not tell which users there are: ${why}`);
       for (const user of users) await this.#tell(namespace, user, { reason: 'ClusterUnavailable', message }, fence);
       return { againAfterMs: users.length === 0 ? RESYNC_MS : FAILED_MS };
@@ -137,7 +137,7 @@ export class UserKeeper {
   async #look(cluster: RaftCluster, fence: Fence): Promise<Pass> {
     const { membersOf, authorityOf } = this.#parts;
     const members = await membersOf(cluster);
-    const users = members.users(membersToAsk(cluster));
+    const users = members.users(reachableMembers(cluster));
     const connection = { endpoint: clientUrl(cluster), authority: await authorityOf(cluster) };
     return { cluster, members, users, stored: await users.read(userPrefix), connection, fence };
   }
@@ -306,7 +306,7 @@ function textsIn({ data = {} }: Secret): SecretTexts {
 }
 
 /** The voters that serve, the leader first: learners do not answer for users. */
-function membersToAsk({ status }: RaftCluster): readonly string[] {
+function reachableMembers({ status }: RaftCluster): readonly string[] {
   const ready = (status.members ?? []).filter(
     ({ ready: isReady, role }) => isReady && (role === 'Leader' || role === 'Follower'),
   );

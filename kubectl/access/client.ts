@@ -21,7 +21,7 @@ export async function withClient<T>(
   cluster: RaftCluster,
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
-  const names = membersToAsk(cluster);
+  const names = reachableMembers(cluster);
   if (names.length === 0) throw new UserError(`${cluster.metadata.name} has no members that run`);
   const access = await openMembers(kubernetes, cluster);
   try {
@@ -45,7 +45,7 @@ export async function withClient<T>(
  * The members in the order in which they are asked: ready ones first, and the leader before all, which answers without
  * asking anyone.
  */
-function membersToAsk({ status, spec }: RaftCluster): readonly string[] {
+function reachableMembers({ status, spec }: RaftCluster): readonly string[] {
   if (spec.replicas === 0) return [];
   const rank = ({ name, ready }: { readonly name: string; readonly ready: boolean }): number =>
     name === status.leader ? 0 : ready ? 1 : 2;

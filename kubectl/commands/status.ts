@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import { printJson, printLines } from '../../cli/output.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
-import { askMember } from '../../operator/observe/query-members.ts';
+import { queryMember } from '../../operator/observe/query-members.ts';
 import type { MemberReport } from '../../operator/observe/types.ts';
 import { type Kubernetes, openKubernetes } from '../access/kubernetes.ts';
 import { openMembers } from '../access/members.ts';
@@ -108,7 +108,7 @@ async function ask(
   try {
     const names = (cluster.status.members ?? []).map((member) => member.name);
     const reports = await Promise.all(
-      names.map(async (member) => [member, await askMember(access.members, member)] as const),
+      names.map(async (member) => [member, await queryMember(access.members, member)] as const),
     );
     return { reports: new Map(reports), obstacles: access.obstacles() };
   } finally {

@@ -11,7 +11,7 @@ import type { Kind, KubeApi, KubeObject, ObjectMeta, Preconditions, Stored } fro
 import { hashOf } from '../resources/hash.ts';
 import type { ChildObject } from '../resources/types.ts';
 import type { Fence } from './fence.ts';
-import { takeOverCreated } from './field-ownership.ts';
+import { upgradeManagedFields } from './field-ownership.ts';
 import { differences, holds, partNamedBy, withoutAdditions } from './object-diff.ts';
 
 export type ChildWrite = {
@@ -84,18 +84,18 @@ export async function writeChild(write: ChildWrite, api: KubeApi, fence: Fence):
   // A StatefulSet is applied with the size that it had when it was read, so it must still have that size: an apply that
   // comes late would undo a change of size, and one that creates would give the size of a new cluster to an old one.
   if (isSized(kind) && live === null) return api.create(kind, object, fence.options);
-  const asRead = isSized(kind) && live !== null ? versionOf(await takeOverCreated(kind, live, api, fence)) : {};
+  const asRead = isSized(kind) && live !== null ? versionOf(await upgradeManagedFields(kind, live, api, fence)) : {};
   const applied = await api.apply(kind, object, { ...asRead, ...fence.options });
   return undoAdditions(kind, object, applied, api, fence);
 }
 
 /** Fields that the API server has not kept as they were written, since an admission webhook wants them otherwise. */
-export function alteredFields({ write, stored }: KeptChild): readonly string[] {
+export function mutatedFields({ write, stored }: KeptChild): readonly string[] {
   return differingFields(write.kind, stored, write.object);
 }
 
 /** Whether a write had no effect, because an admission webhook has undone it again. */
-export function wasInVain({ write, stored }: KeptChild): boolean {
+export function hadNoEffect({ write, stored }: KeptChild): boolean {
   return write.verb === 'PutBack' && contentOf(write, write.live!) === contentOf(write, stored);
 }
 

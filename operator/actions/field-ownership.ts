@@ -11,7 +11,7 @@ import type { Fence } from './fence.ts';
  *
  * @returns the object as it is then; the same when there was nothing to do
  */
-export async function takeOverCreated<T extends KubeObject>(
+export async function upgradeManagedFields<T extends KubeObject>(
   kind: Kind<T>,
   object: Stored<T>,
   api: KubeApi,

@@ -13,7 +13,7 @@ import { podKind, statefulSetKind } from '../kube/kinds.ts';
 import { raftClusterKind } from '../observe/cluster-kind.ts';
 import type { Observed } from '../observe/types.ts';
 import type { ActionContext, Outcome } from './context.ts';
-import { membersToAsk } from './reachable-members.ts';
+import { reachableMembers } from './reachable-members.ts';
 import {
   deleteVolume,
   disposeVolume,
@@ -62,7 +62,7 @@ async function attempt(
       return bootstrap(action, context);
     case 'AddLearner':
       fence.check('add a member');
-      await members.addMember(membersToAsk(observed), {
+      await members.addMember(reachableMembers(observed), {
         name: action.slot,
         peer_address: action.peerAddress,
         incarnation: action.incarnation,
@@ -75,28 +75,28 @@ async function attempt(
       return;
     case 'Promote':
       fence.check('promote a member');
-      await members.promote(membersToAsk(observed), action.memberId, {
+      await members.promote(reachableMembers(observed), action.memberId, {
         expected_config_index: action.expectedConfigIndex,
       });
       return;
     case 'SetVoters':
       fence.check('change the voters');
-      await members.replaceVoters(membersToAsk(observed), {
+      await members.replaceVoters(reachableMembers(observed), {
         voters: [...action.voters],
         expected_config_index: action.expectedConfigIndex,
       });
       return;
     case 'TransferLeader':
       fence.check('transfer leadership');
-      await members.transferLeader(membersToAsk(observed), action.to);
+      await members.transferLeader(reachableMembers(observed), action.to);
       return;
     case 'SetAuthentication':
       fence.check('set authentication');
-      await members.users(membersToAsk(observed)).setAuthentication(action.isEnabled);
+      await members.users(reachableMembers(observed)).setAuthentication(action.isEnabled);
       return;
     case 'RemoveMember':
       fence.check('remove a member');
-      await members.remove(membersToAsk(observed), action.memberId, {
+      await members.remove(reachableMembers(observed), action.memberId, {
         expected_config_index: action.expectedConfigIndex,
       });
       return;

@@ -7,15 +7,15 @@ import { stableMessage } from '../api/stable-message.ts';
 import { isKubeError } from '../kube/errors.ts';
 import type { KubeErrorCode } from '../kube/types.ts';
 import { NameTaken } from './children.ts';
-import { objectOf, type Upkeep } from './resource-writes.ts';
+import { objectOf, type ResourceWrite } from './resource-writes.ts';
 
 /**
  * The refusal that a failure means. Null when it is no judgement of this object: the view was old, leadership is
  * uncertain, the API server is away. Then the pass ends, as the next write would meet the same.
  */
-export function refusalOf(upkeep: Upkeep, error: unknown): RefusedWrite | null {
+export function refusalOf(resourceWrite: ResourceWrite, error: unknown): RefusedWrite | null {
   const advice = adviceOn(error);
-  return advice === null ? null : { ...objectOf(upkeep), words: stableMessage(error), advice };
+  return advice === null ? null : { ...objectOf(resourceWrite), words: stableMessage(error), advice };
 }
 
 /** Whether the API server does not want this one object, and would take others. */

@@ -4,7 +4,7 @@ import { endpointSliceKind, podDisruptionBudgetKind, serviceKind } from '../kube
 import type { KubeObject, Stored } from '../kube/types.ts';
 import type { ChildWrite } from './children.ts';
 import { leaderEvent, refusedWriteEvent, stalledEvent, writeEvents } from './resource-events.ts';
-import type { Upkeep } from './resource-writes.ts';
+import type { ResourceWrite } from './resource-writes.ts';
 
 const pod = (name: string) => ({ name, uid: 'u', resourceVersion: '1' });
 const stored = (name: string) => ({ metadata: { name, uid: 'u', resourceVersion: '1' } }) as Stored<KubeObject>;
@@ -19,7 +19,7 @@ function child(
 }
 
 /** Writes of each kind: without an entry for a new kind this does not compile. */
-const writes: { readonly [Verb in Upkeep['verb']]: readonly Upkeep[] } = {
+const writes: { readonly [Verb in ResourceWrite['verb']]: readonly ResourceWrite[] } = {
   Issue: [
     { verb: 'Issue', group: 'token', names: ['db-admin-token'] },
     { verb: 'Issue', group: 'peer', names: ['db-peer-ca', 'db-peer-tls'] },

@@ -11,13 +11,13 @@ import { verb } from '../api/verb.ts';
 import type { ActionEvent } from '../decide/types.ts';
 import { endpointSliceKind } from '../kube/kinds.ts';
 import type { ChildWrite } from './children.ts';
-import { objectOf, type RoleLabel, type SecretIssue, type Upkeep } from './resource-writes.ts';
+import { objectOf, type ResourceWrite, type RoleLabel, type SecretIssue } from './resource-writes.ts';
 
 /** The events of what was written, in the order in which it was written. */
-export function writeEvents(done: readonly Upkeep[]): readonly ActionEvent[] {
-  const byVerb = Map.groupBy(done, (upkeep) => upkeep.verb);
+export function writeEvents(done: readonly ResourceWrite[]): readonly ActionEvent[] {
+  const byVerb = Map.groupBy(done, (resourceWrite) => resourceWrite.verb);
   return [...byVerb].flatMap(([of, writes]) => {
-    const tell = eventBuilders[of] as (writes: readonly Upkeep[]) => ActionEvent | null;
+    const tell = eventBuilders[of] as (writes: readonly ResourceWrite[]) => ActionEvent | null;
     return tell(writes) ?? [];
   });
 }
@@ -53,12 +53,14 @@ export function stalledEvent(before: RaftClusterStatus, after: RaftClusterStatus
   return { type: 'Warning', reason: is.reason, message: is.message };
 }
 
-type WriteOf<Verb extends Upkeep['verb']> = Verb extends ChildWrite['verb']
+type WriteOf<Verb extends ResourceWrite['verb']> = Verb extends ChildWrite['verb']
   ? ChildWrite
-  : Extract<Upkeep, { verb: Verb }>;
+  : Extract<ResourceWrite, { verb: Verb }>;
 
 /** A sentence for each kind of write; one without a sentence does not compile. */
-const eventBuilders: { readonly [Verb in Upkeep['verb']]: (writes: readonly WriteOf<Verb>[]) => ActionEvent | null } = {
+const eventBuilders: {
+  readonly [Verb in ResourceWrite['verb']]: (writes: readonly WriteOf<Verb>[]) => ActionEvent | null;
+} = {
   Issue: (writes) => normal('SecretsIssued', `Wrote ${listed(writes.flatMap(secretsOf))}`),
   Create: (writes) => normal('ObjectsCreated', `Created ${listed(writes.map(nameOf))}`),
   // A change of the leader's Service is left out: it follows an election, which is told as LeaderChanged.

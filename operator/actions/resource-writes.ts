@@ -15,7 +15,7 @@ import { appliedHash, type ChildWrite, type KeptChild, writeChild } from './chil
 import type { Fence } from './fence.ts';
 import { type DueSecrets, type Surroundings, writeSecrets } from './secrets.ts';
 
-export type Upkeep = ChildWrite | SecretIssue | RoleLabel;
+export type ResourceWrite = ChildWrite | SecretIssue | RoleLabel;
 
 export type SecretIssue = { readonly verb: 'Issue' } & DueSecrets;
 
@@ -39,18 +39,18 @@ export function roleLabels({ slots }: Observed, shape: Pick<Shape, 'roleLabels'>
  * @returns the child object that was written; null when the write was of something else, or a deletion
  * @throws KubeError, NameTaken
  */
-export async function writeUpkeep(
-  upkeep: Upkeep,
+export async function applyResourceWrite(
+  resourceWrite: ResourceWrite,
   cluster: RaftCluster,
   { api, fence, around }: { readonly api: KubeApi; readonly fence: Fence; readonly around: Surroundings },
 ): Promise<KeptChild | null> {
-  switch (upkeep.verb) {
+  switch (resourceWrite.verb) {
     case 'Issue':
-      await writeSecrets(cluster, upkeep.group, around, api, fence);
+      await writeSecrets(cluster, resourceWrite.group, around, api, fence);
       return null;
     case 'Label': {
-      const { name, uid, resourceVersion } = upkeep.pod;
-      const patch = { metadata: { labels: { [labels.role]: upkeep.role } } };
+      const { name, uid, resourceVersion } = resourceWrite.pod;
+      const patch = { metadata: { labels: { [labels.role]: resourceWrite.role } } };
       const pod = { namespace: cluster.metadata.namespace, name };
       await api.patch(podKind, pod, patch, { uid, resourceVersion, ...fence.options });
       return null;
@@ -59,41 +59,45 @@ export async function writeUpkeep(
     case 'Change':
     case 'PutBack':
     case 'Delete': {
-      const stored = await writeChild(upkeep, api, fence);
-      return stored === null ? null : { write: upkeep, stored };
+      const stored = await writeChild(resourceWrite, api, fence);
+      return stored === null ? null : { write: resourceWrite, stored };
     }
   }
 }
 
 /** The object that a write is about; of several Secrets the first one. */
-export function objectOf(upkeep: Upkeep): Pick<RefusedWrite, 'kind' | 'name' | 'task'> {
-  switch (upkeep.verb) {
+export function objectOf(resourceWrite: ResourceWrite): Pick<RefusedWrite, 'kind' | 'name' | 'task'> {
+  switch (resourceWrite.verb) {
     case 'Issue':
-      return { kind: secretKind.kind, name: upkeep.names[0]!, task: 'issue' };
+      return { kind: secretKind.kind, name: resourceWrite.names[0]!, task: 'issue' };
     case 'Label':
-      return { kind: podKind.kind, name: upkeep.pod.name, task: 'label' };
+      return { kind: podKind.kind, name: resourceWrite.pod.name, task: 'label' };
     case 'Create':
     case 'Change':
     case 'PutBack':
     case 'Delete':
-      return { kind: upkeep.kind.kind, name: upkeep.object.metadata.name, task: tasks[upkeep.verb] };
+      return {
+        kind: resourceWrite.kind.kind,
+        name: resourceWrite.object.metadata.name,
+        task: tasks[resourceWrite.verb],
+      };
   }
 }
 
 const tasks = { Create: 'create', Change: 'change', PutBack: 'put back', Delete: 'delete' } as const;
 
 /** A text that changes when the operator wants something else of the object: an earlier refusal says nothing of that. */
-export function contentOf(upkeep: Upkeep): string {
-  switch (upkeep.verb) {
+export function contentOf(resourceWrite: ResourceWrite): string {
+  switch (resourceWrite.verb) {
     case 'Issue':
-      return upkeep.names.join(' ');
+      return resourceWrite.names.join(' ');
     case 'Label':
-      return upkeep.pod.uid + String(upkeep.role);
+      return resourceWrite.pod.uid + String(resourceWrite.role);
     case 'Delete':
       return 'none';
     case 'Create':
     case 'Change':
     case 'PutBack':
-      return appliedHash(upkeep.object) ?? '';
+      return appliedHash(resourceWrite.object) ?? '';
   }
 }

@@ -6,7 +6,7 @@ import { type PersistentVolumeClaim, persistentVolumeClaimKind } from '../kube/k
 import type { Stored } from '../kube/types.ts';
 import type { Observed } from '../observe/types.ts';
 import type { ActionContext, Outcome } from './context.ts';
-import { membersToAsk } from './reachable-members.ts';
+import { reachableMembers } from './reachable-members.ts';
 
 type Of<Kind extends Action['kind']> = Extract<Action, { kind: Kind }>;
 
@@ -44,7 +44,7 @@ export async function deleteVolume(
   if (claim.metadata.annotations?.[annotations.incarnation] !== action.incarnation) {
     return { kind: 'Superseded', why: `the volume ${action.volume.name} does not hold ${action.incarnation}` };
   }
-  const configuration = await members.cluster(membersToAsk(observed));
+  const configuration = await members.cluster(reachableMembers(observed));
   if (configuration.cluster_id !== action.clusterId) {
     return { kind: 'Superseded', why: `the members answer for cluster ${configuration.cluster_id}` };
   }

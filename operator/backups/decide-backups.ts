@@ -19,14 +19,14 @@ export type BackupStep =
   | { readonly kind: 'Schedule'; readonly name: string; readonly dueMs: number }
   /** Makes the Job of a run. */
   | { readonly kind: 'Start'; readonly run: BackupRun }
-  | BackupTelling
+  | BackupEvent
   /** Deletes the Job of a run that is over, when it never began or a sidecar keeps it from ending. */
   | { readonly kind: 'GiveUp'; readonly run: BackupRun }
   /** Deletes the RaftBackup of a run that is over; the backup itself stays where it is. */
   | { readonly kind: 'Forget'; readonly run: BackupRun };
 
 /** Writes down how far a run has come. */
-export type BackupTelling = {
+export type BackupEvent = {
   readonly kind: 'Tell';
   readonly run: BackupRun;
   readonly status: RaftBackupStatus;
@@ -82,11 +82,7 @@ function mayStart({ refused }: BackupRun, nowMs: number): boolean {
 }
 
 /** What is told of runs whose RaftCluster is not there. */
-export function decideOrphans(
-  clusterName: string,
-  runs: readonly BackupRun[],
-  nowMs: number,
-): readonly BackupTelling[] {
+export function decideOrphans(clusterName: string, runs: readonly BackupRun[], nowMs: number): readonly BackupEvent[] {
   const hindrance = `there is no RaftCluster ${clusterName} in this namespace`;
   return runs.flatMap((run) => {
     const status = nextStatus({ ...run, job: null }, hindrance, nowMs);

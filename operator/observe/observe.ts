@@ -16,7 +16,7 @@ import { type NodeLabel, nodeOfDisk } from './disk.ts';
 import { comparisonOf } from './hash-check.ts';
 import { rollingElsewhere } from './other-rollouts.ts';
 import { nodeView, podView } from './pod-view.ts';
-import { askMembers, readConfiguration } from './query-members.ts';
+import { queryMembers, readConfiguration } from './query-members.ts';
 import { restorerPod, restorerView } from './restorer-view.ts';
 import { slotsOf } from './slots.ts';
 import type { Source } from './source.ts';
@@ -76,7 +76,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
   ]);
   const sets = { Voters: viewSet(statefulSets, name, 'Voters'), Readers: viewSet(statefulSets, name, 'Readers') };
   const members = await parts.membersOf(cluster);
-  const answered = await askMembers(members, slotsOf(name, { sets, pods: podViews, volumes: volumeViews }));
+  const answered = await queryMembers(members, slotsOf(name, { sets, pods: podViews, volumes: volumeViews }));
   const nowMs = parts.clock.wallMs();
   const slots = await Promise.all(
     answered.map(async (slot): Promise<Slot> => {

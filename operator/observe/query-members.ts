@@ -4,16 +4,16 @@ import type { Members } from '../members/types.ts';
 import type { EmptySlot } from './slots.ts';
 import type { MemberReport, Slot } from './types.ts';
 
-export async function askMembers(members: Members, slots: readonly EmptySlot[]): Promise<readonly Slot[]> {
+export async function queryMembers(members: Members, slots: readonly EmptySlot[]): Promise<readonly Slot[]> {
   return Promise.all(
     slots.map(async (slot) => ({
       ...slot,
-      report: slot.pod?.phase === 'Running' ? await askMember(members, slot.name) : null,
+      report: slot.pod?.phase === 'Running' ? await queryMember(members, slot.name) : null,
     })),
   );
 }
 
-export async function askMember(members: Members, name: string): Promise<MemberReport> {
+export async function queryMember(members: Members, name: string): Promise<MemberReport> {
   try {
     const status = await members.status(name);
     if (status.name === name) return { kind: 'Answered', status };

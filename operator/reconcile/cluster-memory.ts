@@ -9,12 +9,12 @@ import { BlockedAction } from './blocked-action.ts';
 import { Refusals } from './refusals.ts';
 import { RequeueBackoff } from './requeue-backoff.ts';
 import { SoleOperator } from './sole-operator.ts';
-import { Alterations } from './webhook-mutations.ts';
+import { WebhookMutations } from './webhook-mutations.ts';
 
 export class ClusterMemory {
   readonly requeueBackoff = new RequeueBackoff();
   readonly refusals: Refusals;
-  readonly alterations = new Alterations();
+  readonly mutations = new WebhookMutations();
   readonly blockedAction = new BlockedAction();
   readonly soleOperator = new SoleOperator();
   /** The Secrets that were found good, and until when that holds: reading a certificate costs time. */

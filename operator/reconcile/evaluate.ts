@@ -1,5 +1,5 @@
 /** Looks at one RaftCluster: observes it, decides, and finds which writes are due. Writes nothing. */
-import { roleLabels, type Upkeep } from '../actions/resource-writes.ts';
+import { type ResourceWrite, roleLabels } from '../actions/resource-writes.ts';
 import type { OperatorCaches } from '../caches.ts';
 import { type ClusterView, viewOf } from '../decide/cluster-view.ts';
 import type { Decision } from '../decide/types.ts';
@@ -9,15 +9,15 @@ import { type ObserverParts, observe } from '../observe/observe.ts';
 import type { Source } from '../observe/source.ts';
 import type { Observed } from '../observe/types.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
-import { dueChildren } from './pending-children.ts';
-import { dueSecrets } from './pending-secrets.ts';
+import { pendingChildren } from './pending-children.ts';
+import { pendingSecrets } from './pending-secrets.ts';
 
 /** A view of a RaftCluster, and the decision on it: the status tells of the same view that was decided on. */
 export type DecidedView = { readonly view: ClusterView; readonly decision: Decision };
 
 export type Evaluation = DecidedView & {
   /** The writes that are due, but for those that were refused a moment ago. */
-  readonly upkeep: readonly Upkeep[];
+  readonly resourceWrite: readonly ResourceWrite[];
 };
 
 export type EvaluationParts = {
@@ -50,9 +50,9 @@ export async function evaluate(
   const observed = await observe(name, { ...source, statefulSets }, { ...parts.observer, refused });
   if (observed === null) return null;
   const decidedView = decideOn(observed, parts);
-  const due = dueUpkeep(observed, decidedView.decision, sets, memory, parts);
-  const upkeep = due.filter((one) => !memory.refusals.isHeldBack(one, parts.clock.nowMs()));
-  return { ...(memory.refusals.keepOnly(due) ? decideAgain(observed, memory, parts) : decidedView), upkeep };
+  const due = pendingWrites(observed, decidedView.decision, sets, memory, parts);
+  const resourceWrite = due.filter((one) => !memory.refusals.isHeldBack(one, parts.clock.nowMs()));
+  return { ...(memory.refusals.keepOnly(due) ? decideAgain(observed, memory, parts) : decidedView), resourceWrite };
 }
 
 /** Judges the same observation once more, with the refusals that are known by now. */
@@ -69,19 +69,19 @@ function decideOn(observed: Observed, { decide }: Pick<EvaluationParts, 'decide'
   return { view, decision: decide(view) };
 }
 
-function dueUpkeep(
+function pendingWrites(
   observed: Observed,
   { shape }: Decision,
   sets: readonly Stored<StatefulSet>[],
   memory: ClusterMemory,
   parts: EvaluationParts,
-): readonly Upkeep[] {
+): readonly ResourceWrite[] {
   if (!shape.mayApply) return [];
-  const children = dueChildren(observed, shape, sets, parts.caches, parts.operatorNamespace);
+  const children = pendingChildren(observed, shape, sets, parts.caches, parts.operatorNamespace);
   return [
     // Secrets come first, because pods refer to them.
-    ...dueSecrets(observed.cluster, memory, parts).map((due): Upkeep => ({ verb: 'Issue', ...due })),
-    ...children.filter((write) => !memory.alterations.isKnown(write)),
+    ...pendingSecrets(observed.cluster, memory, parts).map((due): ResourceWrite => ({ verb: 'Issue', ...due })),
+    ...children.filter((write) => !memory.mutations.isKnown(write)),
     ...roleLabels(observed, shape),
   ];
 }

@@ -18,7 +18,7 @@ import type { ChildObject, LeaderAddress, LiveSet } from '../resources/types.ts'
  * @param sets from the same reading as `observed`
  * @param operatorNamespace the namespace in which the operator runs
  */
-export function dueChildren(
+export function pendingChildren(
   observed: Observed,
   shape: Shape,
   sets: readonly Stored<StatefulSet>[],

@@ -8,16 +8,16 @@ import type { ClusterMemory } from './cluster-memory.ts';
 /** How often certificates are looked at. */
 export const SECRETS_CHECK_MS = 600_000;
 
-export type DueSecretsParts = {
+export type PendingSecretsParts = {
   readonly caches: Pick<OperatorCaches, 'secrets'>;
   readonly clock: Pick<Clock, 'nowMs' | 'wallMs'>;
   readonly clusterDomain: string;
 };
 
-export function dueSecrets(
+export function pendingSecrets(
   cluster: RaftCluster,
   memory: Pick<ClusterMemory, 'goodSecrets'>,
-  { caches: { secrets }, clock, clusterDomain }: DueSecretsParts,
+  { caches: { secrets }, clock, clusterDomain }: PendingSecretsParts,
 ): readonly DueSecrets[] {
   const { uid, namespace, generation } = cluster.metadata;
   const stored = secrets.ownedBy(uid).map(({ metadata }) => metadata.resourceVersion);

@@ -2,20 +2,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NameTaken } from '../actions/children.ts';
 import { refusalOf } from '../actions/refusal.ts';
-import type { Upkeep } from '../actions/resource-writes.ts';
+import type { ResourceWrite } from '../actions/resource-writes.ts';
 import { annotations } from '../api/names.ts';
 import { KubeError } from '../kube/errors.ts';
 import { serviceKind } from '../kube/kinds.ts';
 import type { KubeErrorCode } from '../kube/types.ts';
 import { Refusals } from './refusals.ts';
 
-function creation(hash = 'h1'): Upkeep {
+function creation(hash = 'h1'): ResourceWrite {
   const metadata = { name: 'db', annotations: { [annotations.appliedHash]: hash } };
   return { verb: 'Create', kind: serviceKind, object: { metadata }, live: null, fields: [] };
 }
 
-function refuse(refusals: Refusals, upkeep: Upkeep, nowMs: number, words = 'no'): boolean {
-  return refusals.note(upkeep, refusalOf(upkeep, new KubeError('Forbidden', words))!, nowMs);
+function refuse(refusals: Refusals, resourceWrite: ResourceWrite, nowMs: number, words = 'no'): boolean {
+  return refusals.note(resourceWrite, refusalOf(resourceWrite, new KubeError('Forbidden', words))!, nowMs);
 }
 
 test('what is refused is tried again less and less often, at most after a minute', () => {

@@ -3,7 +3,7 @@
  * often, so that neither an admission webhook nor the events hear of it at every pass.
  */
 
-import { contentOf, objectOf, type Upkeep } from '../actions/resource-writes.ts';
+import { contentOf, objectOf, type ResourceWrite } from '../actions/resource-writes.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
 import { type Backoff, backoffMs } from '../kube/backoff.ts';
 import type { Random } from '../kube/types.ts';
@@ -31,17 +31,17 @@ export class Refusals {
   }
 
   /** @returns whether this refusal is new, or differs from the one before: then there is something new to decide on */
-  note(upkeep: Upkeep, write: RefusedWrite, nowMs: number): boolean {
-    const before = this.#byObject.get(keyOf(upkeep));
+  note(resourceWrite: ResourceWrite, write: RefusedWrite, nowMs: number): boolean {
+    const before = this.#byObject.get(keyOf(resourceWrite));
     const times = (before?.times ?? 0) + 1;
     const untilMs = nowMs + backoffMs(backoff, times, this.#random);
-    this.#byObject.set(keyOf(upkeep), { write, content: contentOf(upkeep), times, untilMs });
+    this.#byObject.set(keyOf(resourceWrite), { write, content: contentOf(resourceWrite), times, untilMs });
     return before?.write.words !== write.words;
   }
 
   /** @returns whether the write was refused before */
-  written(upkeep: Upkeep): boolean {
-    return this.#byObject.delete(keyOf(upkeep));
+  written(resourceWrite: ResourceWrite): boolean {
+    return this.#byObject.delete(keyOf(resourceWrite));
   }
 
   /**
@@ -51,16 +51,16 @@ export class Refusals {
    * @param due all writes that are due
    * @returns whether anything was forgotten
    */
-  keepOnly(due: readonly Upkeep[]): boolean {
+  keepOnly(due: readonly ResourceWrite[]): boolean {
     if (this.#byObject.size === 0) return false;
-    const contents = new Map(due.map((upkeep) => [keyOf(upkeep), contentOf(upkeep)]));
+    const contents = new Map(due.map((resourceWrite) => [keyOf(resourceWrite), contentOf(resourceWrite)]));
     const gone = [...this.#byObject].filter(([key, { content }]) => contents.get(key) !== content);
     for (const [key] of gone) this.#byObject.delete(key);
     return gone.length > 0;
   }
 
-  isHeldBack(upkeep: Upkeep, nowMs: number): boolean {
-    const refusal = this.#byObject.get(keyOf(upkeep));
+  isHeldBack(resourceWrite: ResourceWrite, nowMs: number): boolean {
+    const refusal = this.#byObject.get(keyOf(resourceWrite));
     return refusal !== undefined && nowMs < refusal.untilMs;
   }
 
@@ -71,7 +71,7 @@ export class Refusals {
   }
 }
 
-function keyOf(upkeep: Upkeep): string {
-  const { kind, name } = objectOf(upkeep);
+function keyOf(resourceWrite: ResourceWrite): string {
+  const { kind, name } = objectOf(resourceWrite);
   return `${kind}/${name}`;
 }

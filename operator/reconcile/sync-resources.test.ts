@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { childWrites } from '../actions/children.ts';
 import { fenceOf } from '../actions/fence.ts';
-import type { Upkeep } from '../actions/resource-writes.ts';
+import type { ResourceWrite } from '../actions/resource-writes.ts';
 import { MemoryApi } from '../actions/testing/memory-api.ts';
 import type { ActionEvent } from '../decide/types.ts';
 import { KubeError } from '../kube/errors.ts';
@@ -12,7 +12,7 @@ import { createLog } from '../logging.ts';
 import { createOperatorMetrics } from '../metrics.ts';
 import { clusterOf } from '../status/testing/healthy.ts';
 import { ClusterMemory } from './cluster-memory.ts';
-import { type KeeperParts, keepUp } from './sync-resources.ts';
+import { type SyncParts, syncResources } from './sync-resources.ts';
 
 /** An API server that answers applies of Services with an error, and all else as it should. */
 class StrictApi extends MemoryApi {
@@ -23,7 +23,7 @@ class StrictApi extends MemoryApi {
   }
 }
 
-const upkeep: readonly Upkeep[] = [serviceKind, podDisruptionBudgetKind].map((kind) => ({
+const resourceWrite: readonly ResourceWrite[] = [serviceKind, podDisruptionBudgetKind].map((kind) => ({
   verb: 'Create',
   kind: kind as Kind<KubeObject>,
   object: { metadata: { name: 'db', namespace: 'apps' } },
@@ -36,7 +36,7 @@ function setUp() {
   const told: ActionEvent[] = [];
   const clock = { nowMs: () => 0, wallMs: () => 0, after: () => ({ cancel: () => undefined }) };
   const metrics = createOperatorMetrics();
-  const parts: KeeperParts = {
+  const parts: SyncParts = {
     api,
     clock,
     clusterDomain: 'cluster.local',
@@ -46,7 +46,7 @@ function setUp() {
     log: createLog('silent'),
     tell: (note) => told.push(note),
   };
-  const run = (due = upkeep) => keepUp(clusterOf(), due, parts);
+  const run = (due = resourceWrite) => syncResources(clusterOf(), due, parts);
   const written = () => api.writes.map(({ object }) => object);
   const refused = () => parts.memory.refusals.all.map(({ kind, words }) => `${kind}: ${words}`);
   const errors = async () =>

@@ -3,11 +3,11 @@
  * the rules decide what has to wait for it, because they see the refusal.
  */
 
-import { alteredFields, type ChildWrite, wasInVain } from '../actions/children.ts';
+import { type ChildWrite, hadNoEffect, mutatedFields } from '../actions/children.ts';
 import type { Fence } from '../actions/fence.ts';
 import { refusalOf } from '../actions/refusal.ts';
 import { mutatedEvent, refusedWriteEvent, writeEvents } from '../actions/resource-events.ts';
-import { objectOf, type Upkeep, writeUpkeep } from '../actions/resource-writes.ts';
+import { applyResourceWrite, objectOf, type ResourceWrite } from '../actions/resource-writes.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { ActionEvent } from '../decide/types.ts';
@@ -18,7 +18,7 @@ import type { Log } from '../logging.ts';
 import type { OperatorMetrics } from '../metrics.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
 
-export type KeeperParts = {
+export type SyncParts = {
   readonly api: KubeApi;
   readonly clock: Clock;
   readonly clusterDomain: string;
@@ -33,19 +33,19 @@ export type KeeperParts = {
  * @returns whether a write succeeded that had been refused before, or else whether one is refused that was not
  * @throws KubeError that is no judgement of one object; what was written before is told all the same
  */
-export async function keepUp(
+export async function syncResources(
   cluster: RaftCluster,
-  upkeep: readonly Upkeep[],
-  { api, clock, clusterDomain, metrics, memory: { refusals, alterations }, fence, log, tell }: KeeperParts,
+  resourceWrite: readonly ResourceWrite[],
+  { api, clock, clusterDomain, metrics, memory: { refusals, mutations }, fence, log, tell }: SyncParts,
 ): Promise<'Allowed' | 'Refused' | null> {
-  const done: Upkeep[] = [];
+  const done: ResourceWrite[] = [];
   const altered: ChildWrite[] = [];
   let [isRefused, isAllowed] = [false, false];
   // After a write for which the API server took too long, the others wait for the next pass: they could take as long,
   // and this pass would never come to its act.
   let slow: RefusedWrite | null = null;
   try {
-    for (const one of upkeep) {
+    for (const one of resourceWrite) {
       const { kind, name } = objectOf(one);
       const { verb } = one;
       if (slow !== null) {
@@ -56,9 +56,13 @@ export async function keepUp(
       log.write('info', 'write_child', { verb, kind, name });
       metrics.childWrites.inc({ verb, kind });
       try {
-        const kept = await writeUpkeep(one, cluster, { api, fence, around: { nowMs: clock.wallMs(), clusterDomain } });
-        if (kept === null || !wasInVain(kept)) done.push(one);
-        if (kept !== null && alterations.note(kept)) altered.push({ ...kept.write, fields: alteredFields(kept) });
+        const kept = await applyResourceWrite(one, cluster, {
+          api,
+          fence,
+          around: { nowMs: clock.wallMs(), clusterDomain },
+        });
+        if (kept === null || !hadNoEffect(kept)) done.push(one);
+        if (kept !== null && mutations.note(kept)) altered.push({ ...kept.write, fields: mutatedFields(kept) });
       } catch (error) {
         const refused = refusalOf(one, error);
         if (refused === null) throw error;

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { type ChildWrite, childWrites } from '../actions/children.ts';
 import { statefulSetKind } from '../kube/kinds.ts';
 import type { KubeObject, Stored } from '../kube/types.ts';
-import { Alterations } from './webhook-mutations.ts';
+import { WebhookMutations } from './webhook-mutations.ts';
 
 const metadata = { name: 'db', namespace: 'apps' };
 
@@ -25,25 +25,25 @@ function stored({ object }: ChildWrite, mutation: object): Stored<KubeObject> {
 const autopilot = { resources: { requests: { cpu: '250m' } } };
 
 test('what a webhook changes is news once, and left until somebody changes the object otherwise', () => {
-  const alterations = new Alterations();
+  const mutations = new WebhookMutations();
   const creation = write(null)!;
   const live = stored(creation, autopilot);
-  assert.equal(alterations.note({ write: creation, stored: live }), true);
-  assert.equal(alterations.isKnown(write(live)!), true);
+  assert.equal(mutations.note({ write: creation, stored: live }), true);
+  assert.equal(mutations.isKnown(write(live)!), true);
   const tampered = stored(creation, { ...autopilot, image: 'b' });
-  assert.equal(alterations.isKnown(write(tampered)!), false);
-  assert.equal(alterations.note({ write: write(tampered)!, stored: live }), false, 'it was told before');
+  assert.equal(mutations.isKnown(write(tampered)!), false);
+  assert.equal(mutations.note({ write: write(tampered)!, stored: live }), false, 'it was told before');
 });
 
 test('what the operator wants otherwise is written, whatever a webhook made of it before', () => {
-  const alterations = new Alterations();
+  const mutations = new WebhookMutations();
   const creation = write(null)!;
   const live = stored(creation, autopilot);
-  alterations.note({ write: creation, stored: live });
-  assert.equal(alterations.isKnown(write(live, 'c')!), false);
+  mutations.note({ write: creation, stored: live });
+  assert.equal(mutations.isKnown(write(live, 'c')!), false);
 });
 
 test('an object that is kept as it was written is no news', () => {
   const creation = write(null)!;
-  assert.equal(new Alterations().note({ write: creation, stored: stored(creation, {}) }), false);
+  assert.equal(new WebhookMutations().note({ write: creation, stored: stored(creation, {}) }), false);
 });

@@ -3,9 +3,9 @@
  * would have the webhook do the same again, for ever: so the change is told once, and lived with until somebody changes
  * the object otherwise.
  */
-import { alteredFields, type ChildWrite, contentOf, type KeptChild } from '../actions/children.ts';
+import { type ChildWrite, contentOf, type KeptChild, mutatedFields } from '../actions/children.ts';
 
-export class Alterations {
+export class WebhookMutations {
   /** The content of objects that are not as they were written, by object. */
   readonly #kept = new Map<string, string>();
 
@@ -13,7 +13,7 @@ export class Alterations {
   note(child: KeptChild): boolean {
     const { write, stored } = child;
     const object = keyOf(write);
-    if (alteredFields(child).length === 0) {
+    if (mutatedFields(child).length === 0) {
       this.#kept.delete(object);
       return false;
     }

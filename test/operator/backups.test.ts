@@ -4,7 +4,7 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BackupKeeper } from '../../operator/backup-controller.ts';
+import { BackupController } from '../../operator/backup-controller.ts';
 import { jobKind, podKind } from '../../operator/kube/kinds.ts';
 import { createOperatorMetrics } from '../../operator/metrics.ts';
 import { type RaftBackupObject, raftBackupKind } from '../../operator/observe/backup-runs.ts';
@@ -29,7 +29,7 @@ class World {
   /** Kinds whose objects the API server refuses. */
   readonly refusedKinds = new Set<string>();
   #gate: Gate;
-  #keeper!: BackupKeeper;
+  #controller!: BackupController;
   #caches: readonly StaleCache<never>[] = [];
 
   constructor(fault: Fault = null) {
@@ -48,7 +48,7 @@ class World {
     for (let still = 0; still < 2; ) {
       const before = JSON.stringify([...this.store.objects.values()]);
       for (const cache of this.#caches) cache.catchUp();
-      await this.#keeper.reconcile(KEY).catch(() => undefined);
+      await this.#controller.reconcile(KEY).catch(() => undefined);
       if (this.#gate.isDead) this.#gate = this.#start(null);
       this.#runJobs();
       still = JSON.stringify([...this.store.objects.values()]) === before ? still + 1 : 0;
@@ -75,7 +75,7 @@ class World {
     const runs = new StaleCache(raftBackupKind, this.store, null);
     const jobs = new StaleCache(jobKind, this.store, null);
     this.#caches = [clusters, runs, jobs] as unknown as readonly StaleCache<never>[];
-    this.#keeper = new BackupKeeper({
+    this.#controller = new BackupController({
       operatorName: 'quorate-system/quorate-operator',
       api,
       clusters,

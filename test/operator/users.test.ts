@@ -14,7 +14,7 @@ import { ModelUsers } from '../../operator/members/testing/model-users.ts';
 import type { Members } from '../../operator/members/types.ts';
 import { type RaftClusterObject, raftClusterKind } from '../../operator/observe/cluster-kind.ts';
 import { type RaftUserObject, raftUserKind } from '../../operator/observe/user-kind.ts';
-import { UserKeeper } from '../../operator/user-controller.ts';
+import { UserController } from '../../operator/user-controller.ts';
 import { ObjectStore } from './simulation/object-store.ts';
 import { type Fault, Gate, SimApi } from './simulation/sim-api.ts';
 import { StaleCache } from './simulation/stale-cache.ts';
@@ -37,7 +37,7 @@ class World {
   isOfOldVersion = false;
   nowMs = 0;
   #gate: Gate;
-  #keeper!: UserKeeper;
+  #controller!: UserController;
   #caches: readonly StaleCache<never>[] = [];
   #passwords = 0;
 
@@ -79,7 +79,7 @@ class World {
       ]);
     for (let still = 0; still < 2; ) {
       const before = state();
-      await this.#keeper.reconcile(KEY).catch(() => undefined);
+      await this.#controller.reconcile(KEY).catch(() => undefined);
       if (this.#gate.isDead) this.#gate = this.#start(null);
       // Caches hear of a change only after the pass that comes next.
       still = state() === before ? still + 1 : 0;
@@ -128,7 +128,7 @@ class World {
     const users = new StaleCache(raftUserKind, this.store, null);
     const secrets = new StaleCache(secretKind, this.store, 'quorate.dev/cluster');
     this.#caches = [clusters, users, secrets] as unknown as readonly StaleCache<never>[];
-    this.#keeper = new UserKeeper({
+    this.#controller = new UserController({
       operatorName: 'quorate-system/quorate-operator',
       api,
       caches: { clusters, users, secrets },
