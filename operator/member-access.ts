@@ -49,7 +49,7 @@ export class MemberAccess {
   }
 
   /** The authority of the certificates that members show to clients, as PEM; null where it is not known, or there is none. */
-  async authorityOf(cluster: RaftCluster): Promise<string | null> {
+  async caOf(cluster: RaftCluster): Promise<string | null> {
     return clientScheme(cluster) === 'https' ? ((await this.#tlsOf(cluster))?.ca ?? null) : null;
   }
 

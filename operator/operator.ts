@@ -115,7 +115,7 @@ export class Operator {
     const userController = new UserController({
       ...parts,
       membersOf,
-      authorityOf: (cluster) => this.#access.authorityOf(cluster),
+      caOf: (cluster) => this.#access.caOf(cluster),
       newPassword: () => randomBytes(PASSWORD_BYTES).toString('base64url'),
     });
     this.#userQueue = new WorkQueue({ worker: (key) => userController.reconcile(key), workers: 1, clock, random });

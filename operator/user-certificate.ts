@@ -1,7 +1,7 @@
 /** The certificate by which the application of a RaftUser logs in, and whether all members know what it is for. */
 import { hash } from 'node:crypto';
 import type { RaftCluster } from './api/types.ts';
-import { type AuthoritySecret, freshClientCertificate } from './certificates/rotation.ts';
+import { type CaSecret, freshClientCertificate } from './certificates/rotation.ts';
 import type { Members } from './members/types.ts';
 import type { ClientCertificate, SecretTexts } from './users/secret-data.ts';
 
@@ -21,13 +21,13 @@ export function certifiedUser(role: string, uid: string): string {
 export async function userCertificate(
   user: string,
   secret: SecretTexts | null,
-  authority: SecretTexts,
+  ca: SecretTexts,
   trusted: string,
   nowMs: number,
 ): Promise<ClientCertificate> {
   const { 'tls.crt': certificatePem, 'tls.key': keyPem } = secret ?? {};
   const current = certificatePem === undefined || keyPem === undefined ? null : { certificatePem, keyPem };
-  const fresh = await freshClientCertificate(user, authority as AuthoritySecret, trusted, current, nowMs);
+  const fresh = await freshClientCertificate(user, ca as CaSecret, trusted, current, nowMs);
   return { certificate: fresh.certificatePem, key: fresh.keyPem };
 }
 

@@ -45,7 +45,7 @@ export type UserControllerParts = {
   readonly events: EventRecorder;
   readonly operatorName: string;
   readonly membersOf: (cluster: RaftCluster) => Promise<Members>;
-  readonly authorityOf: (cluster: RaftCluster) => Promise<string | null>;
+  readonly caOf: (cluster: RaftCluster) => Promise<string | null>;
   readonly newPassword: () => string;
 };
 
@@ -135,10 +135,10 @@ export class UserController {
   }
 
   async #look(cluster: RaftCluster, fence: Fence): Promise<Pass> {
-    const { membersOf, authorityOf } = this.#parts;
+    const { membersOf, caOf } = this.#parts;
     const members = await membersOf(cluster);
     const users = members.users(reachableMembers(cluster));
-    const connection = { endpoint: clientUrl(cluster), authority: await authorityOf(cluster) };
+    const connection = { endpoint: clientUrl(cluster), ca: await caOf(cluster) };
     return { cluster, members, users, stored: await users.read(userPrefix), connection, fence };
   }
 
@@ -206,12 +206,12 @@ export class UserController {
     const { caches, clock, newPassword } = this.#parts;
     if (user.spec.authentication === 'Password') return { kind: 'Password', draw: newPassword };
     const { namespace, name } = cluster.metadata;
-    const authority = caches.secrets.get(namespace, caSecret(name, 'client'));
-    if (authority === null || connection.authority === null)
+    const ca = caches.secrets.get(namespace, caSecret(name, 'client'));
+    if (ca === null || connection.ca === null)
       throw new QuorateError('not_ready', `the authority in the Secret ${caSecret(name, 'client')} is not there yet`);
-    const signer = textsIn(authority);
+    const signer = textsIn(ca);
     const owner = certifiedUser(roleOf(user.name), user.uid);
-    const certificate = await userCertificate(owner, secret, signer, connection.authority, clock.wallMs());
+    const certificate = await userCertificate(owner, secret, signer, connection.ca, clock.wallMs());
     return { kind: 'Certificate', user: owner, certificate };
   }
 

@@ -16,7 +16,7 @@ import {
 } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import {
-  type AuthoritySecret,
+  type CaSecret,
   type CertificateRequest,
   type CertificateSecret,
   type CurrentCertificates,
@@ -72,10 +72,10 @@ export function checkSecrets(cluster: RaftCluster, read: ReadSecret, around: Sur
   const certificates: { name: string; notAfter: string }[] = [];
   for (const use of managedUses(cluster)) {
     const current = currentOf(cluster, use, read);
-    const { isAuthorityChanged, isCertificateChanged } = dueCertificates(requestOf(cluster, use, around), current);
+    const { isCaChanged, isCertificateChanged } = dueCertificates(requestOf(cluster, use, around), current);
     const isDue = (secret: string, isChanged: boolean): boolean => isChanged || isLetGo(read(secret));
     const names = [
-      ...(isDue(caSecret(name, use), isAuthorityChanged) ? [caSecret(name, use)] : []),
+      ...(isDue(caSecret(name, use), isCaChanged) ? [caSecret(name, use)] : []),
       ...(isDue(tlsSecret(name, use), isCertificateChanged) ? [tlsSecret(name, use)] : []),
     ];
     if (names.length > 0) due.push({ group: use, names });
@@ -110,12 +110,12 @@ export async function writeSecrets(
     await api.create(secretKind, adminTokenSecretOf(cluster, token), fence.options);
     return;
   }
-  const { authority, certificate, isAuthorityChanged, isCertificateChanged } = await freshCertificates(
+  const { ca, certificate, isCaChanged, isCertificateChanged } = await freshCertificates(
     requestOf(cluster, group, around),
     currentOf(cluster, group, read),
   );
   // The authority is written first: a certificate whose authority was lost on the way could not be followed by another.
-  if (isAuthorityChanged) await write(cluster, caSecret(name, group), 'Opaque', authority, read, api, fence);
+  if (isCaChanged) await write(cluster, caSecret(name, group), 'Opaque', ca, read, api, fence);
   if (isCertificateChanged) {
     await write(cluster, tlsSecret(name, group), 'kubernetes.io/tls', certificate, read, api, fence);
   }
@@ -152,7 +152,7 @@ function requestOf(cluster: RaftCluster, use: Use, { nowMs, clusterDomain }: Sur
 
 function currentOf({ metadata: { name } }: RaftCluster, use: Use, read: ReadSecret): CurrentCertificates {
   return {
-    authority: dataOf<AuthoritySecret>(read(caSecret(name, use)), ['ca.crt', 'ca.key']),
+    ca: dataOf<CaSecret>(read(caSecret(name, use)), ['ca.crt', 'ca.key']),
     certificate: dataOf<CertificateSecret>(read(tlsSecret(name, use)), ['tls.crt', 'tls.key', 'ca.crt']),
   };
 }
@@ -190,7 +190,7 @@ async function write(
   cluster: RaftCluster,
   name: string,
   type: string,
-  texts: AuthoritySecret | CertificateSecret,
+  texts: CaSecret | CertificateSecret,
   read: ReadSecret,
   api: KubeApi,
   fence: Fence,

@@ -27,7 +27,7 @@ const BACKDATED_MS = 60 * 60_000;
 
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
-export async function issueAuthority(commonName: string, validity: Validity): Promise<KeyPair> {
+export async function issueCa(commonName: string, validity: Validity): Promise<KeyPair> {
   const keys = await generateKeys();
   const certificate = await X509CertificateGenerator.createSelfSigned({
     serialNumber: serialNumber(),
@@ -52,10 +52,10 @@ export async function issueAuthority(commonName: string, validity: Validity): Pr
  *
  * @param hosts the subject alternative names: DNS names, also with wildcards, and IP addresses
  */
-export function issueCertificate(authority: KeyPair, hosts: readonly string[], validity: Validity): Promise<KeyPair> {
+export function issueCertificate(ca: KeyPair, hosts: readonly string[], validity: Validity): Promise<KeyPair> {
   // The subject is no DNS name: a common name must not exceed 64 characters (RFC 5280), which names in Kubernetes often
   // do. Verifiers look only at the subject alternative names (RFC 6125).
-  return issue(authority, [{ CN: ['quorate'] }], validity, [
+  return issue(ca, [{ CN: ['quorate'] }], validity, [
     new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
     new SubjectAlternativeNameExtension(hosts.map(alternativeName)),
   ]);
@@ -65,20 +65,20 @@ export function issueCertificate(authority: KeyPair, hosts: readonly string[], v
 const USERS_UNIT = 'quorate-user';
 
 /** Issues a certificate by which a client shows that it is the user of this name. */
-export function issueClientCertificate(authority: KeyPair, user: string, validity: Validity): Promise<KeyPair> {
-  return issue(authority, [{ CN: [user] }, { OU: [USERS_UNIT] }], validity, [
+export function issueClientCertificate(ca: KeyPair, user: string, validity: Validity): Promise<KeyPair> {
+  return issue(ca, [{ CN: [user] }, { OU: [USERS_UNIT] }], validity, [
     new ExtendedKeyUsageExtension([ExtendedKeyUsage.clientAuth]),
   ]);
 }
 
 async function issue(
-  authority: KeyPair,
+  ca: KeyPair,
   subject: JsonName,
   validity: Validity,
   extensions: readonly Extension[],
 ): Promise<KeyPair> {
-  const issuer = new X509Certificate(authority.certificatePem);
-  const [signingKey, keys] = await Promise.all([importKey(authority.keyPem), generateKeys()]);
+  const issuer = new X509Certificate(ca.certificatePem);
+  const [signingKey, keys] = await Promise.all([importKey(ca.keyPem), generateKeys()]);
   const certificate = await X509CertificateGenerator.create({
     serialNumber: serialNumber(),
     subject,

@@ -15,7 +15,7 @@ import type { KeyPair } from './issue.ts';
 const loadIssuer = (): Promise<typeof import('./issue.ts')> => import('./issue.ts');
 
 /** Keys of the Secret NAME-peer-ca (or -client-ca). */
-export type AuthoritySecret = {
+export type CaSecret = {
   /** The authority that signs now. */
   readonly 'ca.crt': string;
   readonly 'ca.key': string;
@@ -37,9 +37,9 @@ export type CertificateSecret = {
 };
 
 const DAY_MS = 24 * 60 * 60_000;
-const AUTHORITY_MS = 5 * 365 * DAY_MS;
+const CA_VALIDITY_MS = 5 * 365 * DAY_MS;
 /** How long before an authority expires its successor is issued. */
-const AUTHORITY_RENEW_BEFORE_MS = 365 * DAY_MS;
+const CA_RENEW_BEFORE_MS = 365 * DAY_MS;
 /**
  * How long a new authority is trusted before it signs. The kubelet takes minutes to update a Secret in running pods.
  */
@@ -56,7 +56,7 @@ export type CertificateRequest = {
 
 /** The current data of the two Secrets; null for a Secret that is missing or incomplete. */
 export type CurrentCertificates = {
-  readonly authority: AuthoritySecret | null;
+  readonly ca: CaSecret | null;
   readonly certificate: CertificateSecret | null;
 };
 
@@ -65,12 +65,12 @@ export type DueCertificates = {
    * Whether to write the authority's Secret. Write it before the certificate's, so that no certificate lacks its
    * issuer.
    */
-  readonly isAuthorityChanged: boolean;
+  readonly isCaChanged: boolean;
   readonly isCertificateChanged: boolean;
 };
 
 export type Certificates = DueCertificates & {
-  readonly authority: AuthoritySecret;
+  readonly ca: CaSecret;
   readonly certificate: CertificateSecret;
   readonly notAfterMs: number;
 };
@@ -78,14 +78,14 @@ export type Certificates = DueCertificates & {
 /** What `freshCertificates` would change. Cheap enough for every pass, since it generates no keys. */
 export function dueCertificates(
   { hosts, nowMs }: CertificateRequest,
-  { authority, certificate }: CurrentCertificates,
+  { ca, certificate }: CurrentCertificates,
 ): DueCertificates {
-  const step = authorityStep(nowMs, authority, certificate?.['ca.crt'] ?? '');
+  const step = caStep(nowMs, ca, certificate?.['ca.crt'] ?? '');
   // A new authority also changes the certificate's Secret, which lists all trusted authorities.
-  if (step.kind !== 'Keep') return { isAuthorityChanged: true, isCertificateChanged: true };
-  const trusted = trustedOf(step.authority);
+  if (step.kind !== 'Keep') return { isCaChanged: true, isCertificateChanged: true };
+  const trusted = trustedOf(step.ca);
   return {
-    isAuthorityChanged: !isSame(step.authority, authority),
+    isCaChanged: !isSame(step.ca, ca),
     isCertificateChanged:
       certificate === null || certificate['ca.crt'] !== trusted || !isCurrent(certificate, trusted, hosts, nowMs),
   };
@@ -101,13 +101,13 @@ export async function freshCertificates(
   current: CurrentCertificates,
 ): Promise<Certificates> {
   const { commonName, nowMs } = request;
-  const step = authorityStep(nowMs, current.authority, current.certificate?.['ca.crt'] ?? '');
-  const authority = step.kind === 'Keep' ? step.authority : await issued(step, commonName, nowMs);
-  const certificate = await freshCertificate(request, authority, current.certificate);
+  const step = caStep(nowMs, current.ca, current.certificate?.['ca.crt'] ?? '');
+  const ca = step.kind === 'Keep' ? step.ca : await issued(step, commonName, nowMs);
+  const certificate = await freshCertificate(request, ca, current.certificate);
   return {
-    authority,
+    ca,
     certificate,
-    isAuthorityChanged: !isSame(authority, current.authority),
+    isCaChanged: !isSame(ca, current.ca),
     isCertificateChanged: !isSame(certificate, current.certificate),
     notAfterMs: notAfterMs(certificate['tls.crt']),
   };
@@ -121,7 +121,7 @@ export async function freshCertificates(
  */
 export async function freshClientCertificate(
   user: string,
-  authority: AuthoritySecret,
+  ca: CaSecret,
   trusted: string,
   current: KeyPair | null,
   nowMs: number,
@@ -135,8 +135,8 @@ export async function freshClientCertificate(
     )
       return current;
   }
-  const lifetimeMs = Math.min(CERTIFICATE_MS, notAfterMs(authority['ca.crt']) - nowMs);
-  const signer = { certificatePem: authority['ca.crt'], keyPem: authority['ca.key'] };
+  const lifetimeMs = Math.min(CERTIFICATE_MS, notAfterMs(ca['ca.crt']) - nowMs);
+  const signer = { certificatePem: ca['ca.crt'], keyPem: ca['ca.key'] };
   const { issueClientCertificate } = await loadIssuer();
   return issueClientCertificate(signer, user, { nowMs, lifetimeMs });
 }
@@ -145,25 +145,21 @@ export async function freshClientCertificate(
  * What happens to the authority: it is kept, a first one is issued (also to replace one that is lost), or a successor
  * is issued beside it.
  */
-type AuthorityStep =
-  | { readonly kind: 'Keep'; readonly authority: AuthoritySecret }
-  | { readonly kind: 'First'; readonly former: Pick<AuthoritySecret, 'former.crt'> }
-  | { readonly kind: 'Next'; readonly kept: AuthoritySecret };
+type CaStep =
+  | { readonly kind: 'Keep'; readonly ca: CaSecret }
+  | { readonly kind: 'First'; readonly former: Pick<CaSecret, 'former.crt'> }
+  | { readonly kind: 'Next'; readonly kept: CaSecret };
 
-async function issued(
-  step: Exclude<AuthorityStep, { kind: 'Keep' }>,
-  commonName: string,
-  nowMs: number,
-): Promise<AuthoritySecret> {
-  const { issueAuthority } = await loadIssuer();
-  const { certificatePem, keyPem } = await issueAuthority(commonName, { nowMs, lifetimeMs: AUTHORITY_MS });
+async function issued(step: Exclude<CaStep, { kind: 'Keep' }>, commonName: string, nowMs: number): Promise<CaSecret> {
+  const { issueCa } = await loadIssuer();
+  const { certificatePem, keyPem } = await issueCa(commonName, { nowMs, lifetimeMs: CA_VALIDITY_MS });
   return step.kind === 'First'
     ? { 'ca.crt': certificatePem, 'ca.key': keyPem, ...step.former }
     : { ...step.kept, 'next.crt': certificatePem, 'next.key': keyPem };
 }
 
-function authorityStep(nowMs: number, current: AuthoritySecret | null, trustedByMembers: string): AuthorityStep {
-  const keep = (authority: AuthoritySecret): AuthorityStep => ({ kind: 'Keep', authority });
+function caStep(nowMs: number, current: CaSecret | null, trustedByMembers: string): CaStep {
+  const keep = (ca: CaSecret): CaStep => ({ kind: 'Keep', ca });
   if (current === null || !isUsable(current['ca.crt'], current['ca.key'], nowMs)) {
     // All trusted authorities stay trusted: members still use certificates from them and would reject each other.
     return { kind: 'First', former: formerOf(trustedByMembers, nowMs) };
@@ -182,7 +178,7 @@ function authorityStep(nowMs: number, current: AuthoritySecret | null, trustedBy
     const former = formerOf(current['ca.crt'] + (current['former.crt'] ?? ''), nowMs);
     return keep({ 'ca.crt': nextCertificate, 'ca.key': nextKey, ...former });
   }
-  if (notAfterMs(current['ca.crt']) - nowMs > AUTHORITY_RENEW_BEFORE_MS) return keep(kept);
+  if (notAfterMs(current['ca.crt']) - nowMs > CA_RENEW_BEFORE_MS) return keep(kept);
   return { kind: 'Next', kept };
 }
 
@@ -193,26 +189,26 @@ function formerOf(bundlePem: string | undefined, nowMs: number): { 'former.crt'?
 
 async function freshCertificate(
   { hosts, nowMs }: CertificateRequest,
-  authority: AuthoritySecret,
+  ca: CaSecret,
   current: CertificateSecret | null,
 ): Promise<CertificateSecret> {
-  const trusted = trustedOf(authority);
+  const trusted = trustedOf(ca);
   if (current !== null && isCurrent(current, trusted, hosts, nowMs)) {
     return { 'tls.crt': current['tls.crt'], 'tls.key': current['tls.key'], 'ca.crt': trusted };
   }
   const { issueCertificate } = await loadIssuer();
   const issued = await issueCertificate(
-    { certificatePem: authority['ca.crt'], keyPem: authority['ca.key'] },
+    { certificatePem: ca['ca.crt'], keyPem: ca['ca.key'] },
     hosts,
     // A certificate must not outlive its authority: clients would reject it as soon as the authority expires.
-    { nowMs, lifetimeMs: Math.min(CERTIFICATE_MS, notAfterMs(authority['ca.crt']) - nowMs) },
+    { nowMs, lifetimeMs: Math.min(CERTIFICATE_MS, notAfterMs(ca['ca.crt']) - nowMs) },
   );
   return { 'tls.crt': issued.certificatePem, 'tls.key': issued.keyPem, 'ca.crt': trusted };
 }
 
 /** All authorities that members should trust, the signing one first. */
-function trustedOf(authority: AuthoritySecret): string {
-  return authority['ca.crt'] + (authority['next.crt'] ?? '') + (authority['former.crt'] ?? '');
+function trustedOf(ca: CaSecret): string {
+  return ca['ca.crt'] + (ca['next.crt'] ?? '') + (ca['former.crt'] ?? '');
 }
 
 function isCurrent(

@@ -13,7 +13,7 @@ import { type Login, loginIn, passwordTexts, type SecretTexts } from './secret-d
 
 const NAME = 'orders';
 const role = roleOf(NAME);
-const connection = { endpoint: 'http://db.shop.svc:2379', authority: null };
+const connection = { endpoint: 'http://db.shop.svc:2379', ca: null };
 const rights: readonly (readonly UserPermission[])[] = [
   [{ prefix: 'orders/', access: 'ReadWrite' }],
   [
@@ -123,7 +123,7 @@ test('a Secret that somebody has changed beyond recognition gets another user, a
   const broken = pass({ ...before, secret: { ...before.secret, ETCDCTL_USER: 'root' } }, MANY);
   assert.equal(broken.secret?.['ETCDCTL_USER'], loginOf(NAME, 2));
   const login = loginIn(before.secret!, NAME)!;
-  const elsewhere = passwordTexts(login, { endpoint: 'https://old:2379', authority: 'PEM' });
+  const elsewhere = passwordTexts(login, { endpoint: 'https://old:2379', ca: 'PEM' });
   const steps = nextSteps(
     { name: NAME, permissions: rights[0]! },
     elsewhere,

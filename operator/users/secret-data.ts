@@ -10,7 +10,7 @@ export type Login = { readonly user: string; readonly password: string };
 export type Connection = {
   readonly endpoint: string;
   /** The authority of the members' certificates, as PEM; null where they speak plain HTTP. */
-  readonly authority: string | null;
+  readonly ca: string | null;
 };
 
 /** A certificate whose common name is the user's, and its key, as PEM. */
@@ -43,12 +43,12 @@ export function certificateTexts({ certificate, key }: ClientCertificate, connec
   };
 }
 
-function connectionTexts({ endpoint, authority }: Connection): SecretTexts {
+function connectionTexts({ endpoint, ca }: Connection): SecretTexts {
   const caFile = fileOf('ca.crt');
   return {
     ETCDCTL_ENDPOINTS: endpoint,
     QUORATE_ENDPOINTS: endpoint,
-    ...(authority === null ? {} : { ETCDCTL_CACERT: caFile, QUORATE_CA: caFile, 'ca.crt': authority }),
+    ...(ca === null ? {} : { ETCDCTL_CACERT: caFile, QUORATE_CA: caFile, 'ca.crt': ca }),
   };
 }
 

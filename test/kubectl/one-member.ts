@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { type Client, createClient, formCluster } from '../../client/index.ts';
 import { tlsFetch } from '../../client/tls.ts';
 import { podHost } from '../../operator/api/names.ts';
-import { issueAuthority, issueCertificate } from '../../operator/certificates/issue.ts';
+import { issueCa, issueCertificate } from '../../operator/certificates/issue.ts';
 import { digest } from '../../operator/decide/digest.ts';
 import { start } from '../cli/testing/program.ts';
 import { freePorts } from '../harness/free-ports.ts';
@@ -48,7 +48,7 @@ export async function startOneMember(): Promise<OneMember> {
     return join(directory, name);
   };
   const validity = { nowMs: Date.now(), lifetimeMs: HOUR_MS };
-  const authority = await issueAuthority('test', validity);
+  const authority = await issueCa('test', validity);
   const own = await issueCertificate(authority, ['localhost', podHost('db', 'apps', POD)], validity);
   const first = await freePorts(3);
   const [client, peer, health] = [first, first + 1, first + 2];

@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { issueAuthority, issueCertificate } from '../../operator/certificates/issue.ts';
+import { issueCertificate, issueCa } from '../../operator/certificates/issue.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 
 export type TrustedServer = AsyncDisposable & {
@@ -16,7 +16,7 @@ export type TrustedServer = AsyncDisposable & {
 export async function startTrustedServer(): Promise<TrustedServer> {
   const directory = await temporaryDirectory();
   const validity = { nowMs: Date.now(), lifetimeMs: 3_600_000 };
-  const authority = await issueAuthority('company', validity);
+  const authority = await issueCa('company', validity);
   const { certificatePem: cert, keyPem: key } = await issueCertificate(authority, ['localhost'], validity);
   const server = createServer({ cert, key }, (_request, response) =>
     response

@@ -7,7 +7,7 @@ import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import type { RaftUserSpec, UserReason } from '../../operator/api/user.ts';
 import { type OperatorCaches, onUserChange } from '../../operator/caches.ts';
-import { issueAuthority, type KeyPair } from '../../operator/certificates/issue.ts';
+import { issueCa, type KeyPair } from '../../operator/certificates/issue.ts';
 import { secretKind } from '../../operator/kube/kinds.ts';
 import type { Stored } from '../../operator/kube/types.ts';
 import { ModelUsers } from '../../operator/members/testing/model-users.ts';
@@ -33,7 +33,7 @@ class World {
   readonly events: string[] = [];
   readonly members: ModelUsers = new ModelUsers((change) => this.#gate.write(change));
   /** The authority of clients' certificates; null where members speak plain HTTP. */
-  authority: KeyPair | null = null;
+  ca: KeyPair | null = null;
   isOfOldVersion = false;
   nowMs = 0;
   #gate: Gate;
@@ -141,7 +141,7 @@ class World {
           users: () => this.members,
           status: async () => (this.isOfOldVersion ? {} : { auth_enabled: false }),
         }) as unknown as Members,
-      authorityOf: async () => this.authority?.certificatePem ?? null,
+      caOf: async () => this.ca?.certificatePem ?? null,
       newPassword: () => `password-${++this.#passwords}`,
     });
     return gate;
@@ -272,13 +272,13 @@ test('members that know no limits, or refuse one, are told of, and the applicati
 });
 
 /** A cluster that takes certificates of the operator's. */
-async function worldWithCertificates(): Promise<World & { readonly authority: KeyPair }> {
+async function worldWithCertificates(): Promise<World & { readonly ca: KeyPair }> {
   const world = new World(null, { tls: { client: { mode: 'OperatorManaged', clientCertificates: 'Required' } } });
-  const authority = await issueAuthority('clients', { nowMs: START_MS, lifetimeMs: 10 * YEAR_MS });
+  const ca = await issueCa('clients', { nowMs: START_MS, lifetimeMs: 10 * YEAR_MS });
   const metadata = { namespace: NAMESPACE, name: `${NAME}-client-ca`, labels: { 'quorate.dev/cluster': NAME } };
-  const data = { 'ca.crt': btoa(authority.certificatePem), 'ca.key': btoa(authority.keyPem) };
+  const data = { 'ca.crt': btoa(ca.certificatePem), 'ca.key': btoa(ca.keyPem) };
   world.store.create({ apiVersion: 'v1', kind: 'Secret', metadata, data });
-  return Object.assign(world, { authority });
+  return Object.assign(world, { ca });
 }
 
 test('a certificate is made once no member takes it for an administrator, and again before it ends', async () => {
@@ -292,7 +292,7 @@ test('a certificate is made once no member takes it for an administrator, and ag
   await world.settle();
   assert.equal(world.finding('orders')?.reason, 'Ready');
   const first = new X509Certificate(world.secret('orders-quorate')['tls.crt']!);
-  assert.ok(first.verify(new X509Certificate(world.authority.certificatePem).publicKey));
+  assert.ok(first.verify(new X509Certificate(world.ca.certificatePem).publicKey));
   assert.ok(world.admitsCertificate(first));
   world.nowMs = 59 * DAY_MS;
   await world.settle();

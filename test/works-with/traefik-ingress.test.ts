@@ -11,7 +11,7 @@ import { type TestContext, test } from 'node:test';
 import { Etcd3 } from 'etcd3';
 import { parseAllDocuments } from 'yaml';
 import { raftClusterSpec } from '../../operator/api/spec.ts';
-import { issueAuthority, issueCertificate } from '../../operator/certificates/issue.ts';
+import { issueCa, issueCertificate } from '../../operator/certificates/issue.ts';
 import type { KubeObject } from '../../operator/kube/types.ts';
 import { clientService } from '../../operator/resources/services.ts';
 import { clusterOf } from '../../operator/resources/testing/specs.ts';
@@ -36,7 +36,7 @@ const kinds: Readonly<Record<string, string>> = {
 test('gRPC and HTTP come through the Ingress of the example', { skip }, async (t) => {
   const program = await installedTraefik();
   const validity = { nowMs: Date.now(), lifetimeMs: 3_600_000 };
-  const authority = await issueAuthority('test', validity);
+  const authority = await issueCa('test', validity);
   const { certificatePem, keyPem } = await issueCertificate(authority, [HOST], validity);
   const port = await freePorts(1);
   const members = await LocalCluster.form(1);
