@@ -4,7 +4,7 @@
  */
 import { type Cell, renderTable } from '../../cli/table.ts';
 import type { ApiStatus } from '../../client/types.ts';
-import { placeByName } from '../../operator/api/names.ts';
+import { parsePodName } from '../../operator/api/names.ts';
 import type { MemberStatus } from '../../operator/api/types.ts';
 import type { MemberReport } from '../../operator/observe/types.ts';
 import { formatAge } from '../duration.ts';
@@ -62,7 +62,7 @@ export function outsideViews(cluster: string, reports: ReadonlyMap<string, Membe
     .find(({ state, role }) => state === 'Member' && role === 'Leader');
   const { members = [], peers = [], last_index: lastIndex = 0 } = leader ?? {};
   return members
-    .filter(({ name }) => placeByName(cluster, name) === null)
+    .filter(({ name }) => parsePodName(cluster, name) === null)
     .map(({ id, name, role }) => {
       const peer = peers.find((one) => one.id === id);
       const silentMs = peer?.last_contact_ms ?? Number.POSITIVE_INFINITY;

@@ -88,7 +88,7 @@ const destination = z
   );
 
 /** The fields of every object that names backups: extend it. */
-export const backupPlace = z.object({
+export const backupLocation = z.object({
   destination: destination.describe('Where backups lie; exactly one of s3, azure and volume.'),
   serviceAccountName: z
     .string()
@@ -105,29 +105,29 @@ export const backupPlace = z.object({
     ),
 });
 
-export type BackupPlace = z.output<typeof backupPlace>;
+export type BackupLocation = z.output<typeof backupLocation>;
 
-type Destination = BackupPlace['destination'];
-type NamedPlace = {
-  [Kind in keyof Destination]-?: { readonly kind: Kind; readonly place: NonNullable<Destination[Kind]> };
+type Destination = BackupLocation['destination'];
+type NamedLocation = {
+  [Kind in keyof Destination]-?: { readonly kind: Kind; readonly location: NonNullable<Destination[Kind]> };
 }[keyof Destination];
 
 /** The one place that a destination names. Whoever treats places differently asks here: the compiler tells them of a new kind. */
-export function namedPlace(destination: Destination): NamedPlace {
-  const [named] = Object.entries(destination).filter(([, place]) => place !== undefined);
-  const [kind, place] = named!;
-  return { kind, place } as NamedPlace;
+export function namedLocation(destination: Destination): NamedLocation {
+  const [named] = Object.entries(destination).filter(([, location]) => location !== undefined);
+  const [kind, location] = named!;
+  return { kind, location } as NamedLocation;
 }
 
 /** The address of a bucket or container, as `quorate backup` takes it; of a volume, which has one only in a pod, its claim and folder. */
 export function addressOf(destination: Destination): string {
-  const { kind, place } = namedPlace(destination);
+  const { kind, location } = namedLocation(destination);
   switch (kind) {
     case 's3':
-      return `s3://${place.bucket}/${place.prefix ?? ''}`;
+      return `s3://${location.bucket}/${location.prefix ?? ''}`;
     case 'azure':
-      return `azure://${place.container}/${place.prefix ?? ''}`;
+      return `azure://${location.container}/${location.prefix ?? ''}`;
     case 'volume':
-      return [place.claimName, place.path ?? []].flat().join('/');
+      return [location.claimName, location.path ?? []].flat().join('/');
   }
 }

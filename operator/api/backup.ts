@@ -3,14 +3,14 @@
  * schedule or by a user.
  */
 import { z } from 'zod';
-import { backupPlace } from './backup-destination.ts';
+import { backupLocation } from './backup-destination.ts';
 import { listMap, rules } from './rules.ts';
 import { scheduleField, timeZoneField } from './schedule-fields.ts';
 
 const time = z.string();
 
 /** `spec.backup` of a RaftCluster. */
-export const backupSpec = backupPlace
+export const backupSpec = backupLocation
   .extend({
     schedule: scheduleField('backup.schedule', '0 3 * * *')
       .optional()

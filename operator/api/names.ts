@@ -85,7 +85,10 @@ export const podName = (cluster: string, set: SetName, ordinal: number): string 
  * Where the member of this name lives; null for one that the operator has not made, as a learner in another region, which
  * it leaves alone.
  */
-export function placeByName(cluster: string, name: string): { readonly set: SetName; readonly ordinal: number } | null {
+export function parsePodName(
+  cluster: string,
+  name: string,
+): { readonly set: SetName; readonly ordinal: number } | null {
   for (const set of ['Voters', 'Readers'] as const) {
     const ordinal = Number(name.slice(setName(cluster, set).length + 1));
     if (Number.isSafeInteger(ordinal) && ordinal >= 0 && podName(cluster, set, ordinal) === name)

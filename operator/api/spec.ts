@@ -5,7 +5,7 @@
  */
 import { z } from 'zod';
 import { backupSpec } from './backup.ts';
-import { backupPlace } from './backup-destination.ts';
+import { backupLocation } from './backup-destination.ts';
 import { networkPolicySpec } from './network-policy.ts';
 import { quantityBetween } from './quantity-fields.ts';
 import { listMap, quantityCompare, type Rule, rules } from './rules.ts';
@@ -445,7 +445,7 @@ const tlsModes = z.object({
     .describe('Encryption between clients and members.'),
 });
 
-const archive = backupPlace
+const archive = backupLocation
   .extend({
     clusterId: z
       .string()

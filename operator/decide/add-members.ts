@@ -5,11 +5,11 @@
 import {
   type ClusterView,
   type ConfiguredView,
+  type Instance,
+  instancesOf,
   isEmpty,
   isMarkedEmpty,
-  type Place,
   pendingVoters,
-  placesOf,
 } from './cluster-view.ts';
 import { whySilent } from './pod-diagnosis.ts';
 import { action, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
@@ -20,25 +20,25 @@ export const addMembers: Rule<ConfiguredView> = (view) => firstOf([addVoter(view
 function addVoter(view: ConfiguredView): Outcome {
   const [pending, most] = [pendingVoters(view).length, mostPending(view)];
   if (pending >= most || (pending > 0 && view.voters.length !== 1)) return skip;
-  return addFirst(view, placesOf(view, 'Voters'));
+  return addFirst(view, instancesOf(view, 'Voters'));
 }
 
 /** A reader that is lost does not keep the next one from being added; one that is joining does. */
 function addReader(view: ConfiguredView): Outcome {
-  const isJoining = ({ member, status, isMember }: Place): boolean =>
+  const isJoining = ({ member, status, isMember }: Instance): boolean =>
     member !== null && isMember && status !== null && status.state !== 'Member';
-  if (pendingVoters(view).length > 0 || placesOf(view, 'Readers').some(isJoining)) return skip;
-  return addFirst(view, placesOf(view, 'Readers'));
+  if (pendingVoters(view).length > 0 || instancesOf(view, 'Readers').some(isJoining)) return skip;
+  return addFirst(view, instancesOf(view, 'Readers'));
 }
 
 function mostPending({ voters, target }: ClusterView): number {
   return voters.length === 1 && target.Voters >= 3 ? 2 : 1;
 }
 
-function addFirst(view: ConfiguredView, places: readonly Place[]): Outcome {
+function addFirst(view: ConfiguredView, instances: readonly Instance[]): Outcome {
   const { configuration } = view;
-  const newcomers = places.filter(({ isWanted, member }) => isWanted && member === null);
-  const next = newcomers.find((place) => isMarkedEmpty(place) && !isTooSmallToJoin(view, place));
+  const newcomers = instances.filter(({ isWanted, member }) => isWanted && member === null);
+  const next = newcomers.find((instance) => isMarkedEmpty(instance) && !isTooSmallToJoin(view, instance));
   if (next !== undefined && next.incarnation !== null) {
     const { name, peerAddress, incarnation } = next;
     return action(
@@ -47,15 +47,15 @@ function addFirst(view: ConfiguredView, places: readonly Place[]): Outcome {
       'it is empty and wanted',
     );
   }
-  const late = newcomers.filter((place) => !isEmpty(place) || isTooSmallToJoin(view, place));
-  return firstOf(late.map((place) => note(whyLate(view, place), SOON_MS)));
+  const late = newcomers.filter((instance) => !isEmpty(instance) || isTooSmallToJoin(view, instance));
+  return firstOf(late.map((instance) => note(whyLate(view, instance), SOON_MS)));
 }
 
-function whyLate(view: ClusterView, place: Place): string {
-  const { name, volume, status } = place;
+function whyLate(view: ClusterView, instance: Instance): string {
+  const { name, volume, status } = instance;
   if (volume?.isTerminating === true) return `volume ${volume.name} is being deleted before ${name} joins`;
-  if (isEmpty(place)) return `${name} joins when its volume has grown to ${wantedSizeIn(view, place)}`;
+  if (isEmpty(instance)) return `${name} joins when its volume has grown to ${wantedSizeIn(view, instance)}`;
   if (status !== null)
     return `${name} cannot join: it is ${status.state}${status.reason === undefined ? '' : ` (${status.reason})`}`;
-  return whySilent(place);
+  return whySilent(instance);
 }

@@ -9,13 +9,13 @@ import { type ClusterView, endOfData } from './cluster-view.ts';
 import { type Rule, record, skip } from './rule.ts';
 
 export const adopt: Rule = (view) => {
-  const { status, cluster, places } = view;
+  const { status, cluster, instances } = view;
   if (status.hasFormed === true && status.clusterID !== undefined) return skip;
   const [claim] = clusterIdClaims(view);
   const clusterID = claim?.clusterId ?? (status.hasFormed === true ? status.founding?.cluster_id : undefined);
   if (clusterID === undefined) return skip;
   const hasFounded = status.founding?.cluster_id === clusterID;
-  const founding = places.find(({ status: said }) => said?.founding?.cluster_id === clusterID)?.status?.founding;
+  const founding = instances.find(({ status: said }) => said?.founding?.cluster_id === clusterID)?.status?.founding;
   const found: Partial<RaftClusterStatus> = {
     clusterID,
     hasFormed: true,

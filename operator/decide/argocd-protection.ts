@@ -14,8 +14,8 @@ export function shieldVolumes(view: ClusterView): Outcome {
   return action({ kind: 'ShieldVolumes', volumes: volumes.map(ref) }, names, 'Argo CD could take them for its own');
 }
 
-export function unshieldedVolumes({ places }: ClusterView): readonly VolumeView[] {
-  return places.flatMap(({ volume }) =>
+export function unshieldedVolumes({ instances }: ClusterView): readonly VolumeView[] {
+  return instances.flatMap(({ volume }) =>
     volume !== null && volume.incarnation !== null && !volume.isArgoCdTold && !volume.isTerminating ? [volume] : [],
   );
 }

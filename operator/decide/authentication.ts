@@ -5,13 +5,13 @@
 import type { ConfiguredView } from './cluster-view.ts';
 import { action, leftToOthers, type Rule, skip } from './rule.ts';
 
-export const authentication: Rule<ConfiguredView> = ({ spec, places, leader, cluster }) => {
+export const authentication: Rule<ConfiguredView> = ({ spec, instances, leader, cluster }) => {
   if (spec.authentication === undefined || leader?.status?.role !== 'Leader') return skip;
   // Users are those of the cluster that is followed, and so is whether they are needed.
   if (leader.status.following !== undefined) return skip;
   // A member of an older version does not take the operator's token once there are users, and could not be told to
   // let everybody in again.
-  const old = places.filter(({ isMember, status }) => isMember && status?.auth_enabled === undefined);
+  const old = instances.filter(({ isMember, status }) => isMember && status?.auth_enabled === undefined);
   if (old.length > 0)
     return leftToOthers(
       `spec.authentication is ${spec.authentication}, and waits until ${old.map(({ name }) => name).join(', ')} can say whether users are needed`,

@@ -5,7 +5,7 @@
  *
  * A window that closes stops no rollout: all other clusters wait for its end, and two versions would run side by side.
  */
-import type { ClusterView, Place } from './cluster-view.ts';
+import type { ClusterView, Instance } from './cluster-view.ts';
 import { maintenanceWindow } from './maintenance-window.ts';
 import { consequence, leftToOthers, type Outcome, type Rule, record, skip } from './rule.ts';
 import { refusedVersion, wantedImage } from './upgrade-path.ts';
@@ -73,25 +73,27 @@ function adviceMeanwhile(view: ClusterView): string {
  * image and some are well with it, the trouble of the others is another one.
  */
 function needsAnotherImage(view: ClusterView): boolean {
-  const { status, places } = view;
-  const wanted = places.filter(({ isWanted }) => isWanted);
+  const { status, instances } = view;
+  const wanted = instances.filter(({ isWanted }) => isWanted);
   const isProven =
     wanted.some(isWell) && wanted.every(({ pod }) => pod === null || pod.image === null || pod.image === status.image);
-  return !isProven && wanted.some((place) => !isWell(place) && isBrokenByLatchedImage(view, place));
+  return !isProven && wanted.some((instance) => !isWell(instance) && isBrokenByLatchedImage(view, instance));
 }
 
 /**
  * The first member that is not well, if the cluster has to wait for it. Before it has formed, and while it sleeps,
  * nobody can be well.
  */
-function firstToWaitFor(view: ClusterView): Place | undefined {
-  const { spec, status, places } = view;
+function firstToWaitFor(view: ClusterView): Instance | undefined {
+  const { spec, status, instances } = view;
   const isAsleep = spec.replicas === 0 && status.hibernation !== undefined;
   if (status.hasFormed !== true || isAsleep) return undefined;
-  return places.find((place) => place.isWanted && !isWell(place) && !isBrokenByLatchedImage(view, place));
+  return instances.find(
+    (instance) => instance.isWanted && !isWell(instance) && !isBrokenByLatchedImage(view, instance),
+  );
 }
 
-function isWell({ isHealthy, pod }: Place): boolean {
+function isWell({ isHealthy, pod }: Instance): boolean {
   return isHealthy && pod?.isReady === true;
 }
 
@@ -99,9 +101,11 @@ function isWell({ isHealthy, pod }: Place): boolean {
  * Whether a pod with the latched image does not start, or takes no part while others still run another image. The
  * latched image may then be what is broken, and the operator's the way out of it.
  */
-function isBrokenByLatchedImage({ status, places }: ClusterView, { pod }: Place): boolean {
+function isBrokenByLatchedImage({ status, instances }: ClusterView, { pod }: Instance): boolean {
   if (pod === null || pod.image !== status.image) return false;
-  return pod.waitingReason !== null || places.some((other) => other.pod !== null && other.pod.image !== status.image);
+  return (
+    pod.waitingReason !== null || instances.some((other) => other.pod !== null && other.pod.image !== status.image)
+  );
 }
 
 function choose({ cluster }: ClusterView, image: string, reason: string): Outcome {

@@ -13,11 +13,11 @@ import { snapshotPath, snapshotSource } from '../api/restore.ts';
 import {
   type ClusterView,
   foundingOf,
+  type Instance,
+  instanceNamed,
+  instancesOf,
   isEmpty,
   isMarkedEmpty,
-  type Place,
-  placeNamed,
-  placesOf,
   quorumOf,
   ref,
 } from './cluster-view.ts';
@@ -49,11 +49,11 @@ export const finishForming: Rule = (view) => {
   const founding = foundingOf(view);
   if (founding === undefined || founding.cluster_id !== view.status.clusterID) return skip;
   const late = founding.founders.filter((founder) => {
-    const place = placeNamed(view, founder.name);
-    if (place === null || !isEmpty(place) || place.incarnation !== founder.incarnation) return false;
+    const instance = instanceNamed(view, founder.name);
+    if (instance === null || !isEmpty(instance) || instance.incarnation !== founder.incarnation) return false;
     // Its pod was made anew since, without the snapshot: the rule heal replaces it.
-    if (founding.snapshot_path !== undefined && place.pod?.snapshot == null) return false;
-    return view.configuration === null || place.isMember;
+    if (founding.snapshot_path !== undefined && instance.pod?.snapshot == null) return false;
+    return view.configuration === null || instance.isMember;
   });
   if (late.length === 0) return skip;
   const record = asRecord(founding, snapshotSha256(view, founding));
@@ -76,10 +76,10 @@ function found(view: ClusterView): Outcome {
   const size = view.target.Voters;
   const { restorer } = view.observed;
   if (size === 0) return wait('spec.replicas is 0', [], { requeueAfterMs: null });
-  const founders = placesOf(view, 'Voters').filter(({ ordinal }) => ordinal < size);
+  const founders = instancesOf(view, 'Voters').filter(({ ordinal }) => ordinal < size);
   const blockers = [
     ...leftovers(view),
-    ...founders.filter((place) => !isMarkedEmpty(place)).map(notReady),
+    ...founders.filter((instance) => !isMarkedEmpty(instance)).map(notReady),
     ...(founders.length < size ? [`${size - founders.length} of ${size} pods are not there yet`] : []),
   ];
   const wanted = snapshotSource(view.cluster, restorer?.kind === 'Serving' ? restorer.url : null);
@@ -91,7 +91,7 @@ function found(view: ClusterView): Outcome {
   }
   const objection = objectionToForming(view, peerService(view.cluster.metadata.name));
   if (objection !== null) return wait(objection, []);
-  const ending = endHolder(view.places);
+  const ending = endHolder(view.instances);
   if (ending.kind === 'Action') return ending;
   if (blockers.length > 0) return wait('waits for all founders', blockers, { requeueAfterMs: SOON_MS });
   if (other != null)
@@ -113,11 +113,11 @@ function leftovers({ observed }: ClusterView): readonly string[] {
   });
 }
 
-function notReady(place: Place): string {
-  const { name, status, volume } = place;
+function notReady(instance: Instance): string {
+  const { name, status, volume } = instance;
   if (status?.state === 'Parked' && status.reason !== 'NoData') return `${name} is parked: ${status.reason}`;
   if (status !== null && volume === null) return `${name} has no volume`;
-  return whySilent(place);
+  return whySilent(instance);
 }
 
 function sendRecord(view: ClusterView, founding: NonNullable<ClusterView['status']['founding']>): Outcome {
@@ -134,8 +134,8 @@ function sendRecord(view: ClusterView, founding: NonNullable<ClusterView['status
     );
   }
   const ready = founding.founders.filter(({ name, incarnation }) => {
-    const place = placeNamed(view, name);
-    return place !== null && isEmpty(place) && place.incarnation === incarnation;
+    const instance = instanceNamed(view, name);
+    return instance !== null && isEmpty(instance) && instance.incarnation === incarnation;
   });
   if (ready.length >= quorumOf(size)) {
     const record = asRecord(founding, null);
@@ -145,7 +145,7 @@ function sendRecord(view: ClusterView, founding: NonNullable<ClusterView['status
   const lost = founding.founders.filter((founder) => !ready.includes(founder));
   return wait(
     'too few founders answer with the data folder that was written down',
-    lost.map(({ name }) => describeFounder(placeNamed(view, name), name)),
+    lost.map(({ name }) => describeFounder(instanceNamed(view, name), name)),
   );
 }
 
@@ -155,8 +155,8 @@ function sendRecord(view: ClusterView, founding: NonNullable<ClusterView['status
  */
 function readSnapshotFirst(view: ClusterView, record: ApiBootstrap, ready: readonly ApiFounder[]): Outcome {
   const first = record.founders.find(({ name, incarnation }) => {
-    const place = placeNamed(view, name);
-    return place === null || place.incarnation === null || place.incarnation === incarnation;
+    const instance = instanceNamed(view, name);
+    return instance === null || instance.incarnation === null || instance.incarnation === incarnation;
   });
   if (first === undefined || !ready.includes(first)) {
     return wait('the first founder reads the snapshot before the others', [`${first?.name} does not answer`], {
@@ -172,17 +172,17 @@ function isExact({ snapshot_path, snapshot_sha256 }: ApiBootstrap): boolean {
 }
 
 function snapshotSha256(
-  { places }: ClusterView,
+  { instances }: ClusterView,
   { cluster_id }: NonNullable<ClusterView['status']['founding']>,
 ): string | null {
-  const accepted = places
+  const accepted = instances
     .map(({ status }) => status?.founding)
     .filter((founding) => founding?.cluster_id === cluster_id);
   return accepted.find((founding) => founding?.snapshot_sha256 !== undefined)?.snapshot_sha256 ?? null;
 }
 
-function describeFounder(place: Place | null, name: string): string {
-  if (place?.status === undefined || place.status === null) return `${name} does not answer`;
+function describeFounder(instance: Instance | null, name: string): string {
+  if (instance?.status === undefined || instance.status === null) return `${name} does not answer`;
   return `${name} has another data folder than when forming began: if no quorum of founders comes back, delete the RaftCluster and create it again`;
 }
 
@@ -194,9 +194,9 @@ function bootstrap(record: ApiBootstrap, founders: readonly ApiFounder[], reason
 /** The record is made from the founders alone, so whoever decides this makes the same one. */
 function foundingRecord(
   { cluster }: ClusterView,
-  places: readonly Place[],
+  instances: readonly Instance[],
 ): NonNullable<ClusterView['status']['founding']> {
-  const founders = places.map(({ name, peerAddress, incarnation }, index) => ({
+  const founders = instances.map(({ name, peerAddress, incarnation }, index) => ({
     id: index + 1,
     name,
     peer_address: peerAddress,

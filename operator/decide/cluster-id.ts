@@ -24,8 +24,8 @@ export const identity: Rule = (view) => {
 export type Claim = { readonly holder: string; readonly clusterId: string };
 
 /** The cluster ids that pods and volumes show, but for those that are being deleted or kept for their user. */
-export function clusterIdClaims({ places }: ClusterView): readonly Claim[] {
-  return places.flatMap(({ name, status, volume }) => {
+export function clusterIdClaims({ instances }: ClusterView): readonly Claim[] {
+  return instances.flatMap(({ name, status, volume }) => {
     if (volume?.isReleased === true) return [];
     const claims: Claim[] = [];
     if (status?.cluster_id !== undefined) claims.push({ holder: `member ${name}`, clusterId: status.cluster_id });

@@ -61,7 +61,7 @@ test('a leader whose pod is stopping still tells who keeps up, and who does not'
   const behind = { ...peerOf(2), state: 'Probe' as const, match: 0 };
   const report = told(2, { role: 'Leader', leader: 3, peers: [peerOf(1), behind], last_index: 9 });
   const lagging = slots.map((slot) => (slot.name === 'db-2' ? { ...slot, report } : slot));
-  const health = viewOf(withStoppingLeader({}, { slots: lagging })).places.map(({ isHealthy }) => isHealthy);
+  const health = viewOf(withStoppingLeader({}, { slots: lagging })).instances.map(({ isHealthy }) => isHealthy);
   assert.deepEqual(health, [true, false, false]);
 });
 
@@ -72,7 +72,7 @@ test('a leader that does not answer the operator is the one that the others name
   const view = viewOf(withStoppingLeader({}, { slots: silent }));
   assert.equal(view.leader?.name, 'db-2');
   assert.deepEqual(
-    view.places.map(({ isHealthy }) => isHealthy),
+    view.instances.map(({ isHealthy }) => isHealthy),
     [true, true, false],
   );
   // Nobody tells how far this learner is, so it gets no vote yet.

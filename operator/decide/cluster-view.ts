@@ -3,12 +3,12 @@
  * status both go by this view, so that users read what the operator acts on. Nothing is kept here from one pass to the next.
  */
 import type { ApiCluster, ApiMember, ApiStatus } from '../../client/types.ts';
-import { placeByName, podHost, ports, type SetName } from '../api/names.ts';
+import { parsePodName, podHost, ports, type SetName } from '../api/names.ts';
 import type { RaftCluster, RaftClusterSpec, RaftClusterStatus } from '../api/types.ts';
 import type { Observed, PodView, SetView, VolumeView } from '../observe/types.ts';
 
 /** A slot, together with the member of the configuration that has its name. */
-export type Place = {
+export type Instance = {
   readonly set: SetName;
   readonly ordinal: number;
   readonly name: string;
@@ -54,7 +54,7 @@ export type ClusterView = {
   readonly spec: RaftClusterSpec;
   readonly status: RaftClusterStatus;
   readonly nowMs: number;
-  readonly places: readonly Place[];
+  readonly instances: readonly Instance[];
   readonly sets: Readonly<Record<SetName, SetView | null>>;
   /** The size of each set that is being reached. */
   readonly target: Readonly<Record<SetName, number>>;
@@ -64,7 +64,7 @@ export type ClusterView = {
    * The leader, as the members say that know the latest term. The operator may not reach it, or it may be about to
    * stop: as long as nobody else leads, it is the leader that has to hand over, and that knows who keeps up.
    */
-  readonly leader: Place | null;
+  readonly leader: Instance | null;
 };
 
 /**
@@ -88,9 +88,9 @@ export function viewOf(observed: Observed): ClusterView {
     Voters: status.target?.replicas ?? spec.replicas,
     Readers: status.target?.readReplicas ?? spec.readReplicas,
   };
-  const slots = [...observed.slots.map(placeOf), ...placesWithoutSlot(observed)];
+  const slots = [...observed.slots.map(instanceOf), ...instancesWithoutSlot(observed)];
   const leader = leaderOf(slots, configuration);
-  const places = slots.map((slot): Place => {
+  const instances = slots.map((slot): Instance => {
     const member = configuration?.members.find(({ name }) => name === slot.name) ?? null;
     const isMember = member !== null && member.incarnation === slot.incarnation;
     const isThere = isMember && serves(slot.status) && keepsUp(member.id, answerOfLeader(leader), spec);
@@ -112,12 +112,12 @@ export function viewOf(observed: Observed): ClusterView {
     spec,
     status,
     nowMs: observed.nowMs,
-    places,
+    instances,
     sets: observed.sets,
     target,
     configuration,
     voters: configuration?.members.filter(({ role }) => role === 'Voter') ?? [],
-    leader: places.find(({ name }) => name === leader?.name) ?? null,
+    leader: instances.find(({ name }) => name === leader?.name) ?? null,
   };
 }
 
@@ -129,18 +129,19 @@ export function quorumOf(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
-export function placeNamed(view: ClusterView, name: string): Place | null {
-  return view.places.find((place) => place.name === name) ?? null;
+export function instanceNamed(view: ClusterView, name: string): Instance | null {
+  return view.instances.find((instance) => instance.name === name) ?? null;
 }
 
-export function placesOf(view: ClusterView, set: SetName): readonly Place[] {
-  return view.places.filter((place) => place.set === set);
+export function instancesOf(view: ClusterView, set: SetName): readonly Instance[] {
+  return view.instances.filter((instance) => instance.set === set);
 }
 
 /** How many voters serve now, not counting this one. */
 export function healthyVotersExcept(view: ClusterView, name: string | null): number {
-  return view.places.filter(
-    (place) => place.isHealthy && place.member?.role === 'Voter' && place.name !== name && place.pod !== null,
+  return view.instances.filter(
+    (instance) =>
+      instance.isHealthy && instance.member?.role === 'Voter' && instance.name !== name && instance.pod !== null,
   ).length;
 }
 
@@ -155,9 +156,9 @@ export function objectionToRemoval(view: ClusterView, member: ApiMember): string
 }
 
 /** Why this voter must not restart; null when the others are a quorum meanwhile. */
-export function objectionToRestart(view: ClusterView, place: Place): string | null {
-  if (place.member?.role !== 'Voter') return null;
-  const healthy = healthyVotersExcept(view, place.name);
+export function objectionToRestart(view: ClusterView, instance: Instance): string | null {
+  if (instance.member?.role !== 'Voter') return null;
+  const healthy = healthyVotersExcept(view, instance.name);
   const needed = quorumOf(view.voters.length);
   // With one voter or two there is no restart without an interruption, and the user has asked for the restart.
   if (view.voters.length <= 2) {
@@ -174,20 +175,20 @@ export function holds(configuration: ApiCluster, incarnation: string): boolean {
  * The status of the leader, which alone knows how far the others are. Null while it does not answer, or does not answer
  * as the leader yet.
  */
-export function answerOfLeader(leader: Pick<Place, 'answer'> | null): ApiStatus | null {
+export function answerOfLeader(leader: Pick<Instance, 'answer'> | null): ApiStatus | null {
   return leader?.answer?.role === 'Leader' ? leader.answer : null;
 }
 
 /** Whether a member is the leader, or the leader says that its log is close to its own. */
-export function isInSync(view: ClusterView, place: Place): boolean {
+export function isInSync(view: ClusterView, instance: Instance): boolean {
   const leader = answerOfLeader(view.leader);
-  if (place.member === null || place.status?.state !== 'Member' || leader === null) return false;
-  return keepsUp(place.member.id, leader, view.spec);
+  if (instance.member === null || instance.status?.state !== 'Member' || leader === null) return false;
+  return keepsUp(instance.member.id, leader, view.spec);
 }
 
 /** Whether the member says that it holds nothing: such a member can found a cluster, or join one. */
-export function isEmpty(place: Place): boolean {
-  const { status } = place;
+export function isEmpty(instance: Instance): boolean {
+  const { status } = instance;
   return (
     status !== null &&
     status.state === 'Parked' &&
@@ -201,24 +202,28 @@ export function isEmpty(place: Place): boolean {
  * Whether the member is empty and its volume is marked with its incarnation, so that its data can be told from any
  * other.
  */
-export function isMarkedEmpty(place: Place): boolean {
-  return isEmpty(place) && place.volume?.isTerminating === false && place.volume.incarnation === place.incarnation;
+export function isMarkedEmpty(instance: Instance): boolean {
+  return (
+    isEmpty(instance) &&
+    instance.volume?.isTerminating === false &&
+    instance.volume.incarnation === instance.incarnation
+  );
 }
 
 /** The places of members that shall be voters and are still learners. */
-export function pendingVoters(view: ClusterView): readonly Place[] {
-  return placesOf(view, 'Voters').filter(({ member }) => member?.role === 'Learner');
+export function pendingVoters(view: ClusterView): readonly Instance[] {
+  return instancesOf(view, 'Voters').filter(({ member }) => member?.role === 'Learner');
 }
 
 /** The founding record. Where a RaftCluster that was made anew knows its cluster by volumes alone, members tell it. */
-export function foundingOf({ status, places }: ClusterView): ClusterView['status']['founding'] {
-  const told = places.find(({ status: said }) => said?.founding?.cluster_id === status.clusterID)?.status?.founding;
+export function foundingOf({ status, instances }: ClusterView): ClusterView['status']['founding'] {
+  const told = instances.find(({ status: said }) => said?.founding?.cluster_id === status.clusterID)?.status?.founding;
   return status.founding ?? told;
 }
 
 /** The first ordinal above those of all members of the configuration in this set. */
 export function endOfMembers(view: ClusterView, set: SetName): number {
-  return Math.max(0, ...placesOf(view, set).map(({ member, ordinal }) => (member === null ? 0 : ordinal + 1)));
+  return Math.max(0, ...instancesOf(view, set).map(({ member, ordinal }) => (member === null ? 0 : ordinal + 1)));
 }
 
 /**
@@ -226,9 +231,9 @@ export function endOfMembers(view: ClusterView, set: SetName): number {
  * say so may have it, too: it is marked with its cluster some time after its member has accepted the founding record.
  */
 export function endOfData(view: ClusterView, set: SetName): number {
-  const mayHoldData = ({ pod, volume }: Place): boolean =>
+  const mayHoldData = ({ pod, volume }: Instance): boolean =>
     pod !== null || (volume !== null && !volume.isReleased && !volume.isTerminating);
-  return Math.max(0, ...placesOf(view, set).map((place) => (mayHoldData(place) ? place.ordinal + 1 : 0)));
+  return Math.max(0, ...instancesOf(view, set).map((instance) => (mayHoldData(instance) ? instance.ordinal + 1 : 0)));
 }
 
 export function ref(object: { readonly name: string; readonly uid: string; readonly resourceVersion: string }): {
@@ -244,9 +249,12 @@ export function isoTime(ms: number): string {
   return new Date(ms).toISOString();
 }
 
-type BarePlace = Omit<Place, 'member' | 'isMember' | 'isOutdated' | 'isThere' | 'differs' | 'isHealthy' | 'isWanted'>;
+type BareInstance = Omit<
+  Instance,
+  'member' | 'isMember' | 'isOutdated' | 'isThere' | 'differs' | 'isHealthy' | 'isWanted'
+>;
 
-function placeOf(slot: Observed['slots'][number]): BarePlace {
+function instanceOf(slot: Observed['slots'][number]): BareInstance {
   const { set, ordinal, name, peerAddress, pod, volume, report, warning = null } = slot;
   const answer = report?.kind === 'Answered' ? report.status : null;
   const status = pod === null || pod.deletionDueMs !== null ? null : answer;
@@ -258,12 +266,12 @@ function placeOf(slot: Observed['slots'][number]): BarePlace {
 }
 
 /** Places of members whose pod, volume and ordinal are all gone. */
-function placesWithoutSlot({ cluster, configuration, slots }: Observed): readonly BarePlace[] {
+function instancesWithoutSlot({ cluster, configuration, slots }: Observed): readonly BareInstance[] {
   const { name, namespace } = cluster.metadata;
   return (configuration?.members ?? []).flatMap((member) => {
     if (slots.some((slot) => slot.name === member.name)) return [];
-    const place = placeByName(name, member.name);
-    if (place === null) return [];
+    const instance = parsePodName(name, member.name);
+    if (instance === null) return [];
     const peerAddress = `${podHost(name, namespace, member.name)}:${ports.peer}`;
     const nothing = {
       pod: null,
@@ -274,21 +282,21 @@ function placesWithoutSlot({ cluster, configuration, slots }: Observed): readonl
       warning: null,
       isOpening: false,
     };
-    return [{ ...place, name: member.name, peerAddress, ...nothing, incarnation: null }];
+    return [{ ...instance, name: member.name, peerAddress, ...nothing, incarnation: null }];
   });
 }
 
-function leaderOf(places: readonly BarePlace[], configuration: ApiCluster | null): BarePlace | null {
-  const latest = places
+function leaderOf(instances: readonly BareInstance[], configuration: ApiCluster | null): BareInstance | null {
+  const latest = instances
     .map(({ answer }) => answer)
     .filter((answer) => answer?.state === 'Member' && (answer.leader ?? 0) !== 0)
     .sort((a, b) => (b?.term ?? 0) - (a?.term ?? 0))[0];
   const known = [...(configuration?.members ?? []), ...(latest?.members ?? [])];
   const name = known.find(({ id }) => id === latest?.leader)?.name;
-  return places.find((place) => place.name === name) ?? null;
+  return instances.find((instance) => instance.name === name) ?? null;
 }
 
-function isOutdated({ pod, set }: BarePlace, { templateHashes, sets }: Observed): boolean {
+function isOutdated({ pod, set }: BareInstance, { templateHashes, sets }: Observed): boolean {
   if (pod === null || pod.deletionDueMs !== null) return false;
   // `kubectl rollout restart` asks the StatefulSet, which leaves its pods to the operator.
   const restartedAt = sets[set]?.restartedAt ?? pod.restartedAt;

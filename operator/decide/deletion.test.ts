@@ -54,7 +54,7 @@ test('one that is protected is looked after as before', () => {
 test('the time of a member runs that a protected one has lost, so that it is replaced', () => {
   const lost = (observed: Observed): boolean => {
     const view = viewOf({ ...observed, slots: observed.slots.map((slot) => ({ ...slot, pod: null, report: null })) });
-    return isLost(view, view.places[0]!);
+    return isLost(view, view.instances[0]!);
   };
   assert.equal(lost(heldBack({ configuration: configurationOf(3) })), true);
   assert.equal(lost(deleted({ configuration: configurationOf(3) })), false);

@@ -72,7 +72,7 @@ function letStop({ observed }: ClusterView): Outcome | null {
  * nobody would delete that.
  */
 function deleteVolumes(view: ClusterView): Outcome {
-  const { cluster, sets, places } = view;
+  const { cluster, sets, instances } = view;
   const { uid, name } = cluster.metadata;
   for (const set of setNames) {
     const live = sets[set];
@@ -80,7 +80,7 @@ function deleteVolumes(view: ClusterView): Outcome {
     const { resourceVersion, start } = live;
     return action({ kind: 'ScaleSet', set, replicas: 0, start, resourceVersion }, name, 'the RaftCluster is deleted');
   }
-  for (const { volume } of places) {
+  for (const { volume } of instances) {
     if (volume === null || volume.isTerminating || volume.isReleased || volume.ownerUid !== uid) continue;
     return action(
       { kind: 'DisposeVolume', volume: ref(volume), ownerUid: uid },

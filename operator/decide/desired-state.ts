@@ -32,9 +32,9 @@ export function shapeOf(view: ClusterView, mayApply: boolean): Shape {
  * The role labels of pods. The budget counts pods by them, so a pod that is no member must not keep one. Without a
  * configuration, and for a pod whose data is not known, nothing is said.
  */
-function roleLabels({ places, configuration }: ClusterView): Shape['roleLabels'] {
+function roleLabels({ instances, configuration }: ClusterView): Shape['roleLabels'] {
   if (configuration === null) return {};
-  const labelled = places.flatMap(({ name, pod, member, isMember, incarnation }) => {
+  const labelled = instances.flatMap(({ name, pod, member, isMember, incarnation }) => {
     if (pod === null || (member !== null && incarnation === null)) return [];
     const role = member === null || !isMember ? null : member.role;
     return [[name, role === null ? null : role === 'Voter' ? 'voter' : 'learner'] as const];

@@ -31,11 +31,11 @@ export const chooseLargerSize: Rule = (view) => {
  */
 export const growVolumes: Rule = (view) =>
   firstOf(
-    view.places.map((place) => {
-      const { volume, isWanted } = place;
+    view.instances.map((instance) => {
+      const { volume, isWanted } = instance;
       if (volume === null || !isWanted || volume.isTerminating || volume.isReleased || volume.phase !== 'Bound')
         return skip;
-      const size = wantedSizeIn(view, place);
+      const size = wantedSizeIn(view, instance);
       const bytes = quantityValue(size);
       if (bytes === null || volume.requestedBytes >= bytes) return skip;
       if (!volume.canExpand)
@@ -53,10 +53,10 @@ export const growVolumes: Rule = (view) =>
  */
 export const takeBackGrowth: Rule = (view) =>
   firstOf(
-    view.places.map((place) => {
-      const { volume } = place;
+    view.instances.map((instance) => {
+      const { volume } = instance;
       if (volume === null || volume.isTerminating || volume.isReleased) return skip;
-      const size = wantedSizeIn(view, place);
+      const size = wantedSizeIn(view, instance);
       if (!isBeyond(volume, quantityValue(size))) return skip;
       return action(
         { kind: 'GrowVolume', volume: ref(volume), size },

@@ -6,9 +6,9 @@ import type { ApiJoin } from '../../client/types.ts';
 import {
   type ConfiguredView,
   healthyVotersExcept,
+  type Instance,
   isEmpty,
   isInSync,
-  type Place,
   pendingVoters,
   quorumOf,
 } from './cluster-view.ts';
@@ -16,14 +16,14 @@ import { objectionToVoters } from './refused-writes.ts';
 import { action, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
 
 export const finishJoins: Rule<ConfiguredView> = (view) =>
-  firstOf([...view.places.map((place) => tell(view, place)), promote(view)]);
+  firstOf([...view.instances.map((instance) => tell(view, instance)), promote(view)]);
 
-function tell(view: ConfiguredView, place: Place): Outcome {
+function tell(view: ConfiguredView, instance: Instance): Outcome {
   const { configuration } = view;
-  const { member, isMember, isWanted, volume } = place;
-  if (member === null || !isMember || !isWanted || !isEmpty(place)) return skip;
+  const { member, isMember, isWanted, volume } = instance;
+  if (member === null || !isMember || !isWanted || !isEmpty(instance)) return skip;
   if (member.role !== 'Learner') return skip;
-  if (volume?.memberId !== member.id) return note(`volume of ${place.name} is not marked yet`, SOON_MS);
+  if (volume?.memberId !== member.id) return note(`volume of ${instance.name} is not marked yet`, SOON_MS);
   const record: ApiJoin = {
     cluster_id: configuration.cluster_id,
     member_id: member.id,
@@ -32,7 +32,7 @@ function tell(view: ConfiguredView, place: Place): Outcome {
       .filter(({ id }) => id !== member.id)
       .map(({ id, peer_address, incarnation }) => ({ id, peer_address, incarnation })),
   };
-  return action({ kind: 'Join', slot: place.name, record }, place.name, `it was added as member ${member.id}`);
+  return action({ kind: 'Join', slot: instance.name, record }, instance.name, `it was added as member ${member.id}`);
 }
 
 function promote(view: ConfiguredView): Outcome {
@@ -44,7 +44,7 @@ function promote(view: ConfiguredView): Outcome {
   const objection = objectionToVoters(view, voters.length + (isPair ? 2 : 1));
   if (objection !== null)
     return note(`${learners.map(({ name }) => name).join(', ')} must wait for the vote: ${objection}`);
-  const behind = learners.filter((place) => !isInSync(view, place));
+  const behind = learners.filter((instance) => !isInSync(view, instance));
   if (isPair) {
     // With one learner there is nothing to do yet: the rule addMembers adds the second.
     if (learners.length < 2) return skip;
@@ -61,7 +61,7 @@ function promote(view: ConfiguredView): Outcome {
       'both learners are in sync: one change makes three voters',
     );
   }
-  const ready = learners.find((place) => !behind.includes(place));
+  const ready = learners.find((instance) => !behind.includes(instance));
   if (ready === undefined) return catchingUp(behind);
   const healthy = healthyVotersExcept(view, null) + 1;
   if (healthy < quorumOf(voters.length + 1)) {
@@ -71,6 +71,6 @@ function promote(view: ConfiguredView): Outcome {
   return action({ kind: 'Promote', memberId: id, name, expectedConfigIndex }, name, 'the learner is in sync');
 }
 
-function catchingUp(places: readonly Place[]): Outcome {
-  return note(`${places.map(({ name }) => name).join(', ')} must catch up before the vote`, SOON_MS);
+function catchingUp(instances: readonly Instance[]): Outcome {
+  return note(`${instances.map(({ name }) => name).join(', ')} must catch up before the vote`, SOON_MS);
 }

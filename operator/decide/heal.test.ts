@@ -11,7 +11,7 @@ const minutesAgo = (minutes: number): string => new Date(startMs - minutes * 60_
 
 /** Three members, of which db-2 has been lost for this many minutes, with its place changed as given. */
 function losing(
-  place: Partial<Slot>,
+  instance: Partial<Slot>,
   sinceMinutes: number,
   status: RaftClusterStatus = {},
   spec: RaftClusterSpecInput = {},
@@ -21,7 +21,7 @@ function losing(
   const leader = answerOf(0, { peers: [peerOf(2), silent], last_index: 9 });
   const slots = ledSlots(
     [0, { report: { kind: 'Answered', status: leader } }],
-    [2, { pod: podOf(2, { isReady: false, createdMs: 0 }), report: null, ...place }],
+    [2, { pod: podOf(2, { isReady: false, createdMs: 0 }), report: null, ...instance }],
   );
   return settledOf(spec, { members, ...status }, { slots });
 }
@@ -81,7 +81,7 @@ test('no more are replaced in an hour than may be, and older replacements do not
 });
 
 test('what a new volume would not cure is left, with the reason', () => {
-  const places: readonly (readonly [Partial<Slot>, RegExp])[] = [
+  const instances: readonly (readonly [Partial<Slot>, RegExp])[] = [
     [{ pod: null }, /because it has no pod \(if it stays so, the events of StatefulSet db say why\)/],
     [
       { pod: null, volume: volumeOf(2, { isLabelled: false, incarnation: null }) },
@@ -102,7 +102,7 @@ test('what a new volume would not cure is left, with the reason', () => {
       /node node-2 may still run it: bring node node-2 back, taint it/,
     ],
   ];
-  for (const [place, why] of places) assert.match(whyNot(losing(place, 60)), why);
+  for (const [instance, why] of instances) assert.match(whyNot(losing(instance, 60)), why);
 });
 
 test('nor is one that only its new template may have broken: no other member runs with it yet', () => {

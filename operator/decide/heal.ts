@@ -10,9 +10,9 @@ import {
   type ClusterView,
   type ConfiguredView,
   foundingOf,
+  type Instance,
   isoTime,
   objectionToRemoval,
-  type Place,
 } from './cluster-view.ts';
 import { lostForMs, patienceMs } from './lost-members.ts';
 import { eventsOfSet, lacksObject, whySilent } from './pod-diagnosis.ts';
@@ -24,38 +24,38 @@ const HOUR_MS = 3_600_000;
 export const heal: Rule<ConfiguredView> = (view) => {
   if (view.status.replacing !== undefined) return skip;
   return firstOf(
-    view.places.map((place) => {
-      const { member } = place;
-      if (member === null || !place.isWanted || place.isHealthy) return skip;
-      return healOne(view, place, member);
+    view.instances.map((instance) => {
+      const { member } = instance;
+      if (member === null || !instance.isWanted || instance.isHealthy) return skip;
+      return healOne(view, instance, member);
     }),
   );
 };
 
-function healOne(view: ClusterView, place: Place, member: ApiMember): Outcome {
-  const verdict = judge(view, place, member);
+function healOne(view: ClusterView, instance: Instance, member: ApiMember): Outcome {
+  const verdict = judge(view, instance, member);
   if (verdict.kind === 'Await') return note(verdict.why);
   if (verdict.kind === 'Leave')
-    return verdict.why === null ? skip : note(`${place.name} is not replaced: ${verdict.why}`);
+    return verdict.why === null ? skip : note(`${instance.name} is not replaced: ${verdict.why}`);
   if (view.spec.healing.mode === 'Disabled') {
-    return note(`${place.name} is not replaced: ${verdict.why}, and spec.healing.mode is Disabled`, null);
+    return note(`${instance.name} is not replaced: ${verdict.why}, and spec.healing.mode is Disabled`, null);
   }
   const objection = objectionToRemoval(view, member);
-  if (objection !== null) return note(`${place.name} is not replaced: ${objection}`);
+  if (objection !== null) return note(`${instance.name} is not replaced: ${objection}`);
   const recent = (view.status.replacements ?? []).filter(({ at }) => Date.parse(at) > view.nowMs - HOUR_MS);
   const allowed = view.spec.healing.maxReplacementsPerHour;
   if (recent.length >= allowed) {
     return note(
-      `${place.name} is not replaced now: ${recent.length} were replaced in the last hour, ${allowed} may be`,
+      `${instance.name} is not replaced now: ${recent.length} were replaced in the last hour, ${allowed} may be`,
     );
   }
   const at = isoTime(view.nowMs);
-  const message = `Replacing ${place.name}, member ${member.id}: ${verdict.why}`;
+  const message = `Replacing ${instance.name}, member ${member.id}: ${verdict.why}`;
   const status = {
-    replacing: { name: place.name, memberID: String(member.id), incarnation: member.incarnation, since: at },
-    replacements: [...recent, { name: place.name, at }],
+    replacing: { name: instance.name, memberID: String(member.id), incarnation: member.incarnation, since: at },
+    replacements: [...recent, { name: instance.name, at }],
   };
-  return record(status, 'Warning', 'ReplacingMember', message, place.name);
+  return record(status, 'Warning', 'ReplacingMember', message, instance.name);
 }
 
 type Verdict =
@@ -65,15 +65,15 @@ type Verdict =
   /** The member is left as it is; `why` is null when nothing is wrong with it that would be worth a word. */
   | { readonly kind: 'Leave'; readonly why: string | null };
 
-function judge(view: ClusterView, place: Place, member: ApiMember): Verdict {
-  const { status, incarnation } = place;
+function judge(view: ClusterView, instance: Instance, member: ApiMember): Verdict {
+  const { status, incarnation } = instance;
   if (incarnation !== null && incarnation !== member.incarnation) {
     return {
       kind: 'Replace',
       why: `its data is gone: the volume holds incarnation ${incarnation}, not ${member.incarnation}`,
     };
   }
-  if (status === null) return judgeSilent(view, place, member);
+  if (status === null) return judgeSilent(view, instance, member);
   switch (status.reason) {
     case 'Damaged':
     case 'NotAMember':
@@ -83,7 +83,7 @@ function judge(view: ClusterView, place: Place, member: ApiMember): Verdict {
     case 'ForeignCluster':
       return { kind: 'Leave', why: `it is parked as ${status.reason}: ${status.message ?? ''}` };
     case 'NoData':
-      return hasMissedSnapshot(view, place, member)
+      return hasMissedSnapshot(view, instance, member)
         ? { kind: 'Replace', why: 'it never began with the snapshot, and its pod has none any more' }
         : { kind: 'Leave', why: null };
     default:
@@ -93,19 +93,19 @@ function judge(view: ClusterView, place: Place, member: ApiMember): Verdict {
 }
 
 /** Whether this founder was restarted before it had accepted the founding record. */
-function hasMissedSnapshot(view: ClusterView, { pod }: Place, { incarnation }: ApiMember): boolean {
+function hasMissedSnapshot(view: ClusterView, { pod }: Instance, { incarnation }: ApiMember): boolean {
   const founding = foundingOf(view);
   const isFounder = founding?.founders.some((founder) => founder.incarnation === incarnation) === true;
   return isFounder && founding.snapshot_path !== undefined && pod !== null && pod.snapshot === null;
 }
 
-function judgeSilent(view: ClusterView, place: Place, member: ApiMember): Verdict {
+function judgeSilent(view: ClusterView, instance: Instance, member: ApiMember): Verdict {
   if (isHeardByLeader(view, member)) return { kind: 'Leave', why: null };
-  const { pod, volume } = place;
-  const lostMs = lostForMs(view, place.name);
+  const { pod, volume } = instance;
+  const lostMs = lostForMs(view, instance.name);
   const { notReadyAfterSeconds } = view.spec.healing;
   if (lostMs === null || lostMs < notReadyAfterSeconds * 1000) {
-    const cause = whySilent({ ...place, error: null });
+    const cause = whySilent({ ...instance, error: null });
     const isHopeful = pod === null || (pod.unschedulable === null && !isImageTrouble(pod.waitingReason));
     return { kind: 'Await', why: isHopeful ? `${cause}; it has ${notReadyAfterSeconds} s to come back` : cause };
   }
@@ -118,21 +118,21 @@ function judgeSilent(view: ClusterView, place: Place, member: ApiMember): Verdic
     const advice = volume.isLabelled ? '' : `; ${label}`;
     return {
       kind: 'Leave',
-      why: `${away} because it has no pod (${place.warning ?? eventsOfSet(place.name)})${advice}`,
+      why: `${away} because it has no pod (${instance.warning ?? eventsOfSet(instance.name)})${advice}`,
     };
   }
-  if (pod.node === null) return judgeUnscheduled(view, place, away);
+  if (pod.node === null) return judgeUnscheduled(view, instance, away);
   if (!pod.node.isReady) {
     return { kind: 'Leave', why: `${away}, but node ${pod.node.name} may still run it: ${howToProve(pod.node)}` };
   }
   if (pod.deletionDueMs !== null) return { kind: 'Leave', why: `${away}, and its pod still ends` };
   // Even a member that opens its data is not waited for without end: one whose disk hangs is alive for ever.
-  if (place.isOpening && lostMs < patienceMs(view, place)) {
+  if (instance.isOpening && lostMs < patienceMs(view, instance)) {
     return { kind: 'Leave', why: `${away}, but it is alive and still opens its data` };
   }
-  if (isImageTrouble(pod.waitingReason) || lacksObject(place)) return { kind: 'Await', why: whySilent(place) };
-  const worksElsewhere = view.places.some(
-    (other) => other.isHealthy && other.set === place.set && other.pod?.templateHash === pod.templateHash,
+  if (isImageTrouble(pod.waitingReason) || lacksObject(instance)) return { kind: 'Await', why: whySilent(instance) };
+  const worksElsewhere = view.instances.some(
+    (other) => other.isHealthy && other.set === instance.set && other.pod?.templateHash === pod.templateHash,
   );
   if (!worksElsewhere)
     return { kind: 'Leave', why: `${away}, but so far no other member works with the same pod template` };
@@ -144,9 +144,9 @@ function judgeSilent(view: ClusterView, place: Place, member: ApiMember): Verdic
  * be attached elsewhere. One whose disk was in a node that is gone needs one, but a Node object may be missing for a
  * moment, and its disk comes back with it.
  */
-function judgeUnscheduled(view: ClusterView, place: Place, away: string): Verdict {
-  const { name, volume } = place;
-  const why = whySilent(place);
+function judgeUnscheduled(view: ClusterView, instance: Instance, away: string): Verdict {
+  const { name, volume } = instance;
+  const why = whySilent(instance);
   if (volume === null || volume.disk.kind === 'OnNetwork') return { kind: 'Await', why };
   const { disk } = volume;
   if (disk.kind === 'NotKnown') {

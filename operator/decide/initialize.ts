@@ -4,14 +4,14 @@ import { action, type Rule, record, skip } from './rule.ts';
 import { sizeText } from './size-text.ts';
 
 export const initial: Rule = (view) => {
-  const { cluster, spec, status, places, observed } = view;
+  const { cluster, spec, status, instances, observed } = view;
   const { name, finalizers, generation, deletionTimestamp } = cluster.metadata;
   if (finalizers?.includes(finalizer) !== true && deletionTimestamp === undefined) {
     return action({ kind: 'AddFinalizer' }, name, 'its volumes shall not be forgotten when it is deleted');
   }
   if (status.image !== undefined && status.target !== undefined) return skip;
   // The image of a running pod is taken: a status that was lost must not roll a cluster that runs.
-  const running = places.find(({ pod, set }) => set === 'Voters' && pod !== null)?.pod?.image ?? undefined;
+  const running = instances.find(({ pod, set }) => set === 'Voters' && pod !== null)?.pod?.image ?? undefined;
   const image = status.image ?? spec.image ?? running ?? observed.operatorImage;
   const target = status.target ?? { replicas: spec.replicas, readReplicas: spec.readReplicas, generation };
   const message = `Image ${image} and size ${sizeText(target)} are written down before anything is made of them`;

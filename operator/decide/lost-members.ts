@@ -3,7 +3,7 @@
  * start (`lostSince`), since the operator itself remembers nothing; the rules `heal` and `quorumLoss` go by it.
  */
 import { isLeaving } from '../api/deletion.ts';
-import { type ClusterView, type Place, placeNamed } from './cluster-view.ts';
+import { type ClusterView, type Instance, instanceNamed } from './cluster-view.ts';
 
 /** A member that opens its data gets this many times the time of a silent one: a new volume would begin all anew. */
 const OPENING_TIMES = 12;
@@ -12,10 +12,10 @@ const OPENING_TIMES = 12;
  * Whether the time runs: this member is counted on, and takes no part. Its own word counts more than the readiness of
  * its pod, since a member can vote before its pod is ready, and votes until its pod has stopped.
  */
-export function isLost({ cluster, spec, configuration, status }: ClusterView, place: Place): boolean {
+export function isLost({ cluster, spec, configuration, status }: ClusterView, instance: Instance): boolean {
   // The cluster hibernates or is being deleted, so its members are stopped on purpose.
   if (spec.replicas === 0 || isLeaving(cluster)) return false;
-  const { name, pod, member, answer } = place;
+  const { name, pod, member, answer } = instance;
   const known = status.members?.find((one) => one.name === name);
   const isCountedOn = configuration === null ? known !== undefined && known.role !== 'None' : member !== null;
   if (!isCountedOn) return false;
@@ -30,11 +30,11 @@ export function isLost({ cluster, spec, configuration, status }: ClusterView, pl
 export function lostForMs(view: ClusterView, name: string): number | null {
   const since = view.status.members?.find((member) => member.name === name)?.lostSince;
   if (since === undefined) return null;
-  const createdMs = placeNamed(view, name)?.pod?.createdMs ?? 0;
+  const createdMs = instanceNamed(view, name)?.pod?.createdMs ?? 0;
   return view.nowMs - Math.max(Date.parse(since), createdMs);
 }
 
 /** How long a lost member is waited for. One that crashes while it opens its data may be met between two runs. */
-export function patienceMs({ spec }: ClusterView, place: Place | null): number {
-  return spec.healing.notReadyAfterSeconds * 1000 * (place?.isOpening === true ? OPENING_TIMES : 1);
+export function patienceMs({ spec }: ClusterView, instance: Instance | null): number {
+  return spec.healing.notReadyAfterSeconds * 1000 * (instance?.isOpening === true ? OPENING_TIMES : 1);
 }

@@ -2,18 +2,18 @@
  * Marks each volume with the data that is in it, as its member says. A volume is marked before its member counts
  * anywhere: without a mark nothing is ever deleted, and a volume that is found later could not be told from another.
  */
-import { type Place, ref } from './cluster-view.ts';
+import { type Instance, ref } from './cluster-view.ts';
 import { homeOf } from './moved-cluster.ts';
 import { originIn } from './restore-conflict.ts';
 import { action, type Rule, skip } from './rule.ts';
 
 export const markVolumes: Rule = (view) => {
-  for (const place of view.places) {
-    const { volume, status } = place;
+  for (const instance of view.instances) {
+    const { volume, status } = instance;
     if (volume === null || volume.isTerminating || volume.isReleased) continue;
     if (status === null || status.incarnation === '') continue;
-    const clusterId = status.cluster_id ?? (place.isMember ? (view.configuration?.cluster_id ?? null) : null);
-    const memberId = status.member_id ?? idOf(place) ?? (clusterId === null ? null : volume.memberId);
+    const clusterId = status.cluster_id ?? (instance.isMember ? (view.configuration?.cluster_id ?? null) : null);
+    const memberId = status.member_id ?? idOf(instance) ?? (clusterId === null ? null : volume.memberId);
     const restoredFrom = clusterId === null ? null : originIn(view, clusterId);
     const isMarked =
       volume.incarnation === status.incarnation &&
@@ -32,6 +32,6 @@ export const markVolumes: Rule = (view) => {
   return skip;
 };
 
-function idOf({ member, isMember }: Place): number | null {
+function idOf({ member, isMember }: Instance): number | null {
   return isMember && member !== null ? member.id : null;
 }

@@ -18,9 +18,9 @@ export function wayHome(home: string): string {
 }
 
 /** NAMESPACE/NAME of the RaftCluster from which the members come; null when they are at home, or one is alone and needs no other. */
-export function formerHome({ cluster, places, status, configuration }: ClusterView): string | null {
+export function formerHome({ cluster, instances, status, configuration }: ClusterView): string | null {
   const own = homeOf(cluster);
-  const homes = places.flatMap(({ volume, answer, peerAddress }) => {
+  const homes = instances.flatMap(({ volume, answer, peerAddress }) => {
     if (status.clusterID === undefined) {
       return volume === null || volume.clusterId === null || volume.isReleased ? [] : [volume.home ?? own];
     }

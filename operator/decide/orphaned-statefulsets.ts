@@ -5,7 +5,7 @@
  */
 import { type SetName, setName } from '../api/names.ts';
 import type { SetView } from '../observe/types.ts';
-import { type ClusterView, placesOf, setNames } from './cluster-view.ts';
+import { type ClusterView, instancesOf, setNames } from './cluster-view.ts';
 import { firstOf, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 
 /** How long after a pod should have gone its node counts as dead, so that nobody needs to wait for it. */
@@ -20,7 +20,7 @@ export const formerCluster: Rule = (view) =>
   );
 
 function podsOfFormer(view: ClusterView, set: SetName): Outcome {
-  const former = placesOf(view, set).find(
+  const former = instancesOf(view, set).find(
     ({ pod }) =>
       pod !== null &&
       pod.setUid !== null &&

@@ -32,7 +32,7 @@ test('of a pod that is not made, or does not start, the plan says whose events t
 
 test('what Kubernetes warns of is told at once, instead of where to look', () => {
   const warnings = ['pods "db-0" is forbidden: exceeded quota', 'secret "nope" not found'];
-  const { places } = viewOf(
+  const { instances } = viewOf(
     observedOf({
       configuration: null,
       slots: [
@@ -41,9 +41,9 @@ test('what Kubernetes warns of is told at once, instead of where to look', () =>
       ],
     }),
   );
-  assert.deepEqual(places.map(whySilent), [
+  assert.deepEqual(instances.map(whySilent), [
     'pod db-0 is not there yet: pods "db-0" is forbidden: exceeded quota',
     'pod db-1 does not start: secret "nope" not found',
   ]);
-  assert.deepEqual(places.map(lacksObject), [false, true], 'with a new volume the second would wait as well');
+  assert.deepEqual(instances.map(lacksObject), [false, true], 'with a new volume the second would wait as well');
 });

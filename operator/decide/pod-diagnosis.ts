@@ -4,10 +4,10 @@
  */
 import { listed } from '../api/listed.ts';
 import type { PodView } from '../observe/types.ts';
-import type { ClusterView, Place } from './cluster-view.ts';
+import type { ClusterView, Instance } from './cluster-view.ts';
 
-export function whySilent(place: Pick<Place, 'name' | 'pod' | 'error' | 'warning'>): string {
-  const { name, pod, error, warning } = place;
+export function whySilent(instance: Pick<Instance, 'name' | 'pod' | 'error' | 'warning'>): string {
+  const { name, pod, error, warning } = instance;
   if (pod === null)
     return `pod ${name} is not there yet${warning === null ? ` (${eventsOfSet(name)})` : `: ${warning}`}`;
   const trouble = troubleOf(pod);
@@ -21,7 +21,7 @@ export function whySilent(place: Pick<Place, 'name' | 'pod' | 'error' | 'warning
 }
 
 /** Whether the pod waits for a Secret or a ConfigMap that is not there: with a new volume it would wait as well. */
-export function lacksObject({ warning }: Pick<Place, 'warning'>): boolean {
+export function lacksObject({ warning }: Pick<Instance, 'warning'>): boolean {
   return /\b(?:secret|configmap) "[^"]+" not found|non-existent config key/i.test(warning ?? '');
 }
 
@@ -33,8 +33,8 @@ export function troubleOf({ name, unschedulable, waitingReason }: PodView): stri
 }
 
 /** What keeps the pods of these members from running, for those of which it is known. */
-export function troublesOf({ places }: ClusterView, names: readonly string[]): readonly string[] {
-  return places.flatMap(({ name, pod }) => (pod !== null && names.includes(name) ? (troubleOf(pod) ?? []) : []));
+export function troublesOf({ instances }: ClusterView, names: readonly string[]): readonly string[] {
+  return instances.flatMap(({ name, pod }) => (pod !== null && names.includes(name) ? (troubleOf(pod) ?? []) : []));
 }
 
 /** Whether no node takes the pod because of others there; one whose local disk is on a drained node, say, needs no room. */

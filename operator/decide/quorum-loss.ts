@@ -6,7 +6,14 @@
 import type { ApiMember, ApiStatus } from '../../client/types.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
 import { verb } from '../api/verb.ts';
-import { type ClusterView, type ConfiguredView, isoTime, type Place, placeNamed, quorumOf } from './cluster-view.ts';
+import {
+  type ClusterView,
+  type ConfiguredView,
+  type Instance,
+  instanceNamed,
+  isoTime,
+  quorumOf,
+} from './cluster-view.ts';
 import { digest } from './digest.ts';
 import { lostForMs, patienceMs } from './lost-members.ts';
 import { formerHome, movedHere, wayHome } from './moved-cluster.ts';
@@ -31,8 +38,8 @@ export const quorumLoss: Rule = (view) => {
   const lost = voters.filter((voter) => !isAlive(view, voter));
   if (
     voters.length === 0 &&
-    view.places.length > 0 &&
-    view.places.every((place) => isWithoutUse(place) || isVacant(place))
+    view.instances.length > 0 &&
+    view.instances.every((instance) => isWithoutUse(instance) || isVacant(instance))
   ) {
     return wait('the quorum is lost', ['no member has data to go on from, and nobody knows who had: restore a backup']);
   }
@@ -41,7 +48,7 @@ export const quorumLoss: Rule = (view) => {
   if (hasQuorumWithout(halves, lost)) return wait(reason, [], { requeueAfterMs: SOON_MS });
 
   const names = lost.map(({ name }) => name).sort();
-  const opening = names.filter((name) => placeNamed(view, name)?.isOpening === true);
+  const opening = names.filter((name) => instanceNamed(view, name)?.isOpening === true);
   const blockers = [
     `of ${voters.length} voters ${lost.length} are away: ${names.join(', ')}`,
     ...opening.map((name) => `${name} is alive and still opens its data`),
@@ -95,9 +102,9 @@ type KnownVoters = {
 };
 
 /** The voters as the members that answer last knew them, or else as the status or the founding record names them. */
-function knownVoters({ places, status }: ClusterView): KnownVoters {
+function knownVoters({ instances, status }: ClusterView): KnownVoters {
   let newest: ApiStatus | null = null;
-  for (const { status: said } of places) {
+  for (const { status: said } of instances) {
     if (said?.members === undefined || said.cluster_id !== status.clusterID) continue;
     if (newest === null || (said.config_index ?? 0) > (newest.config_index ?? 0)) newest = said;
   }
@@ -129,33 +136,33 @@ function hasQuorumWithout(halves: readonly (readonly Voter[])[], lost: readonly 
 }
 
 function isAlive(view: ClusterView, { name, incarnation }: Voter): boolean {
-  const place = placeNamed(view, name);
-  return place !== null && place.incarnation === incarnation && hasData(place.status);
+  const instance = instanceNamed(view, name);
+  return instance !== null && instance.incarnation === incarnation && hasData(instance.status);
 }
 
 /** Whether a voter's data is no longer in its place, or cannot be read: then waiting would change nothing. */
 function isGone(view: ClusterView, { name, incarnation }: Voter): boolean {
-  const place = placeNamed(view, name);
-  if (place === null || (place.incarnation !== null && place.incarnation !== incarnation)) return true;
-  return isWithoutUse(place);
+  const instance = instanceNamed(view, name);
+  if (instance === null || (instance.incarnation !== null && instance.incarnation !== incarnation)) return true;
+  return isWithoutUse(instance);
 }
 
 /** Whether the member says that it has no data, or none that it can ever serve. */
-function isWithoutUse({ status }: Place): boolean {
+function isWithoutUse({ status }: Instance): boolean {
   return status?.state === 'Parked' && status.reason !== 'NewerFormat';
 }
 
 /** Whether no pod runs in this place, and its volume, if there is one, is marked as that of no member. */
-function isVacant({ pod, volume }: Place): boolean {
+function isVacant({ pod, volume }: Instance): boolean {
   return pod === null && (volume === null || (volume.incarnation !== null && volume.clusterId === null));
 }
 
 /** Whether a voter has been away for long. After a status was lost, its pod still knows since when it is not ready. */
 function isAwayForLong(view: ClusterView, { name }: Voter): boolean {
-  const place = placeNamed(view, name);
-  const pod = place?.pod ?? null;
+  const instance = instanceNamed(view, name);
+  const pod = instance?.pod ?? null;
   const notReadyMs = pod === null || pod.isReady || pod.readyChangedMs === null ? 0 : view.nowMs - pod.readyChangedMs;
-  return (lostForMs(view, name) ?? notReadyMs) >= patienceMs(view, place);
+  return (lostForMs(view, name) ?? notReadyMs) >= patienceMs(view, instance);
 }
 
 function hasData(status: ApiStatus | null): status is ApiStatus {
@@ -166,14 +173,14 @@ function hasData(status: ApiStatus | null): status is ApiStatus {
  * The members that could go on alone, the most advanced log first: whatever was committed and any of them has, that one
  * has.
  */
-function survivorsOf(view: ClusterView, voters: readonly Voter[]): readonly Place[] {
-  return view.places
+function survivorsOf(view: ClusterView, voters: readonly Voter[]): readonly Instance[] {
+  return view.instances
     .filter(
-      (place) =>
-        place.set === 'Voters' &&
-        place.status?.state === 'Member' &&
-        place.status.cluster_id === view.status.clusterID &&
-        voters.some(({ incarnation }) => incarnation === place.incarnation),
+      (instance) =>
+        instance.set === 'Voters' &&
+        instance.status?.state === 'Member' &&
+        instance.status.cluster_id === view.status.clusterID &&
+        voters.some(({ incarnation }) => incarnation === instance.incarnation),
     )
     .sort((a, b) => compareProgress(b.status, a.status) || a.ordinal - b.ordinal);
 }
@@ -185,7 +192,7 @@ function compareProgress(a: ApiStatus | null, b: ApiStatus | null): number {
 
 type Offer = NonNullable<RaftClusterStatus['quorumRecovery']>;
 
-function offer(view: ClusterView, lost: readonly string[], survivors: readonly Place[]): Outcome {
+function offer(view: ClusterView, lost: readonly string[], survivors: readonly Instance[]): Outcome {
   const { status, nowMs, cluster } = view;
   const since = isoTime(nowMs);
   const quorumRecovery: Offer = {
@@ -199,7 +206,7 @@ function offer(view: ClusterView, lost: readonly string[], survivors: readonly P
   return record({ quorumRecovery }, 'Warning', 'QuorumLost', message, cluster.metadata.name);
 }
 
-function consent(view: ClusterView, offered: Offer, survivors: readonly Place[]): Outcome {
+function consent(view: ClusterView, offered: Offer, survivors: readonly Instance[]): Outcome {
   const { spec, status, cluster } = view;
   const chosen = spec.quorumRecovery.survivor ?? survivors[0]!.name;
   if (!survivors.some(({ name }) => name === chosen)) {
@@ -209,7 +216,7 @@ function consent(view: ClusterView, offered: Offer, survivors: readonly Place[])
   }
   // This member has the most advanced log, but its keys are wrong: only the user knows which of the two counts for
   // more.
-  if (spec.quorumRecovery.survivor === undefined && placeNamed(view, chosen)?.differs === true) {
+  if (spec.quorumRecovery.survivor === undefined && instanceNamed(view, chosen)?.differs === true) {
     return wait('the quorum is lost', [
       `${chosen} holds other keys than a quorum did: say by spec.quorumRecovery.survivor which of ${survivors.map(({ name }) => name).join(', ')} to go on from`,
     ]);

@@ -4,7 +4,7 @@
  * cluster grows as usual.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
-import { type ClusterView, holds, type Place, placeNamed, ref } from './cluster-view.ts';
+import { type ClusterView, holds, type Instance, instanceNamed, ref } from './cluster-view.ts';
 import { action, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 import { scaleSet } from './scale-statefulset.ts';
 import { runAllWithData } from './start-members-with-data.ts';
@@ -80,7 +80,7 @@ function recover(view: ClusterView, recovery: Recovery): Outcome {
 }
 
 function wipeOthers(view: ClusterView, recovery: Recovery): Outcome {
-  const { configuration, places, status, cluster } = view;
+  const { configuration, instances, status, cluster } = view;
   const stopping = runAlone(view, recovery);
   if (stopping !== null) return stopping;
   const { clusterID } = status;
@@ -88,7 +88,7 @@ function wipeOthers(view: ClusterView, recovery: Recovery): Outcome {
     return wait('waits for the survivor to lead', [], { requeueAfterMs: SOON_MS });
   }
   const blockers: string[] = [];
-  for (const { volume, name } of places) {
+  for (const { volume, name } of instances) {
     if (volume === null || volume.isReleased || name === recovery.survivor) continue;
     if (volume.isTerminating) blockers.push(`volume ${volume.name} is being deleted`);
     // A volume without a mark never held a member's data, since it is marked before its member is added.
@@ -114,16 +114,16 @@ function wipeOthers(view: ClusterView, recovery: Recovery): Outcome {
  * volume is gone.
  */
 function runAlone(view: ClusterView, recovery: Recovery): Outcome | null {
-  const { places } = view;
+  const { instances } = view;
   const { survivor } = recovery;
-  const place = survivorOf(view, recovery);
-  if (place === null) return wait(`the place of ${survivor} is gone`, [], { requeueAfterMs: null });
+  const instance = survivorOf(view, recovery);
+  if (instance === null) return wait(`the place of ${survivor} is gone`, [], { requeueAfterMs: null });
   const reason = `only ${survivor} may run until the others are wiped`;
   const scaled =
     scaleSet(view, 'Readers', { replicas: 0 }, reason) ??
-    scaleSet(view, 'Voters', { start: place.ordinal, replicas: 1 }, reason);
+    scaleSet(view, 'Voters', { start: instance.ordinal, replicas: 1 }, reason);
   if (scaled !== null) return scaled;
-  const others = places.filter(({ pod, name }) => pod !== null && name !== survivor);
+  const others = instances.filter(({ pod, name }) => pod !== null && name !== survivor);
   if (others.length === 0) return null;
   return wait(
     'all other members must be proved gone',
@@ -135,8 +135,8 @@ function runAlone(view: ClusterView, recovery: Recovery): Outcome | null {
   );
 }
 
-function survivorOf(view: ClusterView, { survivor }: Recovery): Place | null {
-  return survivor === undefined ? null : placeNamed(view, survivor);
+function survivorOf(view: ClusterView, { survivor }: Recovery): Instance | null {
+  return survivor === undefined ? null : instanceNamed(view, survivor);
 }
 
 function withdraw(view: ClusterView, recovery: Recovery, message: string): Outcome {

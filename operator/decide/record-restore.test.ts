@@ -19,7 +19,7 @@ function noted(restore: Restore | null, said: FetchedSnapshot | null, status: Ra
   const slots = [slotOf(0, { pod: podOf(0, { fetched: said }) })];
   const spec = { replicas: 1, ...(restore === null ? {} : { bootstrap: { restore } }) };
   const view = viewOf(observedOf({ cluster: clusterOf(spec, status), slots }));
-  const outcome = noteRestored(view, view.places);
+  const outcome = noteRestored(view, view.instances);
   return outcome.kind === 'Action' && outcome.action.kind === 'Record' ? outcome.action : null;
 }
 

@@ -2,13 +2,13 @@
 import { isDeepStrictEqual } from 'node:util';
 import { addressOf } from '../api/backup-destination.ts';
 import type { RaftCluster, RaftClusterStatus } from '../api/types.ts';
-import type { ClusterView, Place } from './cluster-view.ts';
+import type { ClusterView, Instance } from './cluster-view.ts';
 import { type Outcome, record, skip } from './rule.ts';
 
 type Restored = NonNullable<RaftClusterStatus['restored']>;
 
-export function noteRestored({ cluster, status }: ClusterView, founders: readonly Place[]): Outcome {
-  const from = placeOf(cluster);
+export function noteRestored({ cluster, status }: ClusterView, founders: readonly Instance[]): Outcome {
+  const from = locationOf(cluster);
   if (from === null) {
     if (status.restored === undefined) return skip;
     const message = 'The cluster begins empty: spec.bootstrap was taken out';
@@ -40,7 +40,7 @@ function shortfall({ spec }: RaftCluster): string {
 }
 
 /** Where the snapshot or the backups lie, for the reader; without what a URL may hold of secrets. */
-function placeOf({ spec }: RaftCluster): string | null {
+function locationOf({ spec }: RaftCluster): string | null {
   const restore = spec.bootstrap?.restore;
   if (restore?.url !== undefined) {
     const { origin, pathname } = new URL(restore.url);

@@ -26,9 +26,9 @@ export function objectionToRestartUnprotected(view: ClusterView): string | null 
 }
 
 /** Whether a refused label is that of a voter, which the budget counts. Labels of learners do not matter here. */
-function isLabelOfVoter({ places }: ClusterView, { kind, name }: RefusedWrite): boolean {
-  const place = kind === 'Pod' ? places.find((one) => one.name === name) : undefined;
-  return place?.member?.role === 'Voter' || place?.pod?.roleLabel === 'voter';
+function isLabelOfVoter({ instances }: ClusterView, { kind, name }: RefusedWrite): boolean {
+  const instance = kind === 'Pod' ? instances.find((one) => one.name === name) : undefined;
+  return instance?.member?.role === 'Voter' || instance?.pod?.roleLabel === 'voter';
 }
 
 /**

@@ -2,16 +2,16 @@
  * Replaces outdated pods that take no part: whatever else is wrong, a pod of the present template can only be better.
  * This heals a rollout of an image that does not start, once the spec is put back.
  */
-import { type ClusterView, isEmpty, type Place, ref } from './cluster-view.ts';
+import { type ClusterView, type Instance, isEmpty, ref } from './cluster-view.ts';
 import { action, type Rule, skip } from './rule.ts';
 
 export const replaceBrokenPods: Rule = (view) => {
   if (view.spec.updateStrategy.type === 'Manual') return skip;
-  for (const place of view.places) {
-    const { pod, status } = place;
-    if (pod === null || pod.deletionDueMs !== null || pod.isReady || !canBeUpdated(view, place)) continue;
+  for (const instance of view.instances) {
+    const { pod, status } = instance;
+    if (pod === null || pod.deletionDueMs !== null || pod.isReady || !canBeUpdated(view, instance)) continue;
     if (status !== null && status.state !== 'Parked') continue;
-    if (isLateFounder(view, place)) continue;
+    if (isLateFounder(view, instance)) continue;
     return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'it is outdated and takes no part');
   }
   return skip;
@@ -21,7 +21,7 @@ export const replaceBrokenPods: Rule = (view) => {
  * Whether a pod is outdated and a new one would not be, because the StatefulSet's controller has seen the present
  * template.
  */
-export function canBeUpdated({ observed, sets }: ClusterView, { isOutdated, set }: Place): boolean {
+export function canBeUpdated({ observed, sets }: ClusterView, { isOutdated, set }: Instance): boolean {
   const live = sets[set];
   return isOutdated && live?.templateHash === observed.templateHashes[set] && live.isObserved;
 }
@@ -30,11 +30,11 @@ export function canBeUpdated({ observed, sets }: ClusterView, { isOutdated, set 
  * Whether a founder has not accepted the record yet and its pod still has the snapshot to begin with. The template no
  * longer holds that once the first founder has accepted.
  */
-function isLateFounder({ status: { founding } }: ClusterView, place: Place): boolean {
+function isLateFounder({ status: { founding } }: ClusterView, instance: Instance): boolean {
   return (
     founding?.snapshot_path !== undefined &&
-    place.pod?.snapshot != null &&
-    isEmpty(place) &&
-    founding.founders.some(({ name, incarnation }) => name === place.name && incarnation === place.incarnation)
+    instance.pod?.snapshot != null &&
+    isEmpty(instance) &&
+    founding.founders.some(({ name, incarnation }) => name === instance.name && incarnation === instance.incarnation)
   );
 }

@@ -2,7 +2,14 @@
  * Carries out a replacement that is written down: the old id leaves the configuration, then the volume that held it is
  * deleted, then its pod, which comes back empty and joins as any other.
  */
-import { type ClusterView, type ConfiguredView, holds, objectionToRemoval, placeNamed, ref } from './cluster-view.ts';
+import {
+  type ClusterView,
+  type ConfiguredView,
+  holds,
+  instanceNamed,
+  objectionToRemoval,
+  ref,
+} from './cluster-view.ts';
 import { action, note, type Outcome, type Rule, record, SOON_MS, skip } from './rule.ts';
 
 export const continueReplacement: Rule<ConfiguredView> = (view) => {
@@ -12,8 +19,8 @@ export const continueReplacement: Rule<ConfiguredView> = (view) => {
   const { name, incarnation } = replacing;
   const member = configuration.members.find((candidate) => candidate.incarnation === incarnation);
   if (member !== undefined) {
-    const place = placeNamed(view, name);
-    if (place?.isThere === true) return finish(view, 'Recovered', `${name} is back before it was replaced`);
+    const instance = instanceNamed(view, name);
+    if (instance?.isThere === true) return finish(view, 'Recovered', `${name} is back before it was replaced`);
     const objection = objectionToRemoval(view, member);
     if (objection !== null) return note(`${name} is not replaced now: ${objection}`);
     return action(
@@ -34,7 +41,7 @@ export const continueReplacement: Rule<ConfiguredView> = (view) => {
 /** Deletes the volume and the pod of an incarnation; null when nothing is left of it. */
 function wipe(view: ConfiguredView, name: string, incarnation: string): Outcome | null {
   const { configuration, status, cluster } = view;
-  const { volume = null, pod = null } = placeNamed(view, name) ?? {};
+  const { volume = null, pod = null } = instanceNamed(view, name) ?? {};
   if (volume === null || volume.incarnation !== incarnation || volume.isReleased) return null;
   if (!volume.isTerminating) {
     if (volume.ownerUid !== cluster.metadata.uid || status.clusterID === undefined) return null;

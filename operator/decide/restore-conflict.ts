@@ -25,10 +25,10 @@ export function wayOut(names: readonly string[]): string {
 }
 
 /** Names of the volumes with data that a deleted RaftCluster of this name has left, where the data of a snapshot is asked for. */
-export function hinderingVolumes({ cluster, places }: Pick<ClusterView, 'cluster' | 'places'>): readonly string[] {
+export function hinderingVolumes({ cluster, instances }: Pick<ClusterView, 'cluster' | 'instances'>): readonly string[] {
   const origin = originOf(cluster);
   if (origin === null || cluster.status.clusterID !== undefined) return [];
-  const kept = places.flatMap(({ volume }) =>
+  const kept = instances.flatMap(({ volume }) =>
     volume !== null && volume.clusterId !== null && volume.ownerUid !== cluster.metadata.uid && !volume.isReleased
       ? [volume]
       : [],
@@ -41,9 +41,9 @@ export function hinderingVolumes({ cluster, places }: Pick<ClusterView, 'cluster
  * The digest by which the volumes of a cluster tell what it began with. The spec may have lost that meanwhile, so volumes that come
  * later learn it from the others.
  */
-export function originIn({ cluster, places }: ClusterView, clusterId: string): string | null {
+export function originIn({ cluster, instances }: ClusterView, clusterId: string): string | null {
   const isOfCluster = (volume: VolumeView | null): boolean => volume?.clusterId === clusterId;
-  const marked = places.find(({ volume }) => isOfCluster(volume) && volume!.restoredFrom !== null);
+  const marked = instances.find(({ volume }) => isOfCluster(volume) && volume!.restoredFrom !== null);
   return originOf(cluster) ?? marked?.volume?.restoredFrom ?? null;
 }
 

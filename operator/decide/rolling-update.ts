@@ -4,7 +4,7 @@
  * handed over. Healthy voters go through the Eviction API, so that the API server arbitrates between this and a drain.
  */
 import type { PodView, VolumeView } from '../observe/types.ts';
-import { type ClusterView, type ConfiguredView, objectionToRestart, type Place, ref } from './cluster-view.ts';
+import { type ClusterView, type ConfiguredView, type Instance, objectionToRestart, ref } from './cluster-view.ts';
 import { troubleOf } from './pod-diagnosis.ts';
 import { objectionToRestartUnprotected } from './refused-writes.ts';
 import { canBeUpdated } from './replace-broken-pods.ts';
@@ -15,16 +15,18 @@ import { otherVersion } from './upgrade-path.ts';
 const RESIZE_PATIENCE_MS = 300_000;
 
 export const roll: Rule<ConfiguredView> = (view) => {
-  const outdated = view.places.filter((place) => needsRestart(view, place));
+  const outdated = view.instances.filter((instance) => needsRestart(view, instance));
   if (outdated.length === 0) {
-    const mismatches = view.places.flatMap((place) => otherVersion(view, place) ?? []);
+    const mismatches = view.instances.flatMap((instance) => otherVersion(view, instance) ?? []);
     return mismatches[0] === undefined ? skip : leftToOthers(mismatches[0]);
   }
   const names = outdated.map(({ name }) => name).join(', ');
   if (view.spec.updateStrategy.type === 'Manual') {
     return leftToOthers(`outdated, and left to you since spec.updateStrategy.type is Manual: delete pod ${names}`);
   }
-  const unsettled = firstOf(view.places.filter(({ isWanted }) => isWanted).map((place) => settled(view, place)));
+  const unsettled = firstOf(
+    view.instances.filter(({ isWanted }) => isWanted).map((instance) => settled(view, instance)),
+  );
   if (unsettled.kind !== 'Skip') return unsettled;
   const next = [...outdated].sort((a, b) => rank(view, a) - rank(view, b) || b.ordinal - a.ordinal)[0]!;
   const reason = canBeUpdated(view, next)
@@ -33,10 +35,10 @@ export const roll: Rule<ConfiguredView> = (view) => {
   return restart(view, next, reason);
 };
 
-function needsRestart(view: ClusterView, place: Place): boolean {
-  const { pod, volume } = place;
+function needsRestart(view: ClusterView, instance: Instance): boolean {
+  const { pod, volume } = instance;
   if (pod === null || pod.deletionDueMs !== null) return false;
-  return canBeUpdated(view, place) || (volume !== null && !volume.isTerminating && isResizeStuck(view, volume, pod));
+  return canBeUpdated(view, instance) || (volume !== null && !volume.isTerminating && isResizeStuck(view, volume, pod));
 }
 
 /**
@@ -49,15 +51,15 @@ function isResizeStuck({ nowMs }: ClusterView, { resizePendingSinceMs }: VolumeV
 }
 
 /** Waits until this member is well, and has been for long enough to go on to the next. */
-function settled(view: ClusterView, place: Place): Outcome {
-  const { pod, name, isHealthy, member, status } = place;
+function settled(view: ClusterView, instance: Instance): Outcome {
+  const { pod, name, isHealthy, member, status } = instance;
   const { minReadySeconds } = view.spec.updateStrategy;
   if (pod === null || pod.deletionDueMs !== null) return note(`the rollout waits for pod ${name}`, SOON_MS);
   const trouble = troubleOf(pod);
   if (trouble !== null) return note(trouble);
   // A member that is to join, or is parked, has no vote, and another rule deals with it.
   if (member === null && status?.state === 'Parked') return skip;
-  if (place.differs) return note(`the rollout waits until ${name} holds the same keys as a quorum`, null);
+  if (instance.differs) return note(`the rollout waits until ${name} holds the same keys as a quorum`, null);
   if (!isHealthy) return note(`the rollout waits until ${name} takes part and has caught up`, SOON_MS);
   if (!pod.isReady) return note(`the rollout waits until pod ${name} is ready`, SOON_MS);
   const readyMs = view.nowMs - (pod.readyChangedMs ?? view.nowMs);
@@ -67,23 +69,23 @@ function settled(view: ClusterView, place: Place): Outcome {
       minReadySeconds * 1000 - readyMs,
     );
   }
-  const mismatch = otherVersion(view, place);
+  const mismatch = otherVersion(view, instance);
   return mismatch === null ? skip : leftToOthers(`the rollout stops: ${mismatch}`);
 }
 
-function rank({ leader }: ClusterView, { member, name }: Place): number {
+function rank({ leader }: ClusterView, { member, name }: Instance): number {
   if (member?.role !== 'Voter') return 0;
   return leader?.name === name ? 2 : 1;
 }
 
 /** Restarts a member: by the Eviction API where there is a budget, and only while the others are a healthy quorum. */
-export function restart(view: ClusterView, place: Place, reason: string): Outcome {
-  const pod = place.pod!;
-  const { name, member } = place;
+export function restart(view: ClusterView, instance: Instance, reason: string): Outcome {
+  const pod = instance.pod!;
+  const { name, member } = instance;
   if (member?.role !== 'Voter') return action({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
-  const objection = objectionToRestartUnprotected(view) ?? objectionToRestart(view, place);
+  const objection = objectionToRestartUnprotected(view) ?? objectionToRestart(view, instance);
   if (objection !== null) return note(`${name} is not restarted now: ${objection}`);
-  if (view.leader?.name === name && view.voters.length > 1) return handOver(view, place, reason);
+  if (view.leader?.name === name && view.voters.length > 1) return handOver(view, instance, reason);
   const { pdb } = view.observed;
   if (pdb === null) return action({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
   if (pdb.disruptionsAllowed === 0) return note(`the PodDisruptionBudget allows no eviction of ${name} now`, SOON_MS);

@@ -4,12 +4,13 @@
  * a member's data, since a volume is marked before its member is added; but while a member has its name, somebody may
  * have taken the mark away.
  */
-import { type ConfiguredView, holds, type Place, ref } from './cluster-view.ts';
+import { type ConfiguredView, holds, type Instance, ref } from './cluster-view.ts';
 import { action, firstOf, type Outcome, type Rule, skip } from './rule.ts';
 
-export const disposeVolumes: Rule<ConfiguredView> = (view) => firstOf(view.places.map((place) => dispose(view, place)));
+export const disposeVolumes: Rule<ConfiguredView> = (view) =>
+  firstOf(view.instances.map((instance) => dispose(view, instance)));
 
-function dispose(view: ConfiguredView, { set, ordinal, pod, volume, member }: Place): Outcome {
+function dispose(view: ConfiguredView, { set, ordinal, pod, volume, member }: Instance): Outcome {
   const { configuration, status, spec, cluster, sets } = view;
   const live = sets[set];
   if (status.clusterID === undefined || volume === null || pod !== null) return skip;

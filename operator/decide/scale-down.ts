@@ -12,10 +12,10 @@ import type { ApiMember } from '../../client/types.ts';
 import {
   type ClusterView,
   type ConfiguredView,
+  type Instance,
+  instancesOf,
   isoTime,
   objectionToRemoval,
-  type Place,
-  placesOf,
   setNames,
 } from './cluster-view.ts';
 import { lostForMs } from './lost-members.ts';
@@ -32,13 +32,13 @@ const LEAVING_MS = 15_000;
 export const shrink: Rule<ConfiguredView> = (view) =>
   firstOf(
     setNames.map((set) => {
-      const surplus = placesOf(view, set).filter(({ isWanted, member }) => !isWanted && member !== null);
+      const surplus = instancesOf(view, set).filter(({ isWanted, member }) => !isWanted && member !== null);
       const victim = surplus.sort((a, b) => Number(a.isHealthy) - Number(b.isHealthy) || b.ordinal - a.ordinal)[0];
       return victim === undefined ? skip : remove(view, victim);
     }),
   );
 
-function remove(view: ConfiguredView, victim: Place): Outcome {
+function remove(view: ConfiguredView, victim: Instance): Outcome {
   const { configuration, leader } = view;
   const { member, name } = victim;
   if (member === null) return skip;
@@ -65,7 +65,7 @@ function remove(view: ConfiguredView, victim: Place): Outcome {
  * Takes a member out of the Services before it is removed, because otherwise the clients that it still gets would be
  * left without an answer. Null once no Service sends clients to it, or it was told for long enough.
  */
-function leaveServices(view: ClusterView, { name, pod }: Place, { incarnation }: ApiMember): Outcome | null {
+function leaveServices(view: ClusterView, { name, pod }: Instance, { incarnation }: ApiMember): Outcome | null {
   if (pod === null || !pod.isReady || pod.deletionDueMs !== null) return null;
   const { leaving } = view.status;
   if (leaving?.incarnation !== incarnation) {
@@ -83,9 +83,9 @@ function leaveServices(view: ClusterView, { name, pod }: Place, { incarnation }:
  */
 function objectionToFewer(view: ClusterView, { role }: ApiMember): string | null {
   if (role !== 'Voter') return null;
-  const staying = placesOf(view, 'Voters').filter(({ isWanted }) => isWanted);
+  const staying = instancesOf(view, 'Voters').filter(({ isWanted }) => isWanted);
   const away = staying.find(
-    (place) => place.member?.role === 'Voter' && !place.isHealthy && !isRoomNeeded(view, place),
+    (instance) => instance.member?.role === 'Voter' && !instance.isHealthy && !isRoomNeeded(view, instance),
   );
   if (away !== undefined) return `first ${away.name}, which stays, must be healthy again`;
   const left = view.voters.length - 1;
@@ -96,8 +96,10 @@ function objectionToFewer(view: ClusterView, { role }: ApiMember): string | null
  * Whether no node has had room for the pod for as long as a member may be away, and no pod is about to make room already. Until then
  * a new node may come, of an autoscaler for instance.
  */
-function isRoomNeeded(view: ClusterView, { name, pod }: Place): boolean {
-  const isRoomComing = view.places.some((place) => !place.isWanted && place.member === null && place.pod !== null);
+function isRoomNeeded(view: ClusterView, { name, pod }: Instance): boolean {
+  const isRoomComing = view.instances.some(
+    (instance) => !instance.isWanted && instance.member === null && instance.pod !== null,
+  );
   const patienceMs = view.spec.healing.notReadyAfterSeconds * 1000;
   return pod !== null && lacksRoom(pod) && (lostForMs(view, name) ?? 0) >= patienceMs && !isRoomComing;
 }

@@ -3,7 +3,7 @@
  * votes would stop. This also undoes what others have scaled.
  */
 import type { SetName } from '../api/names.ts';
-import { type ClusterView, type ConfiguredView, endOfMembers, placesOf, setNames } from './cluster-view.ts';
+import { type ClusterView, type ConfiguredView, endOfMembers, instancesOf, setNames } from './cluster-view.ts';
 import { action, firstOf, note, type Outcome, type Rule, SOON_MS, skip, wait } from './rule.ts';
 
 export const sizeSets: Rule<ConfiguredView> = (view) => firstOf(setNames.map((set) => size(view, set)));
@@ -36,7 +36,7 @@ function firstObstacle(
   from: number,
   to: number,
 ): { readonly ordinal: number; readonly why: string; readonly requeueAfterMs: number | null } | null {
-  for (const { ordinal, volume, member, name } of placesOf(view, set)) {
+  for (const { ordinal, volume, member, name } of instancesOf(view, set)) {
     if (ordinal < from || ordinal >= to || volume === null || member !== null) continue;
     if (volume.isTerminating) {
       return { ordinal, why: `volume ${volume.name} is being deleted before ${name} starts`, requeueAfterMs: SOON_MS };

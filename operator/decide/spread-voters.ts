@@ -3,7 +3,14 @@
  * scheduler's choice, which prefers nodes without another member. If it chooses the same node again, for want of room
  * elsewhere, those nodes are not hoped for a second time on that day.
  */
-import { type ClusterView, type ConfiguredView, isoTime, type Place, placeNamed, placesOf } from './cluster-view.ts';
+import {
+  type ClusterView,
+  type ConfiguredView,
+  type Instance,
+  instanceNamed,
+  instancesOf,
+  isoTime,
+} from './cluster-view.ts';
 import { restart } from './rolling-update.ts';
 import { type Outcome, type Rule, record, skip } from './rule.ts';
 
@@ -15,7 +22,7 @@ export const spread: Rule<ConfiguredView> = (view) => {
   const { criticalNode } = view.observed;
   if (criticalNode === null || view.spec.updateStrategy.type === 'Manual' || !isCalm(view)) return skip;
   const { lastMove } = view.status;
-  const moving = lastMove === undefined ? null : placeNamed(view, lastMove.name);
+  const moving = lastMove === undefined ? null : instanceNamed(view, lastMove.name);
   const canMove = moving !== null && (criticalNode.ways[moving.name] ?? []).length > 0;
   if (canMove && moving.pod?.uid === lastMove?.podUID && criticalNode.voters.includes(moving.name)) {
     return restart(view, moving, `with node ${criticalNode.name} the quorum would go`);
@@ -31,8 +38,11 @@ function begin(
   const isRecent = lastMove !== undefined && view.nowMs - Date.parse(lastMove.at) < DAY_MS;
   const tried = isRecent ? lastMove.nodes : [];
   const movable = voters
-    .map((name) => placeNamed(view, name))
-    .filter((place): place is Place => place !== null && (ways[place.name] ?? []).some((one) => !tried.includes(one)));
+    .map((name) => instanceNamed(view, name))
+    .filter(
+      (instance): instance is Instance =>
+        instance !== null && (ways[instance.name] ?? []).some((one) => !tried.includes(one)),
+    );
   // A follower is moved if one can go: then leadership stays where it is.
   const next = movable.find(({ name }) => name !== view.leader?.name) ?? movable[0];
   if (next === undefined || next.pod === null) return skip;
@@ -45,7 +55,7 @@ function begin(
 /** Whether all voters are as they shall be, and have been for a while. */
 function isCalm(view: ClusterView): boolean {
   // A place may have only a volume that is kept after its member was scaled away.
-  const voters = placesOf(view, 'Voters').filter(({ isWanted, member }) => isWanted || member !== null);
+  const voters = instancesOf(view, 'Voters').filter(({ isWanted, member }) => isWanted || member !== null);
   return (
     view.voters.length === view.target.Voters &&
     view.status.replacing === undefined &&

@@ -10,9 +10,9 @@ import { action, firstOf, note, type Rule, skip } from './rule.ts';
 /** A claim is made before its pod, but a list of claims may have been read before one of pods. */
 const CLAIM_SEEN_MS = 5_000;
 
-export const stuckPods: Rule = ({ places, nowMs }) =>
+export const stuckPods: Rule = ({ instances, nowMs }) =>
   firstOf(
-    places.map(({ pod, volume }) => {
+    instances.map(({ pod, volume }) => {
       if (pod === null) return skip;
       if (pod.node === null && volume === null && pod.deletionDueMs === null && nowMs - pod.createdMs > CLAIM_SEEN_MS) {
         // A StatefulSet makes the claim with the pod. For one that is there it does so when the scheduler next tries, after minutes.

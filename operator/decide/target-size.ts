@@ -2,7 +2,14 @@
  * Takes up a new size from the spec, at a safe point: not in the middle of a replacement, nor of a removal whose ordinal
  * and volume are still there.
  */
-import { type ClusterView, type ConfiguredView, endOfMembers, type Place, placesOf, setNames } from './cluster-view.ts';
+import {
+  type ClusterView,
+  type ConfiguredView,
+  endOfMembers,
+  type Instance,
+  instancesOf,
+  setNames,
+} from './cluster-view.ts';
 import { note, type Outcome, type Rule, record, skip } from './rule.ts';
 
 export const latchTarget: Rule<ConfiguredView> = (view) => {
@@ -18,11 +25,11 @@ export const latchTarget: Rule<ConfiguredView> = (view) => {
     const live = sets[set];
     const isLeaving =
       live !== null && live.start === 0 && live.replicas > Math.max(target[set], endOfMembers(view, set));
-    const stale = placesOf(view, set).filter(
+    const stale = instancesOf(view, set).filter(
       ({ ordinal, volume, member }) =>
         ordinal >= target[set] && member === null && volume !== null && !volume.isReleased && volume.clusterId !== null,
     );
-    const isOurs = ({ volume }: Place): boolean => volume!.ownerUid === view.cluster.metadata.uid;
+    const isOurs = ({ volume }: Instance): boolean => volume!.ownerUid === view.cluster.metadata.uid;
     if (isLeaving || stale.some(isOurs)) return note(`${subject} waits until what was scaled away is gone`);
     // The operator deletes no volume that an earlier RaftCluster of this name has marked, so it would wait for that in vain.
     const inTheWay = stale.find(({ ordinal }) => ordinal < wanted)?.volume?.name;

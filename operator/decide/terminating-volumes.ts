@@ -2,16 +2,16 @@
  * Ends pods that hold a deleted volume: Kubernetes keeps it for as long as a pod uses it, and until then nobody can join
  * in that place. The user may have deleted it, or the operator for a replacement that a lost status told of.
  */
-import { type ConfiguredView, type Place, ref } from './cluster-view.ts';
+import { type ConfiguredView, type Instance, ref } from './cluster-view.ts';
 import { action, type Outcome, type Rule, skip } from './rule.ts';
 
 /** A member of the configuration keeps its pod: it serves from the deleted volume until it restarts. */
-export const letVolumesGo: Rule<ConfiguredView> = ({ places }) =>
-  endHolder(places.filter(({ isWanted, member }) => isWanted && member === null));
+export const letVolumesGo: Rule<ConfiguredView> = ({ instances }) =>
+  endHolder(instances.filter(({ isWanted, member }) => isWanted && member === null));
 
 /** Deletes the first of these places' pods that holds a deleted volume. */
-export function endHolder(places: readonly Place[]): Outcome {
-  for (const { pod, volume } of places) {
+export function endHolder(instances: readonly Instance[]): Outcome {
+  for (const { pod, volume } of instances) {
     if (volume?.isTerminating !== true || pod === null || pod.deletionDueMs !== null) continue;
     return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'its volume is being deleted, and waits for it');
   }

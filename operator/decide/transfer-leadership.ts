@@ -1,10 +1,10 @@
 /** Gives leadership to another voter before the leader restarts or leaves. */
-import { answerOfLeader, type ClusterView, type Place } from './cluster-view.ts';
+import { answerOfLeader, type ClusterView, type Instance } from './cluster-view.ts';
 import { canBeUpdated } from './replace-broken-pods.ts';
 import { action, note, type Outcome } from './rule.ts';
 
 /** @param reason why the leader has to give leadership up */
-export function handOver(view: ClusterView, leader: Place, reason: string): Outcome {
+export function handOver(view: ClusterView, leader: Instance, reason: string): Outcome {
   const successor = successorOf(view, leader);
   if (successor === null) return note(`${leader.name} leads, and nobody can take over`);
   return action(
@@ -18,17 +18,19 @@ export function handOver(view: ClusterView, leader: Place, reason: string): Outc
  * The next leader: a healthy voter, if possible one that stays and is up to date, so that leadership moves only once;
  * then the one with the longest log.
  */
-function successorOf(view: ClusterView, leader: Place): Place | null {
+function successorOf(view: ClusterView, leader: Instance): Instance | null {
   const peers = answerOfLeader(leader)?.peers ?? [];
-  const matchOf = ({ member }: Place): number => peers.find(({ id }) => id === member?.id)?.match ?? 0;
-  const score = (place: Place): number =>
-    (place.isWanted ? 4 : 0) + (canBeUpdated(view, place) ? 0 : 2) + (place.pod?.node?.isCordoned === true ? 0 : 1);
-  const candidates = view.places.filter(
-    (place) =>
-      place.isHealthy &&
-      place.member?.role === 'Voter' &&
-      place.name !== leader.name &&
-      place.pod?.deletionDueMs === null,
+  const matchOf = ({ member }: Instance): number => peers.find(({ id }) => id === member?.id)?.match ?? 0;
+  const score = (instance: Instance): number =>
+    (instance.isWanted ? 4 : 0) +
+    (canBeUpdated(view, instance) ? 0 : 2) +
+    (instance.pod?.node?.isCordoned === true ? 0 : 1);
+  const candidates = view.instances.filter(
+    (instance) =>
+      instance.isHealthy &&
+      instance.member?.role === 'Voter' &&
+      instance.name !== leader.name &&
+      instance.pod?.deletionDueMs === null,
   );
   return candidates.sort((a, b) => score(b) - score(a) || matchOf(b) - matchOf(a))[0] ?? null;
 }

@@ -1,5 +1,5 @@
 /** Which image a cluster may go to, by the version that it must have (spec.version). */
-import type { ClusterView, Place } from './cluster-view.ts';
+import type { ClusterView, Instance } from './cluster-view.ts';
 
 /**
  * The image that the members shall run as soon as nothing speaks against it. The operator's own is none for a cluster
@@ -13,9 +13,9 @@ export function wantedImage({ spec, status, observed }: ClusterView): string {
 
 /** Why spec.version keeps the wanted image from being taken; null when it does not, or the image is taken already. */
 export function refusedVersion(view: ClusterView): string | null {
-  const { spec, status, places } = view;
+  const { spec, status, instances } = view;
   if (spec.version === undefined || status.image === wantedImage(view)) return null;
-  const running = places.flatMap(({ answer }) => (answer === null ? [] : [answer.version]));
+  const running = instances.flatMap(({ answer }) => (answer === null ? [] : [answer.version]));
   for (const version of new Set([
     ...running,
     ...(status.currentVersion === undefined ? [] : [status.currentVersion]),
@@ -27,7 +27,7 @@ export function refusedVersion(view: ClusterView): string | null {
 }
 
 /** Why the image of this member, though it is the wanted one, is not what spec.version says; null when it is. */
-export function otherVersion(view: ClusterView, { name, answer, isOutdated }: Place): string | null {
+export function otherVersion(view: ClusterView, { name, answer, isOutdated }: Instance): string | null {
   const { spec, status } = view;
   if (spec.version === undefined || status.image !== wantedImage(view)) return null;
   if (answer === null || isOutdated || answer.version === spec.version) return null;

@@ -1,7 +1,7 @@
 /** Tells how large the members' volumes shall be, and when they shall grow by themselves, up to `storage.growTo`. */
 import { bytesText, quantityValue } from '../api/quantity.ts';
 import type { RaftCluster } from '../api/types.ts';
-import { type ClusterView, isoTime, type Place } from './cluster-view.ts';
+import { type ClusterView, type Instance, isoTime } from './cluster-view.ts';
 
 const GIB = 2 ** 30;
 /** Volumes grow when less than this part of one is free, and by a quarter: more than a third is free then. */
@@ -21,9 +21,9 @@ export function wantedSize({ spec, status }: Pick<RaftCluster, 'spec' | 'status'
  * How large the volume in this place shall be. That of a newcomer begins with the size in the StatefulSet's template,
  * which cannot change. It shall not stay smaller than the members' volumes are, whoever has made those larger.
  */
-export function wantedSizeIn(view: ClusterView, place: Place): string {
+export function wantedSizeIn(view: ClusterView, instance: Instance): string {
   const wanted = wantedSize(view);
-  const leastBytes = place.isMember || place.volume?.canExpand !== true ? 0 : smallestOfMembers(view);
+  const leastBytes = instance.isMember || instance.volume?.canExpand !== true ? 0 : smallestOfMembers(view);
   return leastBytes > bytesOf(wanted) ? bytesText(leastBytes) : wanted;
 }
 
@@ -31,7 +31,7 @@ export function wantedSizeIn(view: ClusterView, place: Place): string {
  * Whether a newcomer has to wait until its volume has grown. The leader's data would fill one that is smaller than those of
  * the members, and a member with a full disk has all of them refuse writes.
  */
-export function isTooSmallToJoin(view: ClusterView, { volume }: Place): boolean {
+export function isTooSmallToJoin(view: ClusterView, { volume }: Instance): boolean {
   return volume?.canExpand === true && (volume.capacityBytes ?? 0) < smallestOfMembers(view);
 }
 
@@ -47,28 +47,33 @@ export function growthOf(view: ClusterView): Growth {
   const { growTo } = spec.storage;
   if (growTo === undefined) return { kind: 'NotNeeded' };
   const mostBytes = bytesOf(growTo);
-  const places = view.places.filter(({ isWanted, volume }) => isWanted && volume !== null && !volume.isTerminating);
-  if (bytesOf(status.volumeGrowth?.size ?? '0') > mostBytes && places.some((place) => hasFailed(place, mostBytes)))
+  const instances = view.instances.filter(
+    ({ isWanted, volume }) => isWanted && volume !== null && !volume.isTerminating,
+  );
+  if (
+    bytesOf(status.volumeGrowth?.size ?? '0') > mostBytes &&
+    instances.some((instance) => hasFailed(instance, mostBytes))
+  )
     return { kind: 'Due', size: growTo, why: 'the storage cannot give more, and storage.growTo is less now' };
   const hasBytes = Math.max(bytesOf(wantedSize(view)), smallestOfMembers(view));
-  const fullest = places.find((place) => isFillingUp(view, place));
+  const fullest = instances.find((instance) => isFillingUp(view, instance));
   if (hasBytes >= mostBytes) {
     return fullest === undefined
       ? { kind: 'NotNeeded' }
       : heldUp(`the volume of ${fullest.name} is filling up, and is as large as storage.growTo allows`);
   }
-  const fixed = places.find(({ volume }) => !volume!.canExpand);
+  const fixed = instances.find(({ volume }) => !volume!.canExpand);
   if (fixed !== undefined) {
     return heldUp(`volumes do not grow by themselves: the storage class of ${fixed.volume!.name} does not allow it`);
   }
   if (fullest === undefined) {
-    const silent = places.find(({ answer }) => answer !== null && answer.disk_free_bytes === undefined);
+    const silent = instances.find(({ answer }) => answer !== null && answer.disk_free_bytes === undefined);
     return silent === undefined
       ? { kind: 'NotNeeded' }
       : heldUp(`volumes do not grow by themselves: ${silent.name} does not tell how full its volume is`);
   }
   // A growth that the storage still owes comes first: another one would only be refused.
-  if (places.some((place) => isGrowing(view, place))) return { kind: 'NotNeeded' };
+  if (instances.some((instance) => isGrowing(view, instance))) return { kind: 'NotNeeded' };
   const againMs = Date.parse(status.volumeGrowth?.at ?? '') + EVERY_MS;
   if (nowMs < againMs) {
     const again = `volumes grow by themselves again at ${isoTime(againMs)}, six hours after the last time`;
@@ -80,27 +85,27 @@ export function growthOf(view: ClusterView): Growth {
 }
 
 /** Whether a volume has so little free space that writes may soon be refused. */
-function isFillingUp({ spec }: ClusterView, { answer }: Place): boolean {
+function isFillingUp({ spec }: ClusterView, { answer }: Instance): boolean {
   if (answer?.disk_free_bytes === undefined || answer.disk_size_bytes === undefined) return false;
   // Writes that were refused are taken again with half as much again as this.
   const refusedBelow = bytesOf(spec.config.minFreeSpace ?? '0');
   return answer.disk_free_bytes < Math.max(answer.disk_size_bytes * LEAST_FREE, 1.5 * refusedBelow);
 }
 
-function isGrowing(view: ClusterView, place: Place): boolean {
-  const { requestedBytes, capacityBytes } = place.volume!;
-  return requestedBytes < bytesOf(wantedSizeIn(view, place)) || (capacityBytes ?? 0) < requestedBytes;
+function isGrowing(view: ClusterView, instance: Instance): boolean {
+  const { requestedBytes, capacityBytes } = instance.volume!;
+  return requestedBytes < bytesOf(wantedSizeIn(view, instance)) || (capacityBytes ?? 0) < requestedBytes;
 }
 
 /** Whether the storage cannot give what a volume asks for, and may be asked for this much instead. */
-function hasFailed({ volume }: Place, bytes: number): boolean {
+function hasFailed({ volume }: Instance, bytes: number): boolean {
   const { hasGrowthFailed, requestedBytes, capacityBytes } = volume!;
   return hasGrowthFailed && capacityBytes !== null && capacityBytes < bytes && bytes < requestedBytes;
 }
 
 /** The bytes of the smallest volume that has a member's data; 0 when there is none. */
-function smallestOfMembers({ places }: ClusterView): number {
-  const sizes = places.flatMap(({ isMember, volume }) => (isMember ? (volume?.capacityBytes ?? []) : []));
+function smallestOfMembers({ instances }: ClusterView): number {
+  const sizes = instances.flatMap(({ isMember, volume }) => (isMember ? (volume?.capacityBytes ?? []) : []));
   return sizes.length === 0 ? 0 : Math.min(...sizes);
 }
 

@@ -2,17 +2,17 @@
  * Empties a wanted place whose volume holds a former member, because nothing can join there until then. It is written
  * down as a replacement, which wipes the volume by the contract.
  */
-import { type ConfiguredView, holds, isoTime, type Place } from './cluster-view.ts';
+import { type ConfiguredView, holds, type Instance, isoTime } from './cluster-view.ts';
 import { firstOf, note, type Outcome, type Rule, record, skip } from './rule.ts';
 
 export const wipeStrangers: Rule<ConfiguredView> = (view) => {
   if (view.status.replacing !== undefined) return skip;
-  return firstOf(view.places.filter(({ isWanted }) => isWanted).map((place) => wipeOne(view, place)));
+  return firstOf(view.instances.filter(({ isWanted }) => isWanted).map((instance) => wipeOne(view, instance)));
 };
 
-function wipeOne(view: ConfiguredView, place: Place): Outcome {
+function wipeOne(view: ConfiguredView, instance: Instance): Outcome {
   const { configuration, spec, nowMs } = view;
-  const { volume, name, ordinal, set } = place;
+  const { volume, name, ordinal, set } = instance;
   if (volume === null || volume.isTerminating) return skip;
   const isInSet = ordinal < (view.sets[set]?.replicas ?? 0);
   if (volume.isReleased) {
@@ -22,7 +22,7 @@ function wipeOne(view: ConfiguredView, place: Place): Outcome {
     );
   }
   if (!isInSet || volume.incarnation === null || volume.clusterId === null) return skip;
-  if (holds(configuration, volume.incarnation) || place.incarnation !== volume.incarnation) return skip;
+  if (holds(configuration, volume.incarnation) || instance.incarnation !== volume.incarnation) return skip;
   if (spec.storage.scaleDownPolicy === 'Retain') {
     return note(`volume ${volume.name} holds a former member and is kept: delete it to let ${name} join`, null);
   }

@@ -1,14 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { backupPlace } from '../api/backup-destination.ts';
+import { backupLocation } from '../api/backup-destination.ts';
 import { destinationParts } from './backup-destination.ts';
 
 test('a bucket: the keys come from the Secret, and are in no argument', () => {
-  const place = backupPlace.parse({
+  const location = backupLocation.parse({
     destination: { s3: { bucket: 'mine', prefix: 'a/b', endpoint: 'http://minio:9000', credentialsSecretName: 'a' } },
     encryptionSecretName: 'keys',
   });
-  const parts = destinationParts(place);
+  const parts = destinationParts(location);
   assert.equal(parts.address, 's3://mine/a/b');
   assert.deepEqual(parts.storeArguments, ['--s3-endpoint=http://minio:9000']);
   assert.deepEqual(parts.keyArguments, ['--encryption-key-file=/etc/quorate/backup-keys/keys']);
@@ -37,13 +37,13 @@ test('a volume: its root, or a folder in it', () => {
 });
 
 test('without a Secret the store knows the pods by their account: no variable stands in the way of that', () => {
-  const { env } = destinationParts(backupPlace.parse({ destination: { s3: { bucket: 'mine' } } }));
+  const { env } = destinationParts(backupLocation.parse({ destination: { s3: { bucket: 'mine' } } }));
   assert.deepEqual(env, [{ name: 'AWS_REGION', value: 'us-east-1' }]);
 });
 
 test('a container of Azure: account and address, and whatever keys its Secret has', () => {
   const azure = { account: 'mine', container: 'backups', prefix: 'a/b', credentialsSecretName: 'key' };
-  const { address, env, envFrom } = destinationParts(backupPlace.parse({ destination: { azure } }));
+  const { address, env, envFrom } = destinationParts(backupLocation.parse({ destination: { azure } }));
   assert.equal(address, 'azure://backups/a/b');
   assert.deepEqual(env, [{ name: 'AZURE_STORAGE_ACCOUNT', value: 'mine' }]);
   assert.deepEqual(envFrom, [{ secretRef: { name: 'key' } }], 'a Secret that is missing is an error, a key is not');

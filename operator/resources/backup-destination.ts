@@ -1,5 +1,5 @@
 /** What a pod needs to reach the place where backups lie: volumes, variables, and arguments of `quorate backup`. */
-import { addressOf, type BackupPlace, namedPlace } from '../api/backup-destination.ts';
+import { addressOf, type BackupLocation, namedLocation } from '../api/backup-destination.ts';
 import type { Pod } from '../kube/kinds.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;
@@ -23,7 +23,7 @@ export type DestinationParts = {
 const backupsPath = '/data/backups';
 const keysPath = '/etc/quorate/backup-keys';
 
-export function destinationParts({ destination, encryptionSecretName }: BackupPlace): DestinationParts {
+export function destinationParts({ destination, encryptionSecretName }: BackupLocation): DestinationParts {
   const keys = keyParts(encryptionSecretName);
   const store = storeParts(destination);
   return {
@@ -36,18 +36,18 @@ export function destinationParts({ destination, encryptionSecretName }: BackupPl
 
 const nothing = { volumes: [], mounts: [], env: [], envFrom: [], storeArguments: [] };
 
-function storeParts(destination: BackupPlace['destination']): Omit<DestinationParts, 'keyArguments'> {
-  const { kind, place } = namedPlace(destination);
+function storeParts(destination: BackupLocation['destination']): Omit<DestinationParts, 'keyArguments'> {
+  const { kind, location } = namedLocation(destination);
   switch (kind) {
     case 'volume':
       return {
         ...nothing,
-        volumes: [{ name: 'quorate-backups', persistentVolumeClaim: { claimName: place.claimName } }],
+        volumes: [{ name: 'quorate-backups', persistentVolumeClaim: { claimName: location.claimName } }],
         mounts: [{ name: 'quorate-backups', mountPath: backupsPath }],
-        address: place.path === undefined ? backupsPath : `${backupsPath}/${place.path}`,
+        address: location.path === undefined ? backupsPath : `${backupsPath}/${location.path}`,
       };
     case 'azure': {
-      const { account, endpoint, credentialsSecretName: name } = place;
+      const { account, endpoint, credentialsSecretName: name } = location;
       return {
         ...nothing,
         env: [
@@ -59,7 +59,7 @@ function storeParts(destination: BackupPlace['destination']): Omit<DestinationPa
       };
     }
     case 's3': {
-      const { endpoint, region, credentialsSecretName: name } = place;
+      const { endpoint, region, credentialsSecretName: name } = location;
       return {
         ...nothing,
         env: [{ name: 'AWS_REGION', value: region }, ...(name === undefined ? [] : credentialsIn(name))],

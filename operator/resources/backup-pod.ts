@@ -34,14 +34,21 @@ export function backupPod(
   [command, ...args]: readonly string[],
   leader?: string,
 ): PodSpec {
-  const place = destinationParts(backup);
+  const location = destinationParts(backup);
   const members = memberParts(cluster, leader);
   const spec = commandPod(cluster, image, {
-    args: ['backup', command!, `--to=${place.address}`, ...place.storeArguments, ...place.keyArguments, ...args],
-    env: [{ name: 'TMPDIR', value: scratch.mountPath }, ...members.env, ...place.env],
-    envFrom: place.envFrom,
-    volumes: [scratchVolume(cluster), ...members.volumes, ...place.volumes],
-    mounts: [scratch, ...members.mounts, ...place.mounts],
+    args: [
+      'backup',
+      command!,
+      `--to=${location.address}`,
+      ...location.storeArguments,
+      ...location.keyArguments,
+      ...args,
+    ],
+    env: [{ name: 'TMPDIR', value: scratch.mountPath }, ...members.env, ...location.env],
+    envFrom: location.envFrom,
+    volumes: [scratchVolume(cluster), ...members.volumes, ...location.volumes],
+    mounts: [scratch, ...members.mounts, ...location.mounts],
   });
   return { ...spec, serviceAccountName: backupAccountOf(cluster, backup) };
 }

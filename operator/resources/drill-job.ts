@@ -70,16 +70,16 @@ function withRestore(cluster: RaftCluster, pod: PodSpec): PodSpec {
   const { spec, status } = cluster;
   const { backup } = spec;
   if (backup === undefined || status.backup?.lastProved === undefined || status.clusterID === undefined) return pod;
-  const place = destinationParts(backup);
+  const location = destinationParts(backup);
   const [command] = pod.containers;
   const file = `${scratch.mountPath}/newest.snapshot`;
   const container = (index: 0 | 1, args: readonly string[]): Container => ({
     ...command!,
     name: restoringContainers[index],
     args: [...args],
-    env: [...(command!.env ?? []), { name: 'TMPDIR', value: scratch.mountPath }, ...place.env],
-    ...(place.envFrom.length > 0 ? { envFrom: place.envFrom } : {}),
-    volumeMounts: [...(command!.volumeMounts ?? []), scratch, ...place.mounts],
+    env: [...(command!.env ?? []), { name: 'TMPDIR', value: scratch.mountPath }, ...location.env],
+    ...(location.envFrom.length > 0 ? { envFrom: location.envFrom } : {}),
+    volumeMounts: [...(command!.volumeMounts ?? []), scratch, ...location.mounts],
   });
   return {
     ...pod,
@@ -87,7 +87,7 @@ function withRestore(cluster: RaftCluster, pod: PodSpec): PodSpec {
     ...besideArchiver(cluster, backup),
     initContainers: [
       container(0, [
-        ...['backup', 'restore', `--from=${place.address}`, ...place.storeArguments, ...place.keyArguments],
+        ...['backup', 'restore', `--from=${location.address}`, ...location.storeArguments, ...location.keyArguments],
         ...[`--cluster-id=${status.clusterID}`, `--out=${file}`, '--json'],
       ]),
       container(1, [
@@ -95,7 +95,11 @@ function withRestore(cluster: RaftCluster, pod: PodSpec): PodSpec {
         '--initial-cluster=restored=127.0.0.1:2380',
       ]),
     ],
-    volumes: [...(pod.volumes ?? []), ...place.volumes, { name: scratch.name, emptyDir: { sizeLimit: room(cluster) } }],
+    volumes: [
+      ...(pod.volumes ?? []),
+      ...location.volumes,
+      { name: scratch.name, emptyDir: { sizeLimit: room(cluster) } },
+    ],
   };
 }
 

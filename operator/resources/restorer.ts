@@ -20,21 +20,21 @@ const volume = 'quorate-restore';
 export function restorer(cluster: RaftCluster, { image }: Pick<Shape, 'image'>): Deployment | null {
   const archive = archiveToRestore(cluster);
   if (archive === null) return null;
-  const place = destinationParts(archive);
+  const location = destinationParts(archive);
   const { serviceAccountName } = archive;
   const spec = commandPod(cluster, image, {
     args: [
-      ...['backup', 'restore', `--from=${place.address}`, ...place.storeArguments, ...place.keyArguments],
+      ...['backup', 'restore', `--from=${location.address}`, ...location.storeArguments, ...location.keyArguments],
       ...(archive.clusterId === undefined ? [] : [`--cluster-id=${archive.clusterId}`]),
       `--to=${targetOf(archive)}`,
       `--out=${restoreDirectory}/restored`,
       // The port that members have for each other: what lets these through lets founders fetch from here.
       ...[`--serve=${ports.peer}`, `--token-file=${adminTokenFile}`],
     ],
-    env: [...place.env, { name: 'TMPDIR', value: restoreDirectory }],
-    envFrom: place.envFrom,
-    volumes: [...place.volumes, adminTokenVolume(cluster), { name: volume, emptyDir: { sizeLimit: room(cluster) } }],
-    mounts: [...place.mounts, adminTokenMount, { name: volume, mountPath: restoreDirectory }],
+    env: [...location.env, { name: 'TMPDIR', value: restoreDirectory }],
+    envFrom: location.envFrom,
+    volumes: [...location.volumes, adminTokenVolume(cluster), { name: volume, emptyDir: { sizeLimit: room(cluster) } }],
+    mounts: [...location.mounts, adminTokenMount, { name: volume, mountPath: restoreDirectory }],
   });
   // Two pods can come to two states, and there are two while one of them ends: founders must all have fetched from the same one.
   return onePodDeployment(cluster, restorerName(cluster.metadata.name), {

@@ -75,11 +75,11 @@ function votersOf(
   };
 }
 
-function outdatedIn({ places, status }: ClusterView, { image }: RaftClusterStatus): readonly string[] {
+function outdatedIn({ instances, status }: ClusterView, { image }: RaftClusterStatus): readonly string[] {
   // When this pass has just recorded a new image, the template hashes are still those of the old one. Without this check, the
   // status would say for a moment that all pods are up to date, and the next cluster would begin its rollout.
   const isImageNew = status.image !== image;
-  return places
+  return instances
     .filter(({ pod, isOutdated }) => isOutdated || (isImageNew && pod !== null && pod.deletionDueMs === null))
     .map(({ name }) => name);
 }

@@ -5,36 +5,36 @@
  */
 import type { ApiMember } from '../../client/types.ts';
 import type { MemberStatus, RaftClusterStatus } from '../api/types.ts';
-import type { ClusterView, Place } from '../decide/cluster-view.ts';
+import type { ClusterView, Instance } from '../decide/cluster-view.ts';
 import { isLost } from '../decide/lost-members.ts';
 
 export function memberStatuses(view: ClusterView, previous: RaftClusterStatus): readonly MemberStatus[] {
-  return view.places
+  return view.instances
     .filter(
       ({ isWanted, pod, volume, member }) =>
         pod !== null || member !== null || (volume !== null && (isWanted || !volume.isTerminating)),
     )
-    .map((place) =>
-      statusOfPlace(
+    .map((instance) =>
+      statusOfInstance(
         view,
-        place,
-        previous.members?.find(({ name }) => name === place.name),
+        instance,
+        previous.members?.find(({ name }) => name === instance.name),
       ),
     );
 }
 
-function statusOfPlace(view: ClusterView, place: Place, before: MemberStatus | undefined): MemberStatus {
-  const { name, pod, volume, answer } = place;
+function statusOfInstance(view: ClusterView, instance: Instance, before: MemberStatus | undefined): MemberStatus {
+  const { name, pod, volume, answer } = instance;
   // Without a configuration, the member itself may still know who it is.
-  const member = place.member ?? (view.configuration === null ? memberIn(answer?.members, name) : null);
-  const incarnation = place.incarnation ?? member?.incarnation;
+  const member = instance.member ?? (view.configuration === null ? memberIn(answer?.members, name) : null);
+  const incarnation = instance.incarnation ?? member?.incarnation;
   const memberId = member?.id ?? answer?.member_id ?? volume?.memberId ?? undefined;
   const version = answer?.version ?? (pod === null ? undefined : before?.version);
   const ready = pod?.isReady === true && pod.deletionDueMs === null;
-  const reason = ready ? undefined : notReadyReason(place);
+  const reason = ready ? undefined : notReadyReason(instance);
   return {
     name,
-    role: roleOf(view, place, member, before),
+    role: roleOf(view, instance, member, before),
     ready,
     ...(memberId === undefined ? {} : { memberID: String(memberId) }),
     ...(incarnation === undefined ? {} : { incarnation }),
@@ -42,7 +42,7 @@ function statusOfPlace(view: ClusterView, place: Place, before: MemberStatus | u
     ...(pod?.node == null ? {} : { node: pod.node.name }),
     ...(pod?.node?.zone == null ? {} : { zone: pod.node.zone }),
     ...(reason === undefined ? {} : { reason }),
-    ...since('lostSince', isLost(view, place), view, before),
+    ...since('lostSince', isLost(view, instance), view, before),
     ...since('diskLostSince', volume?.disk.kind === 'InNode' && volume.disk.isNodeGone, view, before),
   };
 }
@@ -53,7 +53,7 @@ function memberIn(members: readonly ApiMember[] | undefined, name: string): ApiM
 
 function roleOf(
   { leader, configuration }: ClusterView,
-  { name, answer }: Place,
+  { name, answer }: Instance,
   member: ApiMember | null,
   before: MemberStatus | undefined,
 ): MemberStatus['role'] {
@@ -66,7 +66,7 @@ function roleOf(
 }
 
 /** Checks the likeliest root cause first: a node that is gone, for example, also makes the member unreachable. */
-function notReadyReason({ pod, answer, differs }: Place): string {
+function notReadyReason({ pod, answer, differs }: Instance): string {
   if (pod === null) return 'PodMissing';
   if (pod.deletionDueMs !== null) return 'Terminating';
   if (pod.node !== null && !pod.node.exists) return 'NodeGone';

@@ -89,7 +89,7 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
 
 /** The image with which all members are ready now, or else were so last. One that this pass has written down is nobody's yet. */
 function lastGoodImage({ view, members, previous }: Facts): string | undefined {
-  const wanted = view.places.filter(({ isWanted }) => isWanted);
+  const wanted = view.instances.filter(({ isWanted }) => isWanted);
   const isReady = (name: string): boolean => members.some((member) => member.name === name && member.ready);
   const isGood = wanted.length > 0 && wanted.every(({ name, isOutdated }) => isReady(name) && !isOutdated);
   return isGood ? view.status.image : previous.lastGoodImage;

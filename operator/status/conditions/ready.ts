@@ -2,7 +2,7 @@
 import type { ApiMember } from '../../../client/types.ts';
 import { isHeldBack, isLeaving } from '../../api/deletion.ts';
 import { listed } from '../../api/listed.ts';
-import { placeByName } from '../../api/names.ts';
+import { parsePodName } from '../../api/names.ts';
 import { wholeSentence } from '../../api/sentence.ts';
 import { verb } from '../../api/verb.ts';
 import { type Facts, reasonOf } from '../facts.ts';
@@ -79,7 +79,7 @@ function scaling({ observed, cluster, voters }: Facts): Finding | null {
   if (voters.names.length > replicas) {
     return no('ScalingIn', `There are ${voters.names.length} voters, and ${replicas} shall stay.`);
   }
-  const ofCluster = ({ name }: ApiMember): boolean => placeByName(cluster.metadata.name, name) !== null;
+  const ofCluster = ({ name }: ApiMember): boolean => parsePodName(cluster.metadata.name, name) !== null;
   const learners =
     observed.configuration?.members.filter((member) => member.role === 'Learner' && ofCluster(member)).length ??
     readReplicas;

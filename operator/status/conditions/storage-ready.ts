@@ -45,9 +45,12 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
       `The storage class of ${listed(stuck)} does not let volumes grow to ${size}: set allowVolumeExpansion there, or ${field} back to what it was.`,
     );
   }
-  const newcomer = view.places.find(
-    (place) =>
-      place.isWanted && !place.isMember && place.volume?.hasGrowthFailed === true && isTooSmallToJoin(view, place),
+  const newcomer = view.instances.find(
+    (instance) =>
+      instance.isWanted &&
+      !instance.isMember &&
+      instance.volume?.hasGrowthFailed === true &&
+      isTooSmallToJoin(view, instance),
   );
   // A smaller size in the spec does not help where it is the members' volumes that a newcomer has to match.
   if (newcomer !== undefined && wantedSizeIn(view, newcomer) !== size) {

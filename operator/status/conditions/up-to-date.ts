@@ -15,7 +15,7 @@ export const membersUpToDate: Finder = ({ view, observed, cluster, outdated, pre
   if (refusal !== null) {
     return no('VersionRefused', `${capitalized(refusal)}. The members stay with ${previous.image}.`);
   }
-  const mismatch = view.places.map((place) => otherVersion(view, place)).find((found) => found !== null);
+  const mismatch = view.instances.map((instance) => otherVersion(view, instance)).find((found) => found !== null);
   // An image that this pass has written down is not that of any member yet.
   if (mismatch !== undefined && previous.image === view.status.image) {
     return no('OtherVersion', `${capitalized(mismatch)}: name an image of that version in spec.image.`);
