@@ -4,7 +4,7 @@ import { labels, logArchiver } from './api/names.ts';
 import type { BackupStatus, RaftCluster } from './api/types.ts';
 import { type Deployment, type Pod, podKind } from './kube/kinds.ts';
 import type { Cache, KubeApi } from './kube/types.ts';
-import { archiverTrouble } from './observe/archiver-health.ts';
+import { archiverProblem } from './observe/archiver-health.ts';
 import { whyNotReady } from './observe/backup-runs.ts';
 import type { WarningsOf } from './observe/warning-events.ts';
 import { archiverPort } from './resources/log-archiver.ts';
@@ -46,5 +46,5 @@ export async function logArchiveStatus(
 
 async function saidBy({ status }: Pod, fetch: LogArchiveStatusParts['fetch']): Promise<string | null> {
   const ip = status?.podIP;
-  return ip === undefined ? null : archiverTrouble(ip, archiverPort, fetch);
+  return ip === undefined ? null : archiverProblem(ip, archiverPort, fetch);
 }

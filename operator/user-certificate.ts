@@ -35,7 +35,7 @@ export async function userCertificate(
  * A member that may take every certificate for an administrator's, as older versions do; null when there is none. Those that know
  * better also tell whether users are needed.
  */
-export async function credulousMember({ status }: RaftCluster, members: Members): Promise<string | null> {
+export async function memberWithoutUserAuth({ status }: RaftCluster, members: Members): Promise<string | null> {
   for (const { name } of status.members ?? []) {
     const said = await members.status(name).catch(() => null);
     if (said?.auth_enabled === undefined) return name;

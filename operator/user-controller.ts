@@ -24,8 +24,8 @@ import { isOfAnother, type RaftClusterObject, readCluster, SpecNotUnderstood } f
 import { type RaftUserObject, raftUserKind } from './observe/user-kind.ts';
 import { clientUrl } from './resources/services.ts';
 import { secretData, userSecretOf } from './resources/user-secret.ts';
-import { certifiedUser, credulousMember, userCertificate } from './user-certificate.ts';
-import { type Finding, hindranceOf, hindranceOfAll, readyFinding, statusWith } from './users/finding.ts';
+import { certifiedUser, memberWithoutUserAuth, userCertificate } from './user-certificate.ts';
+import { blockerOf, type Finding, hindranceOfAll, readyFinding, statusWith } from './users/finding.ts';
 import { changesOfLimits, hindranceOfLimits, limitsOf } from './users/limits.ts';
 import { roleOf, userPrefix } from './users/names.ts';
 import { type Access, namesLeft, nextSteps, removalOf, type UserStep } from './users/next-steps.ts';
@@ -125,7 +125,7 @@ export class UserController {
     }
     const findings: Finding[] = [];
     for (const user of users) {
-      const finding = hindranceOf(user.spec.authentication, cluster) ?? (await this.#keep(user, pass));
+      const finding = blockerOf(user.spec.authentication, cluster) ?? (await this.#keep(user, pass));
       findings.push(finding);
       await this.#tell(namespace, user, finding, fence);
     }
@@ -162,7 +162,7 @@ export class UserController {
     try {
       // Whoever has a certificate keeps it while a member is away.
       if (user.spec.authentication === 'Certificate' && !stored.users.has(certifiedUser(roleOf(user.name), user.uid))) {
-        const member = await credulousMember(cluster, pass.members);
+        const member = await memberWithoutUserAuth(cluster, pass.members);
         if (member !== null) {
           const message = `${member} does not answer, or runs an older version, for which each certificate is an administrator's: this one is made when all members know better.`;
           return { reason: 'CertificateNotTaken', message };

@@ -3,7 +3,7 @@ import { existsSync, globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { test } from 'node:test';
 import { parse } from 'yaml';
-import { annotations, argoCdLeaves, labels } from '../operator/api/names.ts';
+import { annotations, argoCdProtection, labels } from '../operator/api/names.ts';
 
 const root = path.join(import.meta.dirname, '..');
 const pages = [...globSync('docs/**/*.md', { cwd: root }), 'README.md', 'CONTRIBUTING.md'].map((file) => ({
@@ -89,7 +89,7 @@ test('the manual leads to every page of docs/', () => {
 
 test('every label and annotation of the operator is explained', () => {
   const page = readFileSync(path.join(root, 'docs/reference/labels.md'), 'utf8');
-  for (const name of [...Object.values(labels), ...Object.values(annotations), ...Object.keys(argoCdLeaves)]) {
+  for (const name of [...Object.values(labels), ...Object.values(annotations), ...Object.keys(argoCdProtection)]) {
     assert.ok(page.includes(`\`${name}\``), `docs/reference/labels.md does not explain ${name}`);
   }
 });

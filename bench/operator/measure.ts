@@ -28,7 +28,7 @@ const NAMESPACE = 'bench';
 const IMAGE = 'quorate:bench';
 const MIB = 2 ** 20;
 /** How long it may take on a machine that it shares with a control plane. */
-const PATIENCE_MS = 1_800_000;
+const TIMEOUT_MS = 1_800_000;
 
 /** @param restMs how long the operator is watched once there is nothing to do */
 export async function measureOperator(clusters: number, restMs: number): Promise<void> {
@@ -64,7 +64,7 @@ async function measure(api: KubeApi, operator: OperatorProcess, clusters: number
       const { items } = await api.list(raftClusterKind, { namespace: NAMESPACE }, { resourceVersion: '0' });
       return items.every(({ status }) => status?.voters === '3/3' && status.plan?.action === 'Steady') ? true : null;
     },
-    { timeoutMs: PATIENCE_MS },
+    { timeoutMs: TIMEOUT_MS },
   );
   const seconds = (performance.now() - applied) / 1000;
   const busy = { usage: operator.usage(), passes: await operator.passes() };

@@ -14,7 +14,7 @@ import { operatorPresence } from '../access/operator-presence.ts';
 import { chooseCluster } from '../clusters.ts';
 import type { CommonOptions } from '../common-options.ts';
 import { type ClusterReport, drillCluster } from '../drill/cluster-report.ts';
-import { lastingObstacles, unrest } from '../drill/preconditions.ts';
+import { permanentBlockers, whyNotSteady } from '../drill/preconditions.ts';
 import { parseDurationMs } from '../duration.ts';
 import { untilInterrupted } from '../interrupt.ts';
 
@@ -60,8 +60,8 @@ async function drill(name: string, options: Options): Promise<void> {
 async function refuseUnlessWell({ api }: Kubernetes, cluster: RaftCluster): Promise<void> {
   const { namespace, name } = cluster.metadata;
   const operator = await operatorPresence(api, namespace);
-  const trouble = operator.kind === 'Absent' ? `no operator runs: ${operator.why}` : unrest(cluster);
-  const obstacles = [...lastingObstacles(cluster), ...(trouble === null ? [] : [trouble])];
+  const trouble = operator.kind === 'Absent' ? `no operator runs: ${operator.why}` : whyNotSteady(cluster);
+  const obstacles = [...permanentBlockers(cluster), ...(trouble === null ? [] : [trouble])];
   if (obstacles.length > 0) throw new UserError(`no drill on ${name} now: ${obstacles.join('; ')}`);
 }
 
@@ -80,7 +80,8 @@ function carryOut(
     transferLeader: () => transferLeader(kubernetes, cluster),
     signal,
     onRestored: (revision) => say(row('restore the newest backup', `revision ${revision}`)),
-    onEndured: ({ fault, longest_gap }) => say(row(fault, `longest time without a write ${gapLength(longest_gap)}`)),
+    onFaultResult: ({ fault, longest_gap }) =>
+      say(row(fault, `longest time without a write ${gapLength(longest_gap)}`)),
   });
 }
 

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { drillCluster } from './cluster-report.ts';
-import { ModelledKubernetes } from './testing/fake-kubernetes.ts';
+import { FakeKubernetes } from './testing/fake-kubernetes.ts';
 
 test('a fault that the API server refuses ends the drill with a report', async () => {
-  const model = new ModelledKubernetes({ endAt: 9, evictionFailures: ['Forbidden'] });
+  const model = new FakeKubernetes({ endAt: 9, evictionFailures: ['Forbidden'] });
   const report = await drillCluster({
     kubernetes: model.access,
     cluster: model.cluster,
@@ -12,7 +12,7 @@ test('a fault that the API server refuses ends the drill with a report', async (
     transferLeader: () => model.transferLeader(),
     signal: new AbortController().signal,
     onRestored: () => {},
-    onEndured: () => {},
+    onFaultResult: () => {},
     lookEveryMs: 1,
   });
   assert.deepEqual([report.verdict, report.why], ['FAILED', 'evict Pod apps/db-2: it failed']);

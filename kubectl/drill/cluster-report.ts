@@ -4,7 +4,7 @@ import { UserError } from '../../cli/user-error.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
 import { type DrillInJob, drillInJob } from './drill-in-job.ts';
-import type { Endured } from './inject-faults.ts';
+import type { FaultResult } from './inject-faults.ts';
 
 export type ClusterReport = {
   readonly verdict: Report['verdict'];
@@ -15,7 +15,7 @@ export type ClusterReport = {
   readonly image: string | undefined;
   /** The revision that the newest backup was restored to; absent for a cluster without backups. */
   readonly restored_revision?: number;
-  readonly faults: readonly Endured[];
+  readonly faults: readonly FaultResult[];
   /** Absent where the writers have not come to their end. */
   readonly writers?: Report;
 };
@@ -24,7 +24,7 @@ export type ClusterReport = {
 export async function drillCluster(options: DrillInJob): Promise<ClusterReport> {
   const { metadata, status } = options.cluster;
   const { namespace, name } = metadata;
-  const faults: Endured[] = [];
+  const faults: FaultResult[] = [];
   let restored: Pick<ClusterReport, 'restored_revision'> = {};
   const outcome = await outcomeOf({
     ...options,
@@ -32,9 +32,9 @@ export async function drillCluster(options: DrillInJob): Promise<ClusterReport> 
       restored = { restored_revision: revision };
       options.onRestored(revision);
     },
-    onEndured: (endured) => {
-      faults.push(endured);
-      options.onEndured(endured);
+    onFaultResult: (results) => {
+      faults.push(results);
+      options.onFaultResult(results);
     },
   });
   return { ...outcome, namespace, name, image: status.image, ...restored, faults };

@@ -1,14 +1,18 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { drillInJob } from './drill-in-job.ts';
-import { breakInTurn, type Endured } from './inject-faults.ts';
-import { ModelledKubernetes, type Script } from './testing/fake-kubernetes.ts';
-import { Witness } from './workload-progress.ts';
+import { type FaultResult, injectFaults } from './inject-faults.ts';
+import { FakeKubernetes, type Script } from './testing/fake-kubernetes.ts';
+import { WorkloadProgress } from './workload-progress.ts';
 
 const HOUR_MS = 3_600_000;
 
-function begin(script: Script, signal = new AbortController().signal, onEndured: (one: Endured) => void = () => {}) {
-  const model = new ModelledKubernetes(script);
+function begin(
+  script: Script,
+  signal = new AbortController().signal,
+  onFaultResult: (one: FaultResult) => void = () => {},
+) {
+  const model = new FakeKubernetes(script);
   const drilling = drillInJob({
     kubernetes: model.access,
     cluster: model.cluster,
@@ -16,19 +20,19 @@ function begin(script: Script, signal = new AbortController().signal, onEndured:
     transferLeader: () => model.transferLeader(),
     signal,
     onRestored: () => {},
-    onEndured,
+    onFaultResult,
     lookEveryMs: 1,
   });
   return { model, drilling };
 }
 
 test('one fault after the other, each with its own gap, and the Job is deleted', async () => {
-  const endured: Endured[] = [];
-  const { model, drilling } = begin({ endAt: 5 }, undefined, (one) => endured.push(one));
+  const results: FaultResult[] = [];
+  const { model, drilling } = begin({ endAt: 5 }, undefined, (one) => results.push(one));
   assert.equal((await drilling).verdict, 'PASSED');
   assert.deepEqual(model.actions, ['transfer', 'evict db-2', 'delete db-0', 'patch restartedAt', 'transfer']);
   assert.deepEqual(
-    endured.map(({ longest_gap }) => longest_gap?.gap_ms),
+    results.map(({ longest_gap }) => longest_gap?.gap_ms),
     [100, 200, 300, 400],
   );
   assert.equal(model.jobs, 0);
@@ -77,10 +81,10 @@ test('nothing is broken where the newest backup cannot be restored', async () =>
 });
 
 test('a fault that does not heal ends it, and the pod is named', async () => {
-  const model = new ModelledKubernetes({ endAt: 9, heals: false });
-  const witness = new Witness();
-  const writing = setInterval(() => witness.writes++, 1);
-  const breaking = breakInTurn({
+  const model = new FakeKubernetes({ endAt: 9, heals: false });
+  const workload = new WorkloadProgress();
+  const writing = setInterval(() => workload.writes++, 1);
+  const breaking = injectFaults({
     target: {
       api: model.access.api,
       namespace: 'apps',
@@ -90,10 +94,10 @@ test('a fault that does not heal ends it, and the pod is named', async () => {
       lookEveryMs: 1,
     },
     voters: 3,
-    witness,
+    workload,
     forMs: HOUR_MS,
-    onEndured: () => {},
-    patienceMs: 50,
+    onFaultResult: () => {},
+    lostTimeoutMs: 50,
   });
   await assert.rejects(breaking, /evict a follower: given up after .* since db-2 is not back/);
   clearInterval(writing);

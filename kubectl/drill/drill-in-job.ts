@@ -10,8 +10,8 @@ import type { Kubernetes } from '../access/kubernetes.ts';
 import { warn } from '../common-options.ts';
 import type { Target } from './faults.ts';
 import { lastLineOf, linesOf, startedPod } from './follow-job.ts';
-import { breakInTurn, type Endured } from './inject-faults.ts';
-import { Witness } from './workload-progress.ts';
+import { type FaultResult, injectFaults } from './inject-faults.ts';
+import { WorkloadProgress } from './workload-progress.ts';
 
 export type DrillInJob = {
   readonly kubernetes: Kubernetes;
@@ -21,7 +21,7 @@ export type DrillInJob = {
   readonly signal: AbortSignal;
   /** Told which revision the newest backup had, once it was restored. */
   readonly onRestored: (revision: number) => void;
-  readonly onEndured: (endured: Endured) => void;
+  readonly onFaultResult: (results: FaultResult) => void;
   /** How often it looks for what it waits for. */
   readonly lookEveryMs?: number;
 };
@@ -49,33 +49,33 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
   try {
     const pod = await startedPod(api, { namespace, name: job.name }, lookEveryMs, signal);
     await tellRestored(options, pod);
-    const witness = new Witness();
+    const workload = new WorkloadProgress();
     const listening = async (): Promise<void> => {
       try {
-        for await (const line of linesOf(kubernetes, pod, lookEveryMs, end.signal)) witness.hear(line);
+        for await (const line of linesOf(kubernetes, pod, lookEveryMs, end.signal)) workload.hear(line);
       } catch (error) {
         // A pod that is deleted may take its log with it, once that has told all.
-        if (witness.report === null) throw error;
+        if (workload.report === null) throw error;
       }
-      witness.isOver = true;
+      workload.isOver = true;
     };
     const breaking = async (): Promise<void> => {
       try {
-        await breakOnceBegun({ ...options, lookEveryMs, signal }, witness);
+        await breakOnceBegun({ ...options, lookEveryMs, signal }, workload);
       } catch (error) {
-        if (!options.signal.aborted || !witness.hasBegun) throw error;
+        if (!options.signal.aborted || !workload.hasBegun) throw error;
         // Their pod goes with the Job. It is told to end first, as by Ctrl-C.
         await removeJob();
         const patience = AbortSignal.any([end.signal, AbortSignal.timeout(LAST_WORDS_MS)]);
-        await untilOver(witness, lookEveryMs, patience).catch(() => {
+        await untilOver(workload, lookEveryMs, patience).catch(() => {
           throw new UserError('the writers have no report: they were interrupted, and have not ended within a minute');
         });
       }
     };
     await Promise.all([listening(), breaking()]);
-    if (witness.report === null)
-      throw new UserError(`the writers have no report: ${witness.lastWords.replace(/^quorate: /, '')}`);
-    return witness.report;
+    if (workload.report === null)
+      throw new UserError(`the writers have no report: ${workload.lastMessage.replace(/^quorate: /, '')}`);
+    return workload.report;
   } finally {
     end.abort();
     // What the drill has shown counts more than a Job that ends by itself.
@@ -83,8 +83,8 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
   }
 }
 
-async function untilOver(witness: Witness, lookEveryMs: number, signal: AbortSignal): Promise<void> {
-  while (!witness.isOver) await sleep(lookEveryMs, undefined, { signal });
+async function untilOver(workload: WorkloadProgress, lookEveryMs: number, signal: AbortSignal): Promise<void> {
+  while (!workload.isOver) await sleep(lookEveryMs, undefined, { signal });
 }
 
 async function tellRestored({ kubernetes, onRestored, signal }: DrillInJob, pod: Stored<Pod>): Promise<void> {
@@ -99,17 +99,20 @@ async function tellRestored({ kubernetes, onRestored, signal }: DrillInJob, pod:
   onRestored((JSON.parse(await lastLineOf(kubernetes, pod, fetching, signal)) as { revision: number }).revision);
 }
 
-async function breakOnceBegun(options: DrillInJob & { readonly lookEveryMs: number }, witness: Witness): Promise<void> {
-  const { kubernetes, cluster, request, transferLeader, signal, onEndured, lookEveryMs } = options;
+async function breakOnceBegun(
+  options: DrillInJob & { readonly lookEveryMs: number },
+  workload: WorkloadProgress,
+): Promise<void> {
+  const { kubernetes, cluster, request, transferLeader, signal, onFaultResult, lookEveryMs } = options;
   const { namespace, name } = cluster.metadata;
-  while (!witness.hasBegun && !witness.isOver) await sleep(lookEveryMs, undefined, { signal });
-  await breakInTurn({
+  while (!workload.hasBegun && !workload.isOver) await sleep(lookEveryMs, undefined, { signal });
+  await injectFaults({
     target: { api: kubernetes.api, namespace, name, transferLeader, signal, lookEveryMs },
     voters: cluster.spec.replicas,
-    witness,
+    workload,
     forMs: request.forMs,
-    onEndured,
+    onFaultResult,
   });
   // The signal counts until the writers are done, though no fault may come any more.
-  await untilOver(witness, lookEveryMs, signal);
+  await untilOver(workload, lookEveryMs, signal);
 }

@@ -8,8 +8,8 @@ import { type Pod, podKind } from '../../operator/kube/kinds.ts';
 import type { KubeApi, Stored } from '../../operator/kube/types.ts';
 import { raftClusterKind, readCluster } from '../../operator/observe/cluster-kind.ts';
 import { podView } from '../../operator/observe/pod-view.ts';
-import { unrest } from './preconditions.ts';
-import { ifPassing } from './transient-errors.ts';
+import { whyNotSteady } from './preconditions.ts';
+import { ignoreTransient } from './transient-errors.ts';
 
 export type Target = {
   readonly api: KubeApi;
@@ -82,7 +82,7 @@ export const faults: readonly Fault[] = [
  */
 async function insist<T>({ signal, lookEveryMs }: Target, action: () => Promise<T | false>): Promise<T> {
   for (;;) {
-    const outcome = await action().catch(ifPassing);
+    const outcome = await action().catch(ignoreTransient);
     if (outcome !== undefined && outcome !== false) return outcome;
     await sleep(lookEveryMs, undefined, { signal });
   }
@@ -100,7 +100,7 @@ export async function unhealed(target: Target, replaced: readonly Stored<Pod>[])
     const pod = present.get(metadata.name);
     if (pod === undefined || pod.uid === metadata.uid || !pod.isReady) return `${metadata.name} is not back`;
   }
-  return unrest(await readTarget(target));
+  return whyNotSteady(await readTarget(target));
 }
 
 /** The pods of the voters, of which there are three at least. */

@@ -7,10 +7,10 @@ import type { KubeApi, ObjectName, Stored } from '../../operator/kube/types.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import { podLog } from '../access/pod-logs.ts';
 import { parseLogLine } from '../logs/log-line.ts';
-import { ifPassing } from './transient-errors.ts';
+import { ignoreTransient } from './transient-errors.ts';
 
 /** An image may have to be pulled, and a node to be found. */
-const PATIENCE_MS = 120_000;
+const TIMEOUT_MS = 120_000;
 const ON_ITS_WAY: ReadonlySet<string> = new Set(['PodInitializing', 'ContainerCreating']);
 
 /** Resolves once the command of the pod has begun, or never will. @throws UserError when its pod does not start */
@@ -23,10 +23,10 @@ export async function startedPod(
   const beganMs = performance.now();
   for (;;) {
     const scope = { namespace: job.namespace, labelSelector: `job-name=${job.name}` };
-    const pod = (await api.list(podKind, scope).catch(ifPassing))?.items[0];
+    const pod = (await api.list(podKind, scope).catch(ignoreTransient))?.items[0];
     if (pod !== undefined && (commandState(pod)?.running !== undefined || hasEnded(pod))) return pod;
-    const trouble = pod === undefined ? `Kubernetes makes no pod for Job ${job.name}` : troubleOf(pod);
-    if (trouble !== null && performance.now() - beganMs > PATIENCE_MS)
+    const trouble = pod === undefined ? `Kubernetes makes no pod for Job ${job.name}` : problemOf(pod);
+    if (trouble !== null && performance.now() - beganMs > TIMEOUT_MS)
       throw new UserError(`the writers do not start: ${trouble}`);
     await sleep(lookEveryMs, undefined, { signal });
   }
@@ -44,7 +44,7 @@ export async function* linesOf(
 ): AsyncGenerator<string, void, undefined> {
   const { namespace = '', name } = metadata;
   for (let read = 0; ; ) {
-    const pod = await kubernetes.api.get(podKind, { namespace, name }).catch(ifPassing);
+    const pod = await kubernetes.api.get(podKind, { namespace, name }).catch(ignoreTransient);
     if (pod === null) return;
     const isWhole = pod !== undefined && hasEnded(pod);
     const options = { container: commandContainer, follow: !isWhole };
@@ -57,7 +57,7 @@ export async function* linesOf(
       }
       if (isWhole) return;
     } catch (error) {
-      ifPassing(error);
+      ignoreTransient(error);
     }
     await sleep(lookEveryMs, undefined, { signal });
   }
@@ -87,7 +87,7 @@ function commandState({ status }: Stored<Pod>) {
   return status?.containerStatuses?.find(({ name }) => name === commandContainer)?.state;
 }
 
-function troubleOf({ status }: Stored<Pod>): string | null {
+function problemOf({ status }: Stored<Pod>): string | null {
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   if (scheduled?.status === 'False') return scheduled.message ?? 'no node takes the pod';
   const waiting = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]

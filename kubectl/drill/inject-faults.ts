@@ -8,10 +8,10 @@ import { UserError } from '../../cli/user-error.ts';
 import type { Pod } from '../../operator/kube/kinds.ts';
 import type { Stored } from '../../operator/kube/types.ts';
 import { type Fault, faults, type Target, unhealed } from './faults.ts';
-import { isPassing } from './transient-errors.ts';
-import type { Witness } from './workload-progress.ts';
+import { isTransient } from './transient-errors.ts';
+import type { WorkloadProgress } from './workload-progress.ts';
 
-export type Endured = {
+export type FaultResult = {
   readonly fault: string;
   /** Until all was well again. */
   readonly took_ms: number;
@@ -19,56 +19,56 @@ export type Endured = {
   readonly longest_gap: Gap | null;
 };
 
-export type Course = {
+export type FaultRun = {
   readonly target: Target;
   readonly voters: number;
-  readonly witness: Witness;
+  readonly workload: WorkloadProgress;
   /** How long the writers go on. */
   readonly forMs: number;
-  readonly onEndured: (endured: Endured) => void;
+  readonly onFaultResult: (results: FaultResult) => void;
   /** How long a fault may take for each pod. */
-  readonly patienceMs?: number;
+  readonly lostTimeoutMs?: number;
 };
 
 /** @throws UserError when a fault does not heal */
-export async function breakInTurn(course: Course): Promise<void> {
-  const { target, voters, witness, forMs, onEndured } = course;
+export async function injectFaults(run: FaultRun): Promise<void> {
+  const { target, voters, workload, forMs, onFaultResult } = run;
   const endMs = performance.now() + forMs;
   const tookMs = new Map<Fault, number>();
   for (let turn = 0; ; turn++) {
     target.signal.throwIfAborted();
     const fault = faults[turn % faults.length]!;
     const beganMs = performance.now();
-    if (witness.isOver || beganMs + (tookMs.get(fault) ?? fault.usuallyMs(voters)) > endMs) return;
-    witness.takeLongestGap();
-    await endure(fault, course);
+    if (workload.isOver || beganMs + (tookMs.get(fault) ?? fault.usuallyMs(voters)) > endMs) return;
+    workload.takeLongestGap();
+    await endure(fault, run);
     // What the writers have found is told by their report; what came of this fault is not known.
-    if (witness.isOver) return;
+    if (workload.isOver) return;
     const took_ms = Math.round(performance.now() - beganMs);
     tookMs.set(fault, took_ms);
-    onEndured({ fault: fault.name, took_ms, longest_gap: witness.takeLongestGap() });
+    onFaultResult({ fault: fault.name, took_ms, longest_gap: workload.takeLongestGap() });
   }
 }
 
-async function endure(fault: Fault, course: Course): Promise<void> {
-  const { target, voters, witness, patienceMs = 300_000 } = course;
+async function endure(fault: Fault, run: FaultRun): Promise<void> {
+  const { target, voters, workload, lostTimeoutMs = 300_000 } = run;
   const { lookEveryMs } = target;
-  const patience = AbortSignal.timeout(patienceMs * voters);
+  const patience = AbortSignal.timeout(lostTimeoutMs * voters);
   const signal = AbortSignal.any([target.signal, patience]);
   let trouble: string | null = 'it is refused or not answered again and again';
   try {
     const replaced = await fault.inflict({ ...target, signal });
-    while (trouble !== null && !witness.isOver) {
+    while (trouble !== null && !workload.isOver) {
       await sleep(lookEveryMs, undefined, { signal });
       trouble = await troubleNow(target, replaced);
     }
     trouble = 'nothing is written';
     // What is told after this belongs to the next fault.
-    for (const { writes } = witness; !witness.isOver && witness.writes === writes; )
+    for (const { writes } = workload; !workload.isOver && workload.writes === writes; )
       await sleep(lookEveryMs, undefined, { signal });
   } catch (error) {
     if (!patience.aborted || target.signal.aborted) throw error;
-    throw new UserError(`${fault.name}: given up after ${(patienceMs * voters) / 60_000} minutes, since ${trouble}`);
+    throw new UserError(`${fault.name}: given up after ${(lostTimeoutMs * voters) / 60_000} minutes, since ${trouble}`);
   }
 }
 
@@ -77,7 +77,7 @@ async function troubleNow(target: Target, replaced: readonly Stored<Pod>[]): Pro
   try {
     return await unhealed(target, replaced);
   } catch (error) {
-    if (!isPassing(error)) throw error;
+    if (!isTransient(error)) throw error;
     return error.message;
   }
 }

@@ -5,12 +5,12 @@ import { decide } from '../../operator/decide/decide.ts';
 import type { Observed } from '../../operator/observe/types.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import { settledOf } from '../../operator/status/testing/healthy.ts';
-import { unrest } from './preconditions.ts';
+import { whyNotSteady } from './preconditions.ts';
 
 function unrestIn(change: Partial<Observed>): string | null {
   const maintenance = { windows: [{ start: '0 2 * * 6', durationMinutes: 60 }] };
   const view = viewOf(settledOf({ maintenance }, {}, change));
-  return unrest({ ...view.cluster, status: statusOf(view, decide(view), view.status) });
+  return whyNotSteady({ ...view.cluster, status: statusOf(view, decide(view), view.status) });
 }
 
 test('a drill may begin while an upgrade waits for its maintenance window, and not while more is to be done', () => {

@@ -5,7 +5,7 @@ import { conditionOf } from '../status/cluster-lines.ts';
 const FEWEST_VOTERS = 3;
 
 /** What no wait mends: sentences, none where nothing is in the way. */
-export function lastingObstacles({ spec }: RaftCluster): readonly string[] {
+export function permanentBlockers({ spec }: RaftCluster): readonly string[] {
   const { replicas, paused } = spec;
   return [
     ...(replicas < FEWEST_VOTERS
@@ -16,7 +16,7 @@ export function lastingObstacles({ spec }: RaftCluster): readonly string[] {
 }
 
 /** What keeps it from being whole and at rest; null when it is. */
-export function unrest(cluster: RaftCluster): string | null {
+export function whyNotSteady(cluster: RaftCluster): string | null {
   const { status, metadata } = cluster;
   if ((status.observedGeneration ?? 0) < metadata.generation)
     return 'the operator has yet to see the last change of the spec';

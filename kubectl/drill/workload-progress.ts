@@ -2,7 +2,7 @@
 import type { Gap } from '../../cli/drill/gaps.ts';
 import type { News, Report } from '../../cli/drill/news.ts';
 
-export class Witness {
+export class WorkloadProgress {
   hasBegun = false;
   /** Whether nothing more will be told. */
   isOver = false;
@@ -11,12 +11,12 @@ export class Witness {
   /** Null until the writers have come to their end. */
   report: Report | null = null;
   /** The last line that was no news: why the program has ended, where it has not come to a report. */
-  lastWords = 'their pod was ended from outside, or is gone';
+  lastMessage = 'their pod was ended from outside, or is gone';
   #longestGap: Gap | null = null;
 
   hear(line: string): void {
     if (!line.startsWith('{')) {
-      this.lastWords = line;
+      this.lastMessage = line;
       return;
     }
     const news = JSON.parse(line) as News;

@@ -19,7 +19,7 @@ const RESTORED = 'restored';
 
 /** The observation after all that; the same object when nothing changes by itself. */
 export function settle(before: Observed, decision: Decision): Observed {
-  const applied = decision.shape.mayApply && decision.action?.kind !== 'Record' ? apply(before, decision) : before;
+  const applied = decision.desired.mayApply && decision.action?.kind !== 'Record' ? apply(before, decision) : before;
   const slots = setNames.flatMap((set) => slotsOf(applied, set));
   const withPods = { ...applied, slots, configuration: applied.configuration ?? wokenConfiguration(applied, slots) };
   const told = { ...withPods, slots: slots.map((slot) => ({ ...slot, report: reportOf(withPods, slot) })) };
@@ -27,13 +27,13 @@ export function settle(before: Observed, decision: Decision): Observed {
   return JSON.stringify(after) === JSON.stringify(before) ? before : after;
 }
 
-function apply(now: Observed, { shape }: Decision): Observed {
+function apply(now: Observed, { desired }: Decision): Observed {
   const setOf = (set: SetName): SetView | null => {
     const live = now.sets[set];
     const templateHash = now.templateHashes[set];
     const snapshot = set === 'Voters' ? snapshotIn(now.cluster) : null;
     if (live !== null) return { ...live, templateHash, snapshot, isObserved: true };
-    const replicas = shape.setReplicas[set];
+    const replicas = desired.setReplicas[set];
     if (set === 'Readers' && replicas === 0) return null;
     const ownerUid = now.cluster.metadata.uid;
     return {
@@ -51,10 +51,10 @@ function apply(now: Observed, { shape }: Decision): Observed {
     };
   };
   const slots = now.slots.map((slot) => {
-    const roleLabel = shape.roleLabels[slot.name];
+    const roleLabel = desired.roleLabels[slot.name];
     return slot.pod === null || roleLabel === undefined ? slot : { ...slot, pod: { ...slot.pod, roleLabel } };
   });
-  const { minAvailable } = shape;
+  const { minAvailable } = desired;
   // All goes well, so a voter may be evicted as soon as the others are back.
   const pdb =
     minAvailable === null ? null : { minAvailable, disruptionsAllowed: Math.max(1, now.pdb?.disruptionsAllowed ?? 1) };
@@ -157,7 +157,7 @@ function newVolume({ cluster }: Observed, pod: string): VolumeView {
     home: null,
     restoredFrom: null,
     ownerUid: null,
-    isArgoCdTold: false,
+    hasArgoCdProtection: false,
   };
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { keptFields } from './allowed-fields.ts';
+import { allowedFields } from './allowed-fields.ts';
 
 test('a report tells when a cluster may be upgraded and how it is backed up, and none of the user’s own texts', () => {
   const told = {
@@ -10,7 +10,7 @@ test('a report tells when a cluster may be upgraded and how it is backed up, and
   };
   const spec = { ...told, podTemplate: { env: 'secret' }, services: { client: 'secret' }, unheardOf: 'secret' };
   assert.deepEqual(
-    keptFields('RaftCluster', { spec }, (text) => text),
+    allowedFields('RaftCluster', { spec }, (text) => text),
     { kind: 'RaftCluster', spec: told },
   );
 });

@@ -10,20 +10,20 @@ import type { Scrub } from './scrub.ts';
  * Which parts of a value to keep. `true` keeps all of it, with its texts scrubbed, and `false` nothing. An object keeps the fields that it
  * names; in a list it does so for each entry.
  */
-type Kept = boolean | { readonly [field: string]: Kept };
+type Allowed = boolean | { readonly [field: string]: Allowed };
 
 const fieldsOf = <Name extends string>(...names: readonly Name[]): Record<Name, true> =>
   Object.fromEntries(names.map((name) => [name, true])) as Record<Name, true>;
 
-const metadata: Kept = {
+const metadata: Allowed = {
   ...fieldsOf('name', 'namespace', 'uid', 'resourceVersion', 'generation', 'creationTimestamp'),
   ...fieldsOf('deletionTimestamp', 'deletionGracePeriodSeconds', 'finalizers', 'ownerReferences'),
   labels: fieldsOf(...Object.values(labels), 'topology.kubernetes.io/zone', 'kubernetes.io/arch', 'kubernetes.io/os'),
   annotations: fieldsOf(...Object.values(annotations), 'volume.kubernetes.io/selected-node'),
 };
 
-const container: Kept = fieldsOf('name', 'image', 'imagePullPolicy', 'resources');
-const podSpec: Kept = {
+const container: Allowed = fieldsOf('name', 'image', 'imagePullPolicy', 'resources');
+const podSpec: Allowed = {
   ...fieldsOf('nodeName', 'priority', 'priorityClassName', 'terminationGracePeriodSeconds', 'restartPolicy'),
   containers: container,
   initContainers: container,
@@ -43,7 +43,7 @@ const clusterSpec: { readonly [Field in keyof RaftClusterSpec]-?: boolean } = {
   networkPolicy: false,
 };
 
-const byKind: Readonly<Record<string, Kept>> = {
+const byKind: Readonly<Record<string, Allowed>> = {
   RaftCluster: { metadata, spec: clusterSpec, status: true },
   StatefulSet: {
     metadata,
@@ -76,13 +76,13 @@ const byKind: Readonly<Record<string, Kept>> = {
   },
 };
 
-export function keptFields(kind: string, object: object, scrub: Scrub): object {
+export function allowedFields(kind: string, object: object, scrub: Scrub): object {
   const kept = byKind[kind];
   if (kept === undefined) throw new TypeError(`what a report holds of a ${kind} is not said`);
   return { kind, ...(pick(object, kept, scrub) as object) };
 }
 
-function pick(value: unknown, kept: Kept, scrub: Scrub): unknown {
+function pick(value: unknown, kept: Allowed, scrub: Scrub): unknown {
   if (typeof kept === 'boolean') return kept ? scrubbed(value, scrub) : undefined;
   if (Array.isArray(value)) return value.map((entry) => pick(entry, kept, scrub));
   if (typeof value !== 'object' || value === null) return undefined;

@@ -24,7 +24,7 @@ import { forecast } from '../forecast/forecast.ts';
 import { forecastLines } from '../forecast/forecast-lines.ts';
 import { observeNow } from '../forecast/observe-now.ts';
 import { clusterLines } from '../status/cluster-lines.ts';
-import { keptFields, scrubbed } from './allowed-fields.ts';
+import { allowedFields, scrubbed } from './allowed-fields.ts';
 import type { ReportFile } from './archive.ts';
 import { cleanLogLine, type LogSource } from './clean-log.ts';
 import { secretsIn } from './known-secrets.ts';
@@ -55,7 +55,7 @@ export async function collect(collecting: Collecting): Promise<Collected> {
   const scrub = scrubber([...raw.flatMap(secretsIn), ...(access.token === null ? [] : [access.token])]);
   const files: ReportFile[] = objects.map(({ path, kind, items }) => ({
     path,
-    content: json(items.map((object) => keptFields(kind, object, scrub))),
+    content: json(items.map((object) => allowedFields(kind, object, scrub))),
   }));
   const podsAt = (path: string): readonly Stored<Pod>[] =>
     (objects.find((one) => one.path === path)?.items ?? []) as readonly Stored<Pod>[];

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keptFields } from './allowed-fields.ts';
+import { allowedFields } from './allowed-fields.ts';
 import { cleanLogLine } from './clean-log.ts';
 import { secretsIn } from './known-secrets.ts';
 import { REMOVED, scrubber } from './scrub.ts';
@@ -34,13 +34,13 @@ test('of an object, only fields that are named stay', () => {
     },
     status: { phase: 'Running', message: 'see https://a:b@c/d' },
   };
-  assert.deepEqual(keptFields('Pod', pod, nothingKnown), {
+  assert.deepEqual(allowedFields('Pod', pod, nothingKnown), {
     kind: 'Pod',
     metadata: { name: 'db-0', annotations: {} },
     spec: { containers: [{ name: 'member', image: 'quorate:1' }] },
     status: { phase: 'Running', message: 'see https://c' },
   });
-  assert.throws(() => keptFields('Secret', {}, nothingKnown), /what a report holds of a Secret is not said/);
+  assert.throws(() => allowedFields('Secret', {}, nothingKnown), /what a report holds of a Secret is not said/);
 });
 
 test('secrets are looked for where users write freely, and names of ours are none', () => {

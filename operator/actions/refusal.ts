@@ -13,9 +13,9 @@ import { objectOf, type ResourceWrite } from './resource-writes.ts';
  * The refusal that a failure means. Null when it is no judgement of this object: the view was old, leadership is
  * uncertain, the API server is away. Then the pass ends, as the next write would meet the same.
  */
-export function refusalOf(resourceWrite: ResourceWrite, error: unknown): RefusedWrite | null {
+export function refusalOf(write: ResourceWrite, error: unknown): RefusedWrite | null {
   const advice = adviceOn(error);
-  return advice === null ? null : { ...objectOf(resourceWrite), words: stableMessage(error), advice };
+  return advice === null ? null : { ...objectOf(write), words: stableMessage(error), advice };
 }
 
 /** Whether the API server does not want this one object, and would take others. */

@@ -15,7 +15,7 @@ import { objectOf, type ResourceWrite, type RoleLabel, type SecretIssue } from '
 
 /** The events of what was written, in the order in which it was written. */
 export function writeEvents(done: readonly ResourceWrite[]): readonly ActionEvent[] {
-  const byVerb = Map.groupBy(done, (resourceWrite) => resourceWrite.verb);
+  const byVerb = Map.groupBy(done, (write) => write.verb);
   return [...byVerb].flatMap(([of, writes]) => {
     const tell = eventBuilders[of] as (writes: readonly ResourceWrite[]) => ActionEvent | null;
     return tell(writes) ?? [];

@@ -7,7 +7,7 @@
 import { labels } from '../api/names.ts';
 import type { RefusedWrite } from '../api/refused-write.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { PodRef, Shape } from '../decide/types.ts';
+import type { DesiredState, PodRef } from '../decide/types.ts';
 import { podKind, secretKind } from '../kube/kinds.ts';
 import type { KubeApi } from '../kube/types.ts';
 import type { Observed } from '../observe/types.ts';
@@ -22,13 +22,13 @@ export type SecretIssue = { readonly verb: 'Issue' } & DueSecrets;
 export type RoleLabel = {
   readonly verb: 'Label';
   readonly pod: PodRef;
-  readonly role: Shape['roleLabels'][string];
+  readonly role: DesiredState['roleLabels'][string];
 };
 
 /** Pods whose label does not say what their members are. A pod that is being deleted does not count. */
-export function roleLabels({ slots }: Observed, shape: Pick<Shape, 'roleLabels'>): readonly RoleLabel[] {
+export function roleLabels({ slots }: Observed, desired: Pick<DesiredState, 'roleLabels'>): readonly RoleLabel[] {
   return slots.flatMap(({ pod }) => {
-    const role = pod === null ? undefined : shape.roleLabels[pod.name];
+    const role = pod === null ? undefined : desired.roleLabels[pod.name];
     return pod === null || role === undefined || role === pod.roleLabel || pod.deletionDueMs !== null
       ? []
       : [{ verb: 'Label', pod, role }];
@@ -40,17 +40,17 @@ export function roleLabels({ slots }: Observed, shape: Pick<Shape, 'roleLabels'>
  * @throws KubeError, NameTaken
  */
 export async function applyResourceWrite(
-  resourceWrite: ResourceWrite,
+  write: ResourceWrite,
   cluster: RaftCluster,
   { api, fence, around }: { readonly api: KubeApi; readonly fence: Fence; readonly around: Surroundings },
 ): Promise<KeptChild | null> {
-  switch (resourceWrite.verb) {
+  switch (write.verb) {
     case 'Issue':
-      await writeSecrets(cluster, resourceWrite.group, around, api, fence);
+      await writeSecrets(cluster, write.group, around, api, fence);
       return null;
     case 'Label': {
-      const { name, uid, resourceVersion } = resourceWrite.pod;
-      const patch = { metadata: { labels: { [labels.role]: resourceWrite.role } } };
+      const { name, uid, resourceVersion } = write.pod;
+      const patch = { metadata: { labels: { [labels.role]: write.role } } };
       const pod = { namespace: cluster.metadata.namespace, name };
       await api.patch(podKind, pod, patch, { uid, resourceVersion, ...fence.options });
       return null;
@@ -59,27 +59,27 @@ export async function applyResourceWrite(
     case 'Change':
     case 'PutBack':
     case 'Delete': {
-      const stored = await writeChild(resourceWrite, api, fence);
-      return stored === null ? null : { write: resourceWrite, stored };
+      const stored = await writeChild(write, api, fence);
+      return stored === null ? null : { write, stored };
     }
   }
 }
 
 /** The object that a write is about; of several Secrets the first one. */
-export function objectOf(resourceWrite: ResourceWrite): Pick<RefusedWrite, 'kind' | 'name' | 'task'> {
-  switch (resourceWrite.verb) {
+export function objectOf(write: ResourceWrite): Pick<RefusedWrite, 'kind' | 'name' | 'task'> {
+  switch (write.verb) {
     case 'Issue':
-      return { kind: secretKind.kind, name: resourceWrite.names[0]!, task: 'issue' };
+      return { kind: secretKind.kind, name: write.names[0]!, task: 'issue' };
     case 'Label':
-      return { kind: podKind.kind, name: resourceWrite.pod.name, task: 'label' };
+      return { kind: podKind.kind, name: write.pod.name, task: 'label' };
     case 'Create':
     case 'Change':
     case 'PutBack':
     case 'Delete':
       return {
-        kind: resourceWrite.kind.kind,
-        name: resourceWrite.object.metadata.name,
-        task: tasks[resourceWrite.verb],
+        kind: write.kind.kind,
+        name: write.object.metadata.name,
+        task: tasks[write.verb],
       };
   }
 }
@@ -87,17 +87,17 @@ export function objectOf(resourceWrite: ResourceWrite): Pick<RefusedWrite, 'kind
 const tasks = { Create: 'create', Change: 'change', PutBack: 'put back', Delete: 'delete' } as const;
 
 /** A text that changes when the operator wants something else of the object: an earlier refusal says nothing of that. */
-export function contentOf(resourceWrite: ResourceWrite): string {
-  switch (resourceWrite.verb) {
+export function contentOf(write: ResourceWrite): string {
+  switch (write.verb) {
     case 'Issue':
-      return resourceWrite.names.join(' ');
+      return write.names.join(' ');
     case 'Label':
-      return resourceWrite.pod.uid + String(resourceWrite.role);
+      return write.pod.uid + String(write.role);
     case 'Delete':
       return 'none';
     case 'Create':
     case 'Change':
     case 'PutBack':
-      return appliedHash(resourceWrite.object) ?? '';
+      return appliedHash(write.object) ?? '';
   }
 }

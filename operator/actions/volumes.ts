@@ -1,5 +1,5 @@
 /** The acts on volumes, which are the only ones that can lose data. */
-import { annotations, argoCdLeaves } from '../api/names.ts';
+import { annotations, argoCdProtection } from '../api/names.ts';
 import type { Action, VolumeRef } from '../decide/types.ts';
 import { isKubeError } from '../kube/errors.ts';
 import { type PersistentVolumeClaim, persistentVolumeClaimKind } from '../kube/kinds.ts';
@@ -24,7 +24,7 @@ export async function markVolume(
     // A volume that is adopted is this RaftCluster's from now on.
     [annotations.ownerUid]: observed.cluster.metadata.uid,
     [annotations.home]: `${observed.cluster.metadata.namespace}/${observed.cluster.metadata.name}`,
-    ...argoCdLeaves,
+    ...argoCdProtection,
   };
   const patch = { metadata: { annotations: marks } };
   await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, { ...only(action), ...fence.options });
@@ -88,7 +88,7 @@ export async function shieldVolumes(
   observed: Observed,
   { api, fence }: ActionContext,
 ): Promise<undefined> {
-  const patch = { metadata: { annotations: argoCdLeaves } };
+  const patch = { metadata: { annotations: argoCdProtection } };
   for (const volume of volumes) {
     await api.patch(persistentVolumeClaimKind, nameOf({ volume }, observed), patch, {
       ...only({ volume }),

@@ -66,7 +66,7 @@ export const annotations = {
  * since git does not have it. Other tools know their objects by lists of their own (Flux, Helm) or by labels that
  * nobody else sets.
  */
-export const argoCdLeaves = {
+export const argoCdProtection = {
   'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
   'argocd.argoproj.io/compare-options': 'IgnoreExtraneous',
 } as const;

@@ -32,7 +32,7 @@ const jobOf = (change: Partial<BackupJob> = {}): BackupJob => ({
   hasStarted: true,
   startingSinceMs: nowMs,
   newestUid: 'pod',
-  lastWords: null,
+  terminationMessage: null,
   report: null,
   waitingFor: null,
   givenUpFor: null,
@@ -155,7 +155,7 @@ test('a proved backup is told with what it holds, and the cluster says from when
 
 test('a failure is told in the last words of the program, and stays until a later backup succeeds', () => {
   const words = 's3://no-such-bucket/: The specified bucket does not exist (NoSuchBucket)';
-  const failed = runOf('failed', { job: jobOf({ outcome: 'Failed', isActive: false, lastWords: words }) });
+  const failed = runOf('failed', { job: jobOf({ outcome: 'Failed', isActive: false, terminationMessage: words }) });
   const before = runOf('before', proved(nowMs - 1000));
   const { steps, summary } = decide([before, failed]);
   assert.ok(steps[0]?.kind === 'Tell');
@@ -194,7 +194,7 @@ test('a run whose Job is refused says why at once, lets others go first, and fai
 });
 
 test('a pod that was made anew, as when its node has died, has as long to start as the first', () => {
-  const job = jobOf({ hasStarted: false, startingSinceMs: nowMs + 3_600_000, lastWords: null });
+  const job = jobOf({ hasStarted: false, startingSinceMs: nowMs + 3_600_000, terminationMessage: null });
   assert.deepEqual(kinds(decide([runOf('moved', { job })], nowMs + 3_600_000 + 16 * 60_000)), [
     'Tell moved',
     'GiveUp moved',
@@ -211,7 +211,10 @@ test('the cluster tells within minutes what keeps its backup from being taken, a
   const noSecret = { hasStarted: false, waitingFor: 'secret "typo" not found' };
   assert.equal(failureOf(noSecret, 10_000), undefined);
   assert.equal(failureOf(noSecret, 61_000), 'Its pod does not start: secret "typo" not found.');
-  assert.equal(failureOf({ lastWords: 'no such bucket' }, 61_000, [before]), 'Tried again after: no such bucket.');
+  assert.equal(
+    failureOf({ terminationMessage: 'no such bucket' }, 61_000, [before]),
+    'Tried again after: no such bucket.',
+  );
   assert.match(failureOf({ hasStarted: false }, 61_000) ?? '', /has not started yet: its events say why/);
   assert.equal(failureOf({}, 61_000), undefined);
 });

@@ -10,7 +10,7 @@ import type { BackupStatus, RaftCluster } from '../api/types.ts';
 import type { ActionEvent } from '../decide/types.ts';
 import type { BackupRun } from '../observe/types.ts';
 import { dueTimeMs } from './due-time.ts';
-import { oldRuns } from './expired-runs.ts';
+import { expiredRuns } from './expired-runs.ts';
 import { isOver, nextStatus } from './run-status.ts';
 import { summaryOf } from './summary.ts';
 
@@ -47,14 +47,14 @@ const LONGEST_WAIT_MS = 60_000;
 
 /** @param runs those that name this RaftCluster */
 export function decideBackups(cluster: RaftCluster, runs: readonly BackupRun[], nowMs: number): BackupPlan {
-  const hindrance = hindranceOf(cluster);
+  const blocker = blockerOf(cluster);
   const told = runs
     .filter(({ isTerminating }) => !isTerminating)
-    .map((run) => ({ ...run, next: nextStatus(run, hindrance, nowMs) }));
+    .map((run) => ({ ...run, next: nextStatus(run, blocker, nowMs) }));
   const open = told.filter(({ next }) => !isOver(next)).sort((a, b) => a.createdMs - b.createdMs);
   const isBusy = open.some(({ job }) => job !== null);
-  const next = hindrance === null && !isBusy ? open.find((run) => mayStart(run, nowMs)) : undefined;
-  const dueMs = hindrance === null ? dueTimeMs(cluster, runs, nowMs) : null;
+  const next = blocker === null && !isBusy ? open.find((run) => mayStart(run, nowMs)) : undefined;
+  const dueMs = blocker === null ? dueTimeMs(cluster, runs, nowMs) : null;
   const isDue = dueMs !== null && dueMs <= nowMs && open.every((run) => run.dueMs === null);
   const steps: BackupStep[] = [
     ...told.flatMap((run): BackupStep[] => [
@@ -65,7 +65,7 @@ export function decideBackups(cluster: RaftCluster, runs: readonly BackupRun[], 
     ]),
     ...(next === undefined ? [] : [{ kind: 'Start' as const, run: next }]),
     ...(isDue ? [{ kind: 'Schedule' as const, name: nameOf(cluster, dueMs), dueMs }] : []),
-    ...oldRuns(told, cluster).map((run) => ({ kind: 'Forget' as const, run })),
+    ...expiredRuns(told, cluster).map((run) => ({ kind: 'Forget' as const, run })),
   ];
   return {
     steps,
@@ -83,15 +83,15 @@ function mayStart({ refused }: BackupRun, nowMs: number): boolean {
 
 /** What is told of runs whose RaftCluster is not there. */
 export function decideOrphans(clusterName: string, runs: readonly BackupRun[], nowMs: number): readonly BackupEvent[] {
-  const hindrance = `there is no RaftCluster ${clusterName} in this namespace`;
+  const blocker = `there is no RaftCluster ${clusterName} in this namespace`;
   return runs.flatMap((run) => {
-    const status = nextStatus({ ...run, job: null }, hindrance, nowMs);
+    const status = nextStatus({ ...run, job: null }, blocker, nowMs);
     return run.isTerminating || isSame(run.status, status) ? [] : [{ kind: 'Tell', run, status, event: null }];
   });
 }
 
 /** Why no backup of this RaftCluster can begin, for the reader; null when one can. */
-function hindranceOf(cluster: RaftCluster): string | null {
+function blockerOf(cluster: RaftCluster): string | null {
   const { metadata, spec, status } = cluster;
   const { name } = metadata;
   if (spec.backup === undefined) return `the RaftCluster ${name} has no spec.backup, which says where backups go`;

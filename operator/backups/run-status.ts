@@ -4,7 +4,7 @@ import { wholeSentence } from '../api/sentence.ts';
 import type { BackupJob, BackupRun } from '../observe/types.ts';
 
 /** A run, and what its status shall say. */
-export type JudgedRun = BackupRun & { readonly next: RaftBackupStatus };
+export type EvaluatedRun = BackupRun & { readonly next: RaftBackupStatus };
 
 /** How long a run may wait for its Job to be allowed, and its pod for a node, an image or a Secret. */
 const START_LIMIT_MS = 15 * 60_000;
@@ -20,7 +20,7 @@ type Reason = 'Waiting' | 'Running' | 'Proved' | 'Failed';
  */
 export function nextStatus(
   { status, job, refused }: BackupRun,
-  hindrance: string | null,
+  blocker: string | null,
   nowMs: number,
 ): RaftBackupStatus {
   if (isOver(status)) return status;
@@ -34,15 +34,14 @@ export function nextStatus(
     };
   };
   if (job === null) {
-    if (refused === null || hindrance !== null)
-      return say('Waiting', hindrance ?? 'one backup is taken after the other');
+    if (refused === null || blocker !== null) return say('Waiting', blocker ?? 'one backup is taken after the other');
     const isHopeless = refused.isNameTaken || nowMs - refused.sinceMs > START_LIMIT_MS;
     return say(isHopeless ? 'Failed' : 'Waiting', `its Job cannot be made: ${refused.words}`);
   }
-  if (job.outcome === 'Failed') return say('Failed', job.lastWords ?? job.givenUpFor ?? 'its pod is gone');
+  if (job.outcome === 'Failed') return say('Failed', job.terminationMessage ?? job.givenUpFor ?? 'its pod is gone');
   if (job.outcome === 'Complete') {
     if (job.report === null)
-      return say('Failed', `the Job ended without a report: ${job.lastWords ?? 'its pod is gone'}`);
+      return say('Failed', `the Job ended without a report: ${job.terminationMessage ?? 'its pod is gone'}`);
     const {
       backup,
       oldest_taken_at: oldestTakenAt,
@@ -67,21 +66,21 @@ export function nextStatus(
       ...(everyRevisionSince === undefined ? {} : { everyRevisionSince }),
     });
   }
-  const trouble = troubleOf(job, nowMs);
+  const trouble = problemOf(job, nowMs);
   if (trouble !== null && !job.hasStarted && nowMs - job.startingSinceMs > START_LIMIT_MS)
     return say('Failed', trouble);
   return say('Running', trouble ?? (job.hasStarted ? 'the backup is taken' : 'its pod starts'));
 }
 
 /** What keeps a Job from its end that has none yet; null when it is on its way. */
-export function troubleOf(
-  { hasStarted, lastWords, waitingFor, startingSinceMs }: BackupJob,
+export function problemOf(
+  { hasStarted, terminationMessage, waitingFor, startingSinceMs }: BackupJob,
   nowMs: number,
 ): string | null {
   if (!hasStarted && waitingFor !== null) return `its pod does not start: ${waitingFor}`;
   // A volume that cannot be mounted, as of a Secret that is not there, is told by events alone.
   if (!hasStarted && nowMs - startingSinceMs > QUIET_START_MS) return 'its pod has not started yet: its events say why';
-  return lastWords === null ? null : `tried again after: ${lastWords}`;
+  return terminationMessage === null ? null : `tried again after: ${terminationMessage}`;
 }
 
 /** Whether a run has ended, with a backup or without. */

@@ -80,11 +80,23 @@ export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 
     case 'MarkVolume': {
       const { incarnation, clusterId, memberId, restoredFrom } = action;
       const home = `${cluster.namespace}/${cluster.name}`;
-      const marks = { incarnation, clusterId, memberId, home, restoredFrom, ownerUid: cluster.uid, isArgoCdTold: true };
+      const marks = {
+        incarnation,
+        clusterId,
+        memberId,
+        home,
+        restoredFrom,
+        ownerUid: cluster.uid,
+        hasArgoCdProtection: true,
+      };
       return { kind: 'VolumesChanged', names: [action.volume.name], fields: marks };
     }
     case 'ShieldVolumes':
-      return { kind: 'VolumesChanged', names: action.volumes.map(({ name }) => name), fields: { isArgoCdTold: true } };
+      return {
+        kind: 'VolumesChanged',
+        names: action.volumes.map(({ name }) => name),
+        fields: { hasArgoCdProtection: true },
+      };
     case 'ReleaseVolume':
       return { kind: 'VolumesChanged', names: [action.volume.name], fields: { isReleased: true } };
     case 'DeleteVolume':

@@ -11,7 +11,7 @@ import {
   isMarkedEmpty,
   pendingVoters,
 } from './cluster-view.ts';
-import { whySilent } from './pod-diagnosis.ts';
+import { whyUnresponsive } from './pod-diagnosis.ts';
 import { action, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
 import { isTooSmallToJoin, wantedSizeIn } from './volume-size.ts';
 
@@ -57,5 +57,5 @@ function whyLate(view: ClusterView, instance: Instance): string {
   if (isEmpty(instance)) return `${name} joins when its volume has grown to ${wantedSizeIn(view, instance)}`;
   if (status !== null)
     return `${name} cannot join: it is ${status.state}${status.reason === undefined ? '' : ` (${status.reason})`}`;
-  return whySilent(instance);
+  return whyUnresponsive(instance);
 }

@@ -16,6 +16,8 @@ export function shieldVolumes(view: ClusterView): Outcome {
 
 export function unshieldedVolumes({ instances }: ClusterView): readonly VolumeView[] {
   return instances.flatMap(({ volume }) =>
-    volume !== null && volume.incarnation !== null && !volume.isArgoCdTold && !volume.isTerminating ? [volume] : [],
+    volume !== null && volume.incarnation !== null && !volume.hasArgoCdProtection && !volume.isTerminating
+      ? [volume]
+      : [],
   );
 }

@@ -3,7 +3,7 @@
  * holds now, since data may come from elsewhere: from volumes that were kept, from a backup, from `quorate auth enable`.
  */
 import type { ConfiguredView } from './cluster-view.ts';
-import { action, leftToOthers, type Rule, skip } from './rule.ts';
+import { action, externalBlocker, type Rule, skip } from './rule.ts';
 
 export const authentication: Rule<ConfiguredView> = ({ spec, instances, leader, cluster }) => {
   if (spec.authentication === undefined || leader?.status?.role !== 'Leader') return skip;
@@ -13,7 +13,7 @@ export const authentication: Rule<ConfiguredView> = ({ spec, instances, leader, 
   // let everybody in again.
   const old = instances.filter(({ isMember, status }) => isMember && status?.auth_enabled === undefined);
   if (old.length > 0)
-    return leftToOthers(
+    return externalBlocker(
       `spec.authentication is ${spec.authentication}, and waits until ${old.map(({ name }) => name).join(', ')} can say whether users are needed`,
     );
   const isEnabled = spec.authentication === 'Enabled';

@@ -7,7 +7,7 @@
  */
 import type { ClusterView, Instance } from './cluster-view.ts';
 import { maintenanceWindow } from './maintenance-window.ts';
-import { consequence, leftToOthers, type Outcome, type Rule, record, skip } from './rule.ts';
+import { consequence, externalBlocker, type Outcome, type Rule, record, skip } from './rule.ts';
 import { refusedVersion, wantedImage } from './upgrade-path.ts';
 
 export const beginUpgrade: Rule = (view) => {
@@ -15,15 +15,18 @@ export const beginUpgrade: Rule = (view) => {
   const wanted = wantedImage(view);
   if (status.image === wanted) return skip;
   const objection = refusedVersion(view);
-  if (objection !== null) return leftToOthers(objection);
+  if (objection !== null) return externalBlocker(objection);
   const reason = whyAtOnce(view);
   if (reason !== null) return choose(view, wanted, reason);
   const closed = closedWindow(view);
   // No time to look again: the window may open in days, and members are looked at meanwhile.
-  if (closed !== null) return leftToOthers(closed.why);
+  if (closed !== null) return externalBlocker(closed.why);
   if (observed.rollingElsewhere !== null) {
     const advice = adviceMeanwhile(view);
-    return leftToOthers(`waits for ${observed.rollingElsewhere} to be well with the operator's image${advice}`, 30_000);
+    return externalBlocker(
+      `waits for ${observed.rollingElsewhere} to be well with the operator's image${advice}`,
+      30_000,
+    );
   }
   const unwell = firstToWaitFor(view);
   if (unwell !== undefined) return consequence(`takes the operator's image when ${unwell.name} is well`);
@@ -76,8 +79,9 @@ function needsAnotherImage(view: ClusterView): boolean {
   const { status, instances } = view;
   const wanted = instances.filter(({ isWanted }) => isWanted);
   const isProven =
-    wanted.some(isWell) && wanted.every(({ pod }) => pod === null || pod.image === null || pod.image === status.image);
-  return !isProven && wanted.some((instance) => !isWell(instance) && isBrokenByLatchedImage(view, instance));
+    wanted.some(isReadyAndHealthy) &&
+    wanted.every(({ pod }) => pod === null || pod.image === null || pod.image === status.image);
+  return !isProven && wanted.some((instance) => !isReadyAndHealthy(instance) && isBrokenByCurrentImage(view, instance));
 }
 
 /**
@@ -89,11 +93,11 @@ function firstToWaitFor(view: ClusterView): Instance | undefined {
   const isAsleep = spec.replicas === 0 && status.hibernation !== undefined;
   if (status.hasFormed !== true || isAsleep) return undefined;
   return instances.find(
-    (instance) => instance.isWanted && !isWell(instance) && !isBrokenByLatchedImage(view, instance),
+    (instance) => instance.isWanted && !isReadyAndHealthy(instance) && !isBrokenByCurrentImage(view, instance),
   );
 }
 
-function isWell({ isHealthy, pod }: Instance): boolean {
+function isReadyAndHealthy({ isHealthy, pod }: Instance): boolean {
   return isHealthy && pod?.isReady === true;
 }
 
@@ -101,7 +105,7 @@ function isWell({ isHealthy, pod }: Instance): boolean {
  * Whether a pod with the latched image does not start, or takes no part while others still run another image. The
  * latched image may then be what is broken, and the operator's the way out of it.
  */
-function isBrokenByLatchedImage({ status, instances }: ClusterView, { pod }: Instance): boolean {
+function isBrokenByCurrentImage({ status, instances }: ClusterView, { pod }: Instance): boolean {
   if (pod === null || pod.image !== status.image) return false;
   return (
     pod.waitingReason !== null || instances.some((other) => other.pod !== null && other.pod.image !== status.image)

@@ -49,8 +49,8 @@ const before: RaftClusterStatus = { hasFormed: false, clusterID: undefined };
 
 function emptySlot(ordinal: number, templateHash = 'now'): Slot {
   const { name, peer_address, incarnation, client_url, version, format, uptime_seconds } = answerOf(ordinal);
-  const identity = { name, peer_address, incarnation, client_url, version, format, uptime_seconds };
-  const status: ApiStatus = { ...identity, state: 'Parked', reason: 'NoData' };
+  const checkClusterId = { name, peer_address, incarnation, client_url, version, format, uptime_seconds };
+  const status: ApiStatus = { ...checkClusterId, state: 'Parked', reason: 'NoData' };
   const volume = volumeOf(ordinal, { clusterId: null, memberId: null });
   const pod = podOf(ordinal, { isReady: false, templateHash, snapshot: templateHash === 'before' ? source : null });
   return slotOf(ordinal, { volume, pod, report: { kind: 'Answered', status } });

@@ -11,8 +11,8 @@ import type { ApiBootstrap, ApiFounder } from '../../client/types.ts';
 import { peerService } from '../api/names.ts';
 import { snapshotPath, snapshotSource } from '../api/restore.ts';
 import {
+  bootstrapRecordOf,
   type ClusterView,
-  foundingOf,
   type Instance,
   instanceNamed,
   instancesOf,
@@ -22,15 +22,15 @@ import {
   ref,
 } from './cluster-view.ts';
 import { digest } from './digest.ts';
-import { whySilent } from './pod-diagnosis.ts';
-import { noteRestored } from './record-restore.ts';
-import { objectionToForming } from './refused-writes.ts';
+import { whyUnresponsive } from './pod-diagnosis.ts';
+import { recordRestore } from './record-restore.ts';
+import { objectionToBootstrap } from './refused-writes.ts';
 import { action, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 import { scaleSet } from './scale-statefulset.ts';
 import { sizeText } from './size-text.ts';
-import { endHolder } from './terminating-volumes.ts';
+import { deletePodOfTerminatingVolume } from './terminating-volumes.ts';
 
-export const form: Rule = (view) => {
+export const bootstrapCluster: Rule = (view) => {
   const { status } = view;
   if (status.hasFormed === true) return skip;
   if (status.founding !== undefined) return sendRecord(view, status.founding);
@@ -41,12 +41,12 @@ export const form: Rule = (view) => {
     const message = `Before the cluster has formed, its size becomes ${sizeText(spec)}`;
     return record({ target: latched }, 'Normal', 'Scaling', message, cluster.metadata.name);
   }
-  return scaleToTarget(view) ?? found(view);
+  return scaleToTarget(view) ?? recordInitialMembers(view);
 };
 
 /** Tells the record to founders that have not heard of it yet, though the cluster has formed. */
-export const finishForming: Rule = (view) => {
-  const founding = foundingOf(view);
+export const finishBootstrap: Rule = (view) => {
+  const founding = bootstrapRecordOf(view);
   if (founding === undefined || founding.cluster_id !== view.status.clusterID) return skip;
   const late = founding.founders.filter((founder) => {
     const instance = instanceNamed(view, founder.name);
@@ -72,7 +72,7 @@ function scaleToTarget(view: ClusterView): Outcome | null {
   );
 }
 
-function found(view: ClusterView): Outcome {
+function recordInitialMembers(view: ClusterView): Outcome {
   const size = view.target.Voters;
   const { restorer } = view.observed;
   if (size === 0) return wait('spec.replicas is 0', [], { requeueAfterMs: null });
@@ -89,16 +89,16 @@ function found(view: ClusterView): Outcome {
   if (other != null && view.sets.Voters?.snapshot === wanted && view.sets.Voters.isObserved) {
     return action({ kind: 'DeletePod', pod: ref(other) }, other.name, 'it was made without the snapshot to begin with');
   }
-  const objection = objectionToForming(view, peerService(view.cluster.metadata.name));
+  const objection = objectionToBootstrap(view, peerService(view.cluster.metadata.name));
   if (objection !== null) return wait(objection, []);
-  const ending = endHolder(view.instances);
+  const ending = deletePodOfTerminatingVolume(view.instances);
   if (ending.kind === 'Action') return ending;
   if (blockers.length > 0) return wait('waits for all founders', blockers, { requeueAfterMs: SOON_MS });
   if (other != null)
     return wait('the StatefulSet learns of the snapshot to begin with', [], { requeueAfterMs: SOON_MS });
-  const noting = noteRestored(view, founders);
+  const noting = recordRestore(view, founders);
   if (noting.kind === 'Action') return noting;
-  const founding = foundingRecord(view, founders);
+  const founding = newBootstrapRecord(view, founders);
   const message = `Forming cluster ${founding.cluster_id} with ${founders.map(({ name }) => name).join(', ')}`;
   return record({ founding }, 'Normal', 'Forming', message, view.cluster.metadata.name);
 }
@@ -117,7 +117,7 @@ function notReady(instance: Instance): string {
   const { name, status, volume } = instance;
   if (status?.state === 'Parked' && status.reason !== 'NoData') return `${name} is parked: ${status.reason}`;
   if (status !== null && volume === null) return `${name} has no volume`;
-  return whySilent(instance);
+  return whyUnresponsive(instance);
 }
 
 function sendRecord(view: ClusterView, founding: NonNullable<ClusterView['status']['founding']>): Outcome {
@@ -192,7 +192,7 @@ function bootstrap(record: ApiBootstrap, founders: readonly ApiFounder[], reason
 }
 
 /** The record is made from the founders alone, so whoever decides this makes the same one. */
-function foundingRecord(
+function newBootstrapRecord(
   { cluster }: ClusterView,
   instances: readonly Instance[],
 ): NonNullable<ClusterView['status']['founding']> {

@@ -5,15 +5,15 @@
 import type { ClusterView } from './cluster-view.ts';
 import { type Rule, skip, wait } from './rule.ts';
 
-export const identity: Rule = (view) => {
+export const checkClusterId: Rule = (view) => {
   const claims = clusterIdClaims(view);
   const expected = expectedIds(view);
-  const strangers = claims.filter(({ clusterId }) => expected.length > 0 && !expected.includes(clusterId));
+  const foreign = claims.filter(({ clusterId }) => expected.length > 0 && !expected.includes(clusterId));
   const ids = new Set(claims.map(({ clusterId }) => clusterId));
-  if (strangers.length === 0 && (ids.size <= 1 || expected.length > 0)) return skip;
+  if (foreign.length === 0 && (ids.size <= 1 || expected.length > 0)) return skip;
   return wait(
     'pods and volumes hold data of different clusters',
-    (expected.length > 0 ? strangers : claims).map(
+    (expected.length > 0 ? foreign : claims).map(
       ({ holder, clusterId }) =>
         `${holder} holds data of cluster ${clusterId}${expected.length > 0 ? `, not of ${expected[0]}` : ''}: take away what does not belong here`,
     ),

@@ -47,7 +47,7 @@ test('a leader whose pod is stopping leads, for rules and users alike, and its S
   const status = statusOf(viewOf(observed), decision, observed.cluster.status);
   assert.equal(status.leader, 'db-2');
   assert.equal(status.members?.[2]?.role, 'Leader');
-  assert.equal(decision.shape.leaderPod, null);
+  assert.equal(decision.desired.leaderPod, null);
 });
 
 test('a leader whose pod is stopping hands over before it is scaled away, as any leader does', () => {

@@ -216,7 +216,7 @@ export function pendingVoters(view: ClusterView): readonly Instance[] {
 }
 
 /** The founding record. Where a RaftCluster that was made anew knows its cluster by volumes alone, members tell it. */
-export function foundingOf({ status, instances }: ClusterView): ClusterView['status']['founding'] {
+export function bootstrapRecordOf({ status, instances }: ClusterView): ClusterView['status']['founding'] {
   const told = instances.find(({ status: said }) => said?.founding?.cluster_id === status.clusterID)?.status?.founding;
   return status.founding ?? told;
 }

@@ -10,11 +10,11 @@ import { verb } from '../api/verb.ts';
 import type { Comparison } from '../observe/types.ts';
 import { answerOfLeader, type ClusterView, type ConfiguredView, isoTime } from './cluster-view.ts';
 import { note, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
-import { handOver } from './transfer-leadership.ts';
+import { transferLeadership } from './transfer-leadership.ts';
 
 type Differs = Extract<Comparison, { kind: 'Differs' }>;
 
-export const dataDiffers: Rule<ConfiguredView> = (view) => {
+export const handleDataMismatch: Rule<ConfiguredView> = (view) => {
   const { comparison } = view.observed;
   switch (comparison.kind) {
     case 'NotTold':
@@ -50,7 +50,7 @@ function keepFromSpreading(view: ClusterView, { members, isDecided }: Differs): 
   if (leader === null || answerOfLeader(leader) === null)
     return wait(why, ['nobody joins until the leader answers'], { requeueAfterMs: SOON_MS });
   if (leader.differs) {
-    const outcome = handOver(
+    const outcome = transferLeadership(
       view,
       leader,
       'it holds other keys than a quorum, and newcomers get theirs from the leader',

@@ -3,7 +3,7 @@
  * gives the same decision, whoever asks and however often, so an operator that is killed anywhere goes on where it was.
  */
 import { type ClusterView, isConfigured } from './cluster-view.ts';
-import { shapeOf } from './desired-state.ts';
+import { desiredStateOf } from './desired-state.ts';
 import { refusedWrites } from './refused-writes.ts';
 import { type Outcome, sooner } from './rule.ts';
 import { rules, rulesWithConfiguration, rulesWithoutConfiguration } from './rules.ts';
@@ -32,7 +32,7 @@ export function decide(view: ClusterView): Decision {
       case 'Action': {
         const { action, subject, reason } = outcome;
         const plan = { action: action.kind, subject, reason, blockers: [] };
-        return { action, plan, withoutDeadline: [], shape: shapeOf(view, true), requeueAfterMs: null };
+        return { action, plan, withoutDeadline: [], desired: desiredStateOf(view, true), requeueAfterMs: null };
       }
       case 'Wait':
         return waiting(view, outcome, [...causes, ...consequences], requeueAfterMs);
@@ -47,7 +47,7 @@ export function decide(view: ClusterView): Decision {
     action: null,
     plan,
     withoutDeadline,
-    shape: shapeOf(view, true),
+    desired: desiredStateOf(view, true),
     requeueAfterMs: requeueAfterMs ?? QUIET_MS,
   };
 }
@@ -75,7 +75,7 @@ function waiting(
     action: null,
     plan,
     withoutDeadline: outcome.mayTakeAnyTime ? [plan.reason, ...plan.blockers] : [],
-    shape: shapeOf(view, outcome.mayApply),
+    desired: desiredStateOf(view, outcome.mayApply),
     requeueAfterMs: sooner(requeueAfterMs, outcome.requeueAfterMs),
   };
 }

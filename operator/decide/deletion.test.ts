@@ -17,26 +17,26 @@ function deleted(change: Partial<Observed>): Observed {
 }
 
 test('in a namespace that is being deleted the finalizer goes, and nothing is created', () => {
-  const { action, shape } = decide(viewOf(deleted({ isNamespaceTerminating: true })));
+  const { action, desired } = decide(viewOf(deleted({ isNamespaceTerminating: true })));
   assert.equal(action?.kind, 'RemoveFinalizer');
-  assert.equal(shape.mayApply, false);
+  assert.equal(desired.mayApply, false);
 });
 
 test('in such a namespace pods go before the RaftCluster: their members are told not to wait for each other', () => {
   const going = observedCluster({ isNamespaceTerminating: true });
   const slots = going.slots.map((slot) => ({ ...slot, pod: { ...podOf(slot.ordinal), deletionDueMs: 60_000 } }));
-  const { action, shape } = decide(viewOf({ ...going, slots }));
+  const { action, desired } = decide(viewOf({ ...going, slots }));
   assert.deepEqual(action, { kind: 'LetStop', slots: ['db-0', 'db-1', 'db-2'] });
-  assert.equal(shape.mayApply, false);
+  assert.equal(desired.mayApply, false);
   const silent = slots.map((slot) => ({ ...slot, report: null }));
   assert.equal(decide(viewOf({ ...going, slots: silent })).action, null);
   assert.equal(decide(viewOf(going)).action, null);
 });
 
 test('elsewhere a RaftCluster that keeps its volumes goes at once, also without a quorum', () => {
-  const { action, shape } = decide(viewOf(deleted({ configuration: null, configurationError: 'no member answers' })));
+  const { action, desired } = decide(viewOf(deleted({ configuration: null, configurationError: 'no member answers' })));
   assert.equal(action?.kind, 'RemoveFinalizer');
-  assert.equal(shape.mayApply, false, 'a child object that is refused would hold it up for ever');
+  assert.equal(desired.mayApply, false, 'a child object that is refused would hold it up for ever');
 });
 
 function heldBack(change: Partial<Observed>, finalizers: readonly string[] = [finalizer]): Observed {
@@ -46,9 +46,9 @@ function heldBack(change: Partial<Observed>, finalizers: readonly string[] = [fi
 }
 
 test('one that is protected is looked after as before', () => {
-  const { action, shape } = decide(viewOf(heldBack({})));
+  const { action, desired } = decide(viewOf(heldBack({})));
   assert.equal(action, null);
-  assert.equal(shape.mayApply, true);
+  assert.equal(desired.mayApply, true);
 });
 
 test('the time of a member runs that a protected one has lost, so that it is replaced', () => {
@@ -82,9 +82,9 @@ test('Kubernetes does not go on deleting the pods of a protected one that was de
 
 test('volumes that stay are shielded from Argo CD as the StatefulSet goes, whatever the policy', () => {
   const volumes = [
-    volumeOf(0, { isArgoCdTold: false }),
+    volumeOf(0, { hasArgoCdProtection: false }),
     volumeOf(1),
-    volumeOf(2, { isArgoCdTold: false, isReleased: true }),
+    volumeOf(2, { hasArgoCdProtection: false, isReleased: true }),
   ];
   const observed = deleted({});
   const slots = observed.slots.map((slot, ordinal) => ({ ...slot, volume: volumes[ordinal]! }));

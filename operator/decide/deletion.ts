@@ -7,7 +7,7 @@ import { finalizer, foregroundFinalizer, orphanFinalizer } from '../api/types.ts
 import type { SetView } from '../observe/types.ts';
 import { unshieldedVolumes } from './argocd-protection.ts';
 import { type ClusterView, ref, setNames } from './cluster-view.ts';
-import { action, leftToOthers, type Outcome, type Rule, skip, wait } from './rule.ts';
+import { action, externalBlocker, type Outcome, type Rule, skip, wait } from './rule.ts';
 
 export const deletion: Rule = (view) => {
   const { metadata } = view.cluster;
@@ -33,7 +33,7 @@ export const deletion: Rule = (view) => {
     if (metadata.finalizers.includes(orphanFinalizer)) {
       return wait('its objects are let go, as whoever deleted the RaftCluster has asked', [], { mayApply: false });
     }
-    return { ...leftToOthers(heldBack), isConsequence: true };
+    return { ...externalBlocker(heldBack), isConsequence: true };
   }
   if (isOrphaning(view)) return letGo(view, 'its pods and volumes outlive it, as whoever deleted it has asked', true);
   if (view.spec.storage.reclaimPolicy === 'Retain') {

@@ -10,8 +10,8 @@ const target = { replicas: 3, readReplicas: 0, generation: 1 };
 const bare = clusterOf({}, { image, target, hasFormed: true });
 const cluster = { ...bare, metadata: { ...bare.metadata, finalizers: [finalizer] } };
 
-function rolesOf(change: Partial<Observed>): ReturnType<typeof decide>['shape']['roleLabels'] {
-  return decide(viewOf(observedOf({ cluster, ...change }))).shape.roleLabels;
+function rolesOf(change: Partial<Observed>): ReturnType<typeof decide>['desired']['roleLabels'] {
+  return decide(viewOf(observedOf({ cluster, ...change }))).desired.roleLabels;
 }
 
 test('every member has its role on its pod, a learner that of a learner', () => {
@@ -44,7 +44,7 @@ test('the budget is a quorum of what there is or shall be, whichever is more, an
     const target = { replicas: wanted, readReplicas: 0, generation: 1 };
     const { metadata, status } = clusterOf({ replicas: wanted }, { image, target, hasFormed: true });
     const growing = { ...clusterOf({ replicas: wanted }), metadata, status };
-    return decide(viewOf(observedOf({ cluster: growing, configuration: configurationOf(live) }))).shape.minAvailable;
+    return decide(viewOf(observedOf({ cluster: growing, configuration: configurationOf(live) }))).desired.minAvailable;
   };
   assert.deepEqual(
     [1, 2, 3, 4, 5, 6, 7, 8, 9].map((voters) => budgetOf(voters, voters)),

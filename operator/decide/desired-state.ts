@@ -5,9 +5,9 @@
 import { isLeaving } from '../api/deletion.ts';
 import type { SetName } from '../api/names.ts';
 import { type ClusterView, endOfData, endOfMembers, quorumOf } from './cluster-view.ts';
-import type { Shape } from './types.ts';
+import type { DesiredState } from './types.ts';
 
-export function shapeOf(view: ClusterView, mayApply: boolean): Shape {
+export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredState {
   const { status, spec, observed, leader } = view;
   return {
     image: status.image ?? spec.image ?? observed.operatorImage,
@@ -32,7 +32,7 @@ export function shapeOf(view: ClusterView, mayApply: boolean): Shape {
  * The role labels of pods. The budget counts pods by them, so a pod that is no member must not keep one. Without a
  * configuration, and for a pod whose data is not known, nothing is said.
  */
-function roleLabels({ instances, configuration }: ClusterView): Shape['roleLabels'] {
+function roleLabels({ instances, configuration }: ClusterView): DesiredState['roleLabels'] {
   if (configuration === null) return {};
   const labelled = instances.flatMap(({ name, pod, member, isMember, incarnation }) => {
     if (pod === null || (member !== null && incarnation === null)) return [];

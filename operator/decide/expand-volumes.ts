@@ -5,7 +5,7 @@
 import { quantityValue } from '../api/quantity.ts';
 import type { VolumeView } from '../observe/types.ts';
 import { isoTime, ref } from './cluster-view.ts';
-import { action, firstOf, leftToOthers, note, type Rule, record, skip } from './rule.ts';
+import { action, externalBlocker, firstOf, note, type Rule, record, skip } from './rule.ts';
 import { growthOf, wantedSizeIn } from './volume-size.ts';
 
 /** Writes the size down before any volume is asked to grow, so that all get it, and those of later members too. */
@@ -15,7 +15,7 @@ export const chooseLargerSize: Rule = (view) => {
     case 'NotNeeded':
       return skip;
     case 'HeldUp':
-      return leftToOthers(growth.why);
+      return externalBlocker(growth.why);
     case 'Due': {
       const { size, why } = growth;
       const volumeGrowth = { size, at: isoTime(view.nowMs) };

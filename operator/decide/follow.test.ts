@@ -30,7 +30,7 @@ function look(
   }));
   const view = viewOf({ ...observed, slots });
   const decision = decide(view);
-  const pods = childObjects(observed.cluster, decision.shape, nothingLive).flatMap(({ kind, object }) =>
+  const pods = childObjects(observed.cluster, decision.desired, nothingLive).flatMap(({ kind, object }) =>
     kind.kind === 'Deployment' ? ((object as Deployment).spec?.template.spec ?? []) : [],
   );
   const { conditions } = statusOf(view, decision, observed.cluster.status);

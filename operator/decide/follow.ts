@@ -5,7 +5,7 @@
 import type { SourceToFollow } from '../api/follow.ts';
 import { follower } from '../api/names.ts';
 import type { ConfiguredView } from './cluster-view.ts';
-import { leftToOthers, note, type Rule, record, skip } from './rule.ts';
+import { externalBlocker, note, type Rule, record, skip } from './rule.ts';
 
 /** The members send no events when they begin to follow, or take over. */
 const LATER_MS = 5_000;
@@ -19,12 +19,12 @@ export const follow: Rule<ConfiguredView> = ({ cluster, spec, status, leader }) 
   const known = status.follow;
   if (clusterID !== undefined) {
     if (asked === null || known?.state === 'TakenOver')
-      return leftToOthers(`the cluster follows cluster ${clusterID}, and takes no writes before it has taken over`);
+      return externalBlocker(`the cluster follows cluster ${clusterID}, and takes no writes before it has taken over`);
     if (known?.clusterID !== clusterID) {
       const message = `The cluster follows cluster ${clusterID}, and takes no writes before it has taken over`;
       return record({ follow: { clusterID, state: 'Following' } }, 'Normal', 'Following', message, name);
     }
-    return leftToOthers(stateOf(asked.mode, clusterID, name), LATER_MS);
+    return externalBlocker(stateOf(asked.mode, clusterID, name), LATER_MS);
   }
   // A new leader that has not applied yet what its predecessor had knows of no revision either.
   if (known?.state === 'Following' && revision > 1) {
@@ -33,7 +33,7 @@ export const follow: Rule<ConfiguredView> = ({ cluster, spec, status, leader }) 
   }
   if (asked === null || known !== undefined) return skip;
   if (revision > 1) {
-    return leftToOthers(
+    return externalBlocker(
       'the cluster has keys of its own, and only an empty one can begin to follow: take spec.bootstrap out to go on with them',
     );
   }

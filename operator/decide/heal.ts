@@ -7,17 +7,17 @@ import type { ApiMember } from '../../client/types.ts';
 import { labels } from '../api/names.ts';
 import {
   answerOfLeader,
+  bootstrapRecordOf,
   type ClusterView,
   type ConfiguredView,
-  foundingOf,
   type Instance,
   isoTime,
   objectionToRemoval,
 } from './cluster-view.ts';
-import { lostForMs, patienceMs } from './lost-members.ts';
-import { eventsOfSet, lacksObject, whySilent } from './pod-diagnosis.ts';
+import { lostForMs, lostTimeoutMs } from './lost-members.ts';
+import { eventsOfSet, lacksObject, whyUnresponsive } from './pod-diagnosis.ts';
 import { firstOf, note, type Outcome, type Rule, record, skip } from './rule.ts';
-import { howToProve } from './stuck-pods.ts';
+import { nodeFencingAdvice } from './stuck-pods.ts';
 
 const HOUR_MS = 3_600_000;
 
@@ -33,7 +33,7 @@ export const heal: Rule<ConfiguredView> = (view) => {
 };
 
 function healOne(view: ClusterView, instance: Instance, member: ApiMember): Outcome {
-  const verdict = judge(view, instance, member);
+  const verdict = assess(view, instance, member);
   if (verdict.kind === 'Await') return note(verdict.why);
   if (verdict.kind === 'Leave')
     return verdict.why === null ? skip : note(`${instance.name} is not replaced: ${verdict.why}`);
@@ -65,7 +65,7 @@ type Verdict =
   /** The member is left as it is; `why` is null when nothing is wrong with it that would be worth a word. */
   | { readonly kind: 'Leave'; readonly why: string | null };
 
-function judge(view: ClusterView, instance: Instance, member: ApiMember): Verdict {
+function assess(view: ClusterView, instance: Instance, member: ApiMember): Verdict {
   const { status, incarnation } = instance;
   if (incarnation !== null && incarnation !== member.incarnation) {
     return {
@@ -73,7 +73,7 @@ function judge(view: ClusterView, instance: Instance, member: ApiMember): Verdic
       why: `its data is gone: the volume holds incarnation ${incarnation}, not ${member.incarnation}`,
     };
   }
-  if (status === null) return judgeSilent(view, instance, member);
+  if (status === null) return assessUnresponsive(view, instance, member);
   switch (status.reason) {
     case 'Damaged':
     case 'NotAMember':
@@ -94,18 +94,18 @@ function judge(view: ClusterView, instance: Instance, member: ApiMember): Verdic
 
 /** Whether this founder was restarted before it had accepted the founding record. */
 function hasMissedSnapshot(view: ClusterView, { pod }: Instance, { incarnation }: ApiMember): boolean {
-  const founding = foundingOf(view);
+  const founding = bootstrapRecordOf(view);
   const isFounder = founding?.founders.some((founder) => founder.incarnation === incarnation) === true;
   return isFounder && founding.snapshot_path !== undefined && pod !== null && pod.snapshot === null;
 }
 
-function judgeSilent(view: ClusterView, instance: Instance, member: ApiMember): Verdict {
+function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMember): Verdict {
   if (isHeardByLeader(view, member)) return { kind: 'Leave', why: null };
   const { pod, volume } = instance;
   const lostMs = lostForMs(view, instance.name);
   const { notReadyAfterSeconds } = view.spec.healing;
   if (lostMs === null || lostMs < notReadyAfterSeconds * 1000) {
-    const cause = whySilent({ ...instance, error: null });
+    const cause = whyUnresponsive({ ...instance, error: null });
     const isHopeful = pod === null || (pod.unschedulable === null && !isImageTrouble(pod.waitingReason));
     return { kind: 'Await', why: isHopeful ? `${cause}; it has ${notReadyAfterSeconds} s to come back` : cause };
   }
@@ -121,16 +121,20 @@ function judgeSilent(view: ClusterView, instance: Instance, member: ApiMember): 
       why: `${away} because it has no pod (${instance.warning ?? eventsOfSet(instance.name)})${advice}`,
     };
   }
-  if (pod.node === null) return judgeUnscheduled(view, instance, away);
+  if (pod.node === null) return assessUnscheduled(view, instance, away);
   if (!pod.node.isReady) {
-    return { kind: 'Leave', why: `${away}, but node ${pod.node.name} may still run it: ${howToProve(pod.node)}` };
+    return {
+      kind: 'Leave',
+      why: `${away}, but node ${pod.node.name} may still run it: ${nodeFencingAdvice(pod.node)}`,
+    };
   }
   if (pod.deletionDueMs !== null) return { kind: 'Leave', why: `${away}, and its pod still ends` };
   // Even a member that opens its data is not waited for without end: one whose disk hangs is alive for ever.
-  if (instance.isOpening && lostMs < patienceMs(view, instance)) {
+  if (instance.isOpening && lostMs < lostTimeoutMs(view, instance)) {
     return { kind: 'Leave', why: `${away}, but it is alive and still opens its data` };
   }
-  if (isImageTrouble(pod.waitingReason) || lacksObject(instance)) return { kind: 'Await', why: whySilent(instance) };
+  if (isImageTrouble(pod.waitingReason) || lacksObject(instance))
+    return { kind: 'Await', why: whyUnresponsive(instance) };
   const worksElsewhere = view.instances.some(
     (other) => other.isHealthy && other.set === instance.set && other.pod?.templateHash === pod.templateHash,
   );
@@ -144,9 +148,9 @@ function judgeSilent(view: ClusterView, instance: Instance, member: ApiMember): 
  * be attached elsewhere. One whose disk was in a node that is gone needs one, but a Node object may be missing for a
  * moment, and its disk comes back with it.
  */
-function judgeUnscheduled(view: ClusterView, instance: Instance, away: string): Verdict {
+function assessUnscheduled(view: ClusterView, instance: Instance, away: string): Verdict {
   const { name, volume } = instance;
-  const why = whySilent(instance);
+  const why = whyUnresponsive(instance);
   if (volume === null || volume.disk.kind === 'OnNetwork') return { kind: 'Await', why };
   const { disk } = volume;
   if (disk.kind === 'NotKnown') {

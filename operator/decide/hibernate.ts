@@ -11,10 +11,10 @@ export const hibernate: Rule = (view) => {
   const { spec, status } = view;
   const hasMembers = status.hasFormed === true || status.founding !== undefined;
   if (!hasMembers) return skip;
-  return spec.replicas === 0 ? fallAsleep(view) : wake(view);
+  return spec.replicas === 0 ? stopAllPods(view) : wake(view);
 };
 
-function fallAsleep(view: ClusterView): Outcome {
+function stopAllPods(view: ClusterView): Outcome {
   const { status, sets, cluster } = view;
   const { name } = cluster.metadata;
   if (status.hibernation === undefined) {

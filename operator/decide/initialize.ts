@@ -3,7 +3,7 @@ import { finalizer } from '../api/types.ts';
 import { action, type Rule, record, skip } from './rule.ts';
 import { sizeText } from './size-text.ts';
 
-export const initial: Rule = (view) => {
+export const initialize: Rule = (view) => {
   const { cluster, spec, status, instances, observed } = view;
   const { name, finalizers, generation, deletionTimestamp } = cluster.metadata;
   if (finalizers?.includes(finalizer) !== true && deletionTimestamp === undefined) {

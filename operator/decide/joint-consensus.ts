@@ -5,5 +5,5 @@
 import type { ConfiguredView } from './cluster-view.ts';
 import { type Rule, SOON_MS, skip, wait } from './rule.ts';
 
-export const joint: Rule<ConfiguredView> = ({ configuration }) =>
+export const jointConsensus: Rule<ConfiguredView> = ({ configuration }) =>
   configuration.leaving === undefined ? skip : wait('a change of voters is under way', [], { requeueAfterMs: SOON_MS });

@@ -35,6 +35,6 @@ export function lostForMs(view: ClusterView, name: string): number | null {
 }
 
 /** How long a lost member is waited for. One that crashes while it opens its data may be met between two runs. */
-export function patienceMs({ spec }: ClusterView, instance: Instance | null): number {
+export function lostTimeoutMs({ spec }: ClusterView, instance: Instance | null): number {
   return spec.healing.notReadyAfterSeconds * 1000 * (instance?.isOpening === true ? OPENING_TIMES : 1);
 }

@@ -28,7 +28,7 @@ function finding(count: number, volume: Partial<VolumeView>): Observed {
 test('volumes from another namespace or of another name are refused before pods start on them, with the way', () => {
   const observed = finding(3, { home: 'shop/db' });
   const decision = decide(viewOf(observed));
-  assert.deepEqual([decision.action, decision.shape.mayApply], [null, false]);
+  assert.deepEqual([decision.action, decision.desired.mayApply], [null, false]);
   assert.match(decision.plan.blockers.join(), /those of the RaftCluster shop\/db, .* apply the RaftCluster there/);
   const { conditions = [] } = statusOf(viewOf(observed), decision, observed.cluster.status);
   assert.equal(conditions.find(({ type }) => type === 'Stalled')?.reason, 'MembersMoved');

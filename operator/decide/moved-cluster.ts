@@ -7,18 +7,18 @@ import { type Rule, skip, wait } from './rule.ts';
 
 /** Stops volumes of somewhere else before pods start on them. */
 export const moved: Rule = (view) => {
-  const home = view.status.clusterID === undefined ? formerHome(view) : null;
-  return home === null ? skip : wait(movedHere, [wayHome(home)], { mayApply: false });
+  const home = view.status.clusterID === undefined ? originalLocation(view) : null;
+  return home === null ? skip : wait(movedClusterReason, [movedClusterAdvice(home)], { mayApply: false });
 };
 
-export const movedHere = 'the members cannot find each other here';
+export const movedClusterReason = 'the members cannot find each other here';
 
-export function wayHome(home: string): string {
+export function movedClusterAdvice(home: string): string {
   return `they are those of the RaftCluster ${home}, and know each other by their addresses there: bind their volumes to claims of the same names in that namespace, and apply the RaftCluster there; or begin a new one with a backup`;
 }
 
 /** NAMESPACE/NAME of the RaftCluster from which the members come; null when they are at home, or one is alone and needs no other. */
-export function formerHome({ cluster, instances, status, configuration }: ClusterView): string | null {
+export function originalLocation({ cluster, instances, status, configuration }: ClusterView): string | null {
   const own = homeOf(cluster);
   const homes = instances.flatMap(({ volume, answer, peerAddress }) => {
     if (status.clusterID === undefined) {

@@ -29,24 +29,24 @@ function beside(former: Partial<PodView>): Observed {
 
 test('no StatefulSet is made while a pod of a former one still has its name', () => {
   for (const deletionDueMs of [null, startMs + 60_000, startMs - 1000]) {
-    const { shape, plan, requeueAfterMs } = decide(viewOf(beside({ deletionDueMs })));
-    assert.equal(shape.mayApply, false);
+    const { desired, plan, requeueAfterMs } = decide(viewOf(beside({ deletionDueMs })));
+    assert.equal(desired.mayApply, false);
     assert.match(plan.reason, /pod db-1 .* still ends/);
     assert.equal(requeueAfterMs, 1000);
   }
 });
 
 test('one that hangs on a dead node does not hold up the others, nor does one that nobody owns', () => {
-  assert.equal(decide(viewOf(beside({ deletionDueMs: startMs - 60_000 }))).shape.mayApply, true);
-  assert.equal(decide(viewOf(beside({ setUid: null }))).shape.mayApply, true);
+  assert.equal(decide(viewOf(beside({ deletionDueMs: startMs - 60_000 }))).desired.mayApply, true);
+  assert.equal(decide(viewOf(beside({ setUid: null }))).desired.mayApply, true);
 });
 
 test('a StatefulSet that was let go by its RaftCluster is taken over as it runs, once it is written down whose it was', () => {
   const sets = { Voters: { ...votersSet, ownerUid: null, madeForUid: 'former' }, Readers: null };
   const { action } = decide(viewOf(settledOf({}, {}, { sets })));
   assert.deepEqual(action?.kind === 'Record' && action.status, { adoptedUID: 'former' });
-  const { action: next, plan, shape } = decide(viewOf(settledOf({}, { adoptedUID: 'former' }, { sets })));
-  assert.deepEqual([next, plan.action, shape.mayApply], [null, 'Steady', true]);
+  const { action: next, plan, desired } = decide(viewOf(settledOf({}, { adoptedUID: 'former' }, { sets })));
+  assert.deepEqual([next, plan.action, desired.mayApply], [null, 'Steady', true]);
 });
 
 test('a RaftCluster that lets its StatefulSet go does not take it back', () => {
@@ -59,7 +59,7 @@ test('a RaftCluster that lets its StatefulSet go does not take it back', () => {
   const letGo = (finalizers: readonly string[]) =>
     decide(viewOf({ ...observed, cluster: { ...observed.cluster, metadata: { ...metadata, finalizers } } }));
   for (const finalizers of [[finalizer, 'orphan'], [finalizer]]) {
-    const { action, shape } = letGo(finalizers);
-    assert.deepEqual([action, shape.mayApply], [null, false]);
+    const { action, desired } = letGo(finalizers);
+    assert.deepEqual([action, desired.mayApply], [null, false]);
   }
 });

@@ -11,7 +11,7 @@ import { firstOf, type Outcome, type Rule, record, SOON_MS, skip, wait } from '.
 /** How long after a pod should have gone its node counts as dead, so that nobody needs to wait for it. */
 const OVERDUE_MS = 30_000;
 
-export const formerCluster: Rule = (view) =>
+export const orphanedStatefulSets: Rule = (view) =>
   firstOf(
     setNames.map((set) => {
       const live = view.sets[set];

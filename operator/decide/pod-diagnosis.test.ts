@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { clusterOf, observedOf, podOf, slotOf, votersSet } from '../status/testing/healthy.ts';
 import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
-import { lacksObject, whySilent } from './pod-diagnosis.ts';
+import { lacksObject, whyUnresponsive } from './pod-diagnosis.ts';
 
 test('of a pod that is not made, or does not start, the plan says whose events tell why', () => {
   const cluster = clusterOf({}, { hasFormed: false, target: { replicas: 3, readReplicas: 0, generation: 1 } });
@@ -41,7 +41,7 @@ test('what Kubernetes warns of is told at once, instead of where to look', () =>
       ],
     }),
   );
-  assert.deepEqual(instances.map(whySilent), [
+  assert.deepEqual(instances.map(whyUnresponsive), [
     'pod db-0 is not there yet: pods "db-0" is forbidden: exceeded quota',
     'pod db-1 does not start: secret "nope" not found',
   ]);

@@ -6,11 +6,11 @@ import { listed } from '../api/listed.ts';
 import type { PodView } from '../observe/types.ts';
 import type { ClusterView, Instance } from './cluster-view.ts';
 
-export function whySilent(instance: Pick<Instance, 'name' | 'pod' | 'error' | 'warning'>): string {
+export function whyUnresponsive(instance: Pick<Instance, 'name' | 'pod' | 'error' | 'warning'>): string {
   const { name, pod, error, warning } = instance;
   if (pod === null)
     return `pod ${name} is not there yet${warning === null ? ` (${eventsOfSet(name)})` : `: ${warning}`}`;
-  const trouble = troubleOf(pod);
+  const trouble = problemOf(pod);
   if (trouble !== null) return trouble;
   if (warning !== null) return `pod ${name} does not start: ${warning}`;
   if (pod.phase === 'Pending' && pod.node?.isReady === false) {
@@ -26,19 +26,19 @@ export function lacksObject({ warning }: Pick<Instance, 'warning'>): boolean {
 }
 
 /** What keeps a pod from running, in Kubernetes' words, and the fields of the spec that decide it; null when nothing is said. */
-export function troubleOf({ name, unschedulable, waitingReason }: PodView): string | null {
+export function problemOf({ name, unschedulable, waitingReason }: PodView): string | null {
   if (unschedulable !== null) return `pod ${name} has no node${fieldsIn(' for its', unschedulable)}: ${unschedulable}`;
   if (waitingReason !== null) return `pod ${name} does not start${fieldsIn(' with', waitingReason)}: ${waitingReason}`;
   return null;
 }
 
 /** What keeps the pods of these members from running, for those of which it is known. */
-export function troublesOf({ instances }: ClusterView, names: readonly string[]): readonly string[] {
-  return instances.flatMap(({ name, pod }) => (pod !== null && names.includes(name) ? (troubleOf(pod) ?? []) : []));
+export function problemsOf({ instances }: ClusterView, names: readonly string[]): readonly string[] {
+  return instances.flatMap(({ name, pod }) => (pod !== null && names.includes(name) ? (problemOf(pod) ?? []) : []));
 }
 
 /** Whether no node takes the pod because of others there; one whose local disk is on a drained node, say, needs no room. */
-export function lacksRoom({ unschedulable }: PodView): boolean {
+export function lacksCapacity({ unschedulable }: PodView): boolean {
   return /Insufficient|anti-affinity|topology spread|Too many pods|free ports/.test(unschedulable ?? '');
 }
 

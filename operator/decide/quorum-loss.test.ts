@@ -135,8 +135,8 @@ test('the last voter is known to be lost when its volume is, though others that 
 
 test('where no member can serve data and the status has forgotten who had it, the quorum is lost, and what to do is said', () => {
   const reasonWith = (reason: ParkedReason, ...others: readonly Slot[]): string => {
-    const { cluster_id: _, member_id: __, role: ___, leader: ____, ...identity } = answerOf(0);
-    const status = { ...identity, state: 'Parked', reason } as const;
+    const { cluster_id: _, member_id: __, role: ___, leader: ____, ...checkClusterId } = answerOf(0);
+    const status = { ...checkClusterId, state: 'Parked', reason } as const;
     const pod = podOf(0, { isReady: false });
     const volume = volumeOf(0, { clusterId: null, memberId: null });
     const slots = [slotOf(0, { pod, volume, report: { kind: 'Answered', status } }), ...others];

@@ -15,11 +15,11 @@ import {
   quorumOf,
 } from './cluster-view.ts';
 import { digest } from './digest.ts';
-import { lostForMs, patienceMs } from './lost-members.ts';
-import { formerHome, movedHere, wayHome } from './moved-cluster.ts';
-import { troublesOf } from './pod-diagnosis.ts';
+import { lostForMs, lostTimeoutMs } from './lost-members.ts';
+import { movedClusterAdvice, movedClusterReason, originalLocation } from './moved-cluster.ts';
+import { problemsOf } from './pod-diagnosis.ts';
 import { type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
-import { runAllWithData } from './start-members-with-data.ts';
+import { startMembersWithData } from './start-members-with-data.ts';
 
 export const quorumBack: Rule<ConfiguredView> = ({ status, cluster }) => {
   if (status.quorumRecovery?.step !== 'Offered') return skip;
@@ -31,7 +31,7 @@ export const quorumLoss: Rule = (view) => {
   const { spec, observed, status } = view;
   // All pods must run before members are called lost: somebody may have scaled the StatefulSet, and a pod that does not
   // run cannot be heard.
-  const starting = mayStartAll(view) ? runAllWithData(view) : null;
+  const starting = mayStartAll(view) ? startMembersWithData(view) : null;
   if (starting !== null) return starting;
   const reason = `no linearizable read: ${observed.configurationError ?? 'nobody answers'}`;
   const { voters, halves } = knownVoters(view);
@@ -43,8 +43,8 @@ export const quorumLoss: Rule = (view) => {
   ) {
     return wait('the quorum is lost', ['no member has data to go on from, and nobody knows who had: restore a backup']);
   }
-  const home = formerHome(view);
-  if (home !== null) return wait(movedHere, [wayHome(home)]);
+  const home = originalLocation(view);
+  if (home !== null) return wait(movedClusterReason, [movedClusterAdvice(home)]);
   if (hasQuorumWithout(halves, lost)) return wait(reason, [], { requeueAfterMs: SOON_MS });
 
   const names = lost.map(({ name }) => name).sort();
@@ -52,7 +52,7 @@ export const quorumLoss: Rule = (view) => {
   const blockers = [
     `of ${voters.length} voters ${lost.length} are away: ${names.join(', ')}`,
     ...opening.map((name) => `${name} is alive and still opens its data`),
-    ...troublesOf(view, names),
+    ...problemsOf(view, names),
   ];
   const lostForLong = lost.filter((voter) => isGone(view, voter) || isAwayForLong(view, voter));
   if (hasQuorumWithout(halves, lostForLong)) return wait(reason, blockers);
@@ -162,7 +162,7 @@ function isAwayForLong(view: ClusterView, { name }: Voter): boolean {
   const instance = instanceNamed(view, name);
   const pod = instance?.pod ?? null;
   const notReadyMs = pod === null || pod.isReady || pod.readyChangedMs === null ? 0 : view.nowMs - pod.readyChangedMs;
-  return (lostForMs(view, name) ?? notReadyMs) >= patienceMs(view, instance);
+  return (lostForMs(view, name) ?? notReadyMs) >= lostTimeoutMs(view, instance);
 }
 
 function hasData(status: ApiStatus | null): status is ApiStatus {

@@ -7,7 +7,7 @@ import type { RaftClusterStatus } from '../api/types.ts';
 import { type ClusterView, holds, type Instance, instanceNamed, ref } from './cluster-view.ts';
 import { action, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 import { scaleSet } from './scale-statefulset.ts';
-import { runAllWithData } from './start-members-with-data.ts';
+import { startMembersWithData } from './start-members-with-data.ts';
 
 type Recovery = NonNullable<RaftClusterStatus['quorumRecovery']>;
 
@@ -146,7 +146,7 @@ function withdraw(view: ClusterView, recovery: Recovery, message: string): Outco
 
 /** Starts the other members. This is a step of its own: nothing else starts members while there is no quorum. */
 function startOthers(view: ClusterView): Outcome {
-  const starting = runAllWithData(view);
+  const starting = startMembersWithData(view);
   if (starting !== null) return starting;
   const message = 'The members that were stopped may start again';
   return record({ quorumRecovery: undefined }, 'Normal', 'RecoveryWithdrawn', message, view.cluster.metadata.name);

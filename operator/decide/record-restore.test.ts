@@ -4,7 +4,7 @@ import type { RaftClusterSpecInput, RaftClusterStatus } from '../api/types.ts';
 import type { FetchedSnapshot } from '../observe/fetched-snapshot.ts';
 import { clusterOf, observedOf, podOf, slotOf } from '../status/testing/healthy.ts';
 import { viewOf } from './cluster-view.ts';
-import { noteRestored } from './record-restore.ts';
+import { recordRestore } from './record-restore.ts';
 
 type Restore = NonNullable<RaftClusterSpecInput['bootstrap']>['restore'];
 const fetched: FetchedSnapshot = {
@@ -19,7 +19,7 @@ function noted(restore: Restore | null, said: FetchedSnapshot | null, status: Ra
   const slots = [slotOf(0, { pod: podOf(0, { fetched: said }) })];
   const spec = { replicas: 1, ...(restore === null ? {} : { bootstrap: { restore } }) };
   const view = viewOf(observedOf({ cluster: clusterOf(spec, status), slots }));
-  const outcome = noteRestored(view, view.instances);
+  const outcome = recordRestore(view, view.instances);
   return outcome.kind === 'Action' && outcome.action.kind === 'Record' ? outcome.action : null;
 }
 

@@ -7,7 +7,7 @@ import { type Outcome, record, skip } from './rule.ts';
 
 type Restored = NonNullable<RaftClusterStatus['restored']>;
 
-export function noteRestored({ cluster, status }: ClusterView, founders: readonly Instance[]): Outcome {
+export function recordRestore({ cluster, status }: ClusterView, founders: readonly Instance[]): Outcome {
   const from = locationOf(cluster);
   if (from === null) {
     if (status.restored === undefined) return skip;

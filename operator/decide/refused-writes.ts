@@ -46,7 +46,7 @@ export function objectionToVoters({ observed }: ClusterView, voters: number): st
  * Why the cluster must not be formed; null when members can find each other. Founders that cannot would form a cluster
  * that never has a leader.
  */
-export function objectionToForming({ observed }: ClusterView, peerService: string): string | null {
+export function objectionToBootstrap({ observed }: ClusterView, peerService: string): string | null {
   const isMissing = observed.refused.some(
     ({ kind, name, task }) => kind === 'Service' && name === peerService && task === 'create',
   );

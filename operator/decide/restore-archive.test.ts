@@ -22,8 +22,8 @@ function beginning(restorer: RestorerView | null, change: Partial<Observed> = {}
 }
 
 const kindsOf = (observed: Observed): string[] => {
-  const { shape } = decide(viewOf(observed));
-  return childObjects(observed.cluster, shape, nothingLive).map(({ kind }) => kind.kind);
+  const { desired } = decide(viewOf(observed));
+  return childObjects(observed.cluster, desired, nothingLive).map(({ kind }) => kind.kind);
 };
 
 test('there are no founders before the archive is restored, and no Deployment once the cluster has formed', () => {
@@ -65,11 +65,11 @@ test('however long a restore takes, it is no failure', () => {
 test('all founders have fetched from the same pod: one that has the bytes of another begins anew', () => {
   const { url } = serving;
   const founderWith = (ordinal: number, snapshot: string): Slot => {
-    const { member_id: _, cluster_id: __, role: ___, leader: ____, ...identity } = answerOf(ordinal);
+    const { member_id: _, cluster_id: __, role: ___, leader: ____, ...checkClusterId } = answerOf(ordinal);
     return slotOf(ordinal, {
       pod: podOf(ordinal, { isReady: false, snapshot }),
       volume: volumeOf(ordinal, { clusterId: null, memberId: null }),
-      report: { kind: 'Answered', status: { ...identity, state: 'Parked', reason: 'NoData' } },
+      report: { kind: 'Answered', status: { ...checkClusterId, state: 'Parked', reason: 'NoData' } },
     });
   };
   const decideWith = (urls: readonly string[]) => {

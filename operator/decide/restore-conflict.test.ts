@@ -25,9 +25,9 @@ function made(spec: RaftClusterSpecInput, volume: Partial<VolumeView>) {
 const restored: RaftClusterSpecInput = { bootstrap: { restore: { url: 'http://backup/' } } };
 
 test('a cluster that shall begin with a snapshot adopts no volumes of a deleted one, and starts nothing on them', () => {
-  const { action, plan, shape } = made(restored, { ownerUid: 'former' });
+  const { action, plan, desired } = made(restored, { ownerUid: 'former' });
   assert.equal(action, null);
-  assert.equal(shape.mayApply, false);
+  assert.equal(desired.mayApply, false);
   const [advice] = plan.blockers;
   assert.equal(
     advice,

@@ -11,21 +11,24 @@ import type { ClusterView } from './cluster-view.ts';
 import { digest } from './digest.ts';
 import { type Rule, skip, wait } from './rule.ts';
 
-export const restoreHindered: Rule = (view) => {
-  const names = hinderingVolumes(view);
+export const restoreConflict: Rule = (view) => {
+  const names = conflictingVolumes(view);
   if (names.length === 0) return skip;
   const reason = 'volumes of a deleted RaftCluster are in the way of spec.bootstrap.restore';
-  return wait(reason, [wayOut(names)], { mayApply: false });
+  return wait(reason, [restoreConflictAdvice(names)], { mayApply: false });
 };
 
 /** What to do about these volumes. What keeps all data comes first. */
-export function wayOut(names: readonly string[]): string {
+export function restoreConflictAdvice(names: readonly string[]): string {
   const them = verb(names, 'it', 'them');
   return `take spec.bootstrap out to go on with all that ${listed(names)} ${verb(names, 'holds', 'hold')}; only to give that up for the snapshot, delete ${them}`;
 }
 
 /** Names of the volumes with data that a deleted RaftCluster of this name has left, where the data of a snapshot is asked for. */
-export function hinderingVolumes({ cluster, instances }: Pick<ClusterView, 'cluster' | 'instances'>): readonly string[] {
+export function conflictingVolumes({
+  cluster,
+  instances,
+}: Pick<ClusterView, 'cluster' | 'instances'>): readonly string[] {
   const origin = originOf(cluster);
   if (origin === null || cluster.status.clusterID !== undefined) return [];
   const kept = instances.flatMap(({ volume }) =>

@@ -5,24 +5,24 @@
  */
 import type { PodView, VolumeView } from '../observe/types.ts';
 import { type ClusterView, type ConfiguredView, type Instance, objectionToRestart, ref } from './cluster-view.ts';
-import { troubleOf } from './pod-diagnosis.ts';
+import { problemOf } from './pod-diagnosis.ts';
 import { objectionToRestartUnprotected } from './refused-writes.ts';
 import { canBeUpdated } from './replace-broken-pods.ts';
-import { action, firstOf, leftToOthers, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
-import { handOver } from './transfer-leadership.ts';
+import { action, externalBlocker, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
+import { transferLeadership } from './transfer-leadership.ts';
 import { otherVersion } from './upgrade-path.ts';
 
-const RESIZE_PATIENCE_MS = 300_000;
+const RESIZE_TIMEOUT_MS = 300_000;
 
-export const roll: Rule<ConfiguredView> = (view) => {
+export const rollingUpdate: Rule<ConfiguredView> = (view) => {
   const outdated = view.instances.filter((instance) => needsRestart(view, instance));
   if (outdated.length === 0) {
     const mismatches = view.instances.flatMap((instance) => otherVersion(view, instance) ?? []);
-    return mismatches[0] === undefined ? skip : leftToOthers(mismatches[0]);
+    return mismatches[0] === undefined ? skip : externalBlocker(mismatches[0]);
   }
   const names = outdated.map(({ name }) => name).join(', ');
   if (view.spec.updateStrategy.type === 'Manual') {
-    return leftToOthers(`outdated, and left to you since spec.updateStrategy.type is Manual: delete pod ${names}`);
+    return externalBlocker(`outdated, and left to you since spec.updateStrategy.type is Manual: delete pod ${names}`);
   }
   const unsettled = firstOf(
     view.instances.filter(({ isWanted }) => isWanted).map((instance) => settled(view, instance)),
@@ -47,7 +47,7 @@ function needsRestart(view: ClusterView, instance: Instance): boolean {
  */
 function isResizeStuck({ nowMs }: ClusterView, { resizePendingSinceMs }: VolumeView, { createdMs }: PodView): boolean {
   if (resizePendingSinceMs === null || createdMs > resizePendingSinceMs) return false;
-  return nowMs - resizePendingSinceMs >= RESIZE_PATIENCE_MS;
+  return nowMs - resizePendingSinceMs >= RESIZE_TIMEOUT_MS;
 }
 
 /** Waits until this member is well, and has been for long enough to go on to the next. */
@@ -55,7 +55,7 @@ function settled(view: ClusterView, instance: Instance): Outcome {
   const { pod, name, isHealthy, member, status } = instance;
   const { minReadySeconds } = view.spec.updateStrategy;
   if (pod === null || pod.deletionDueMs !== null) return note(`the rollout waits for pod ${name}`, SOON_MS);
-  const trouble = troubleOf(pod);
+  const trouble = problemOf(pod);
   if (trouble !== null) return note(trouble);
   // A member that is to join, or is parked, has no vote, and another rule deals with it.
   if (member === null && status?.state === 'Parked') return skip;
@@ -70,7 +70,7 @@ function settled(view: ClusterView, instance: Instance): Outcome {
     );
   }
   const mismatch = otherVersion(view, instance);
-  return mismatch === null ? skip : leftToOthers(`the rollout stops: ${mismatch}`);
+  return mismatch === null ? skip : externalBlocker(`the rollout stops: ${mismatch}`);
 }
 
 function rank({ leader }: ClusterView, { member, name }: Instance): number {
@@ -85,7 +85,7 @@ export function restart(view: ClusterView, instance: Instance, reason: string): 
   if (member?.role !== 'Voter') return action({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
   const objection = objectionToRestartUnprotected(view) ?? objectionToRestart(view, instance);
   if (objection !== null) return note(`${name} is not restarted now: ${objection}`);
-  if (view.leader?.name === name && view.voters.length > 1) return handOver(view, instance, reason);
+  if (view.leader?.name === name && view.voters.length > 1) return transferLeadership(view, instance, reason);
   const { pdb } = view.observed;
   if (pdb === null) return action({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
   if (pdb.disruptionsAllowed === 0) return note(`the PodDisruptionBudget allows no eviction of ${name} now`, SOON_MS);

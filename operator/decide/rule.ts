@@ -76,7 +76,7 @@ export function note(blocker: string, requeueAfterMs: number | null = LATER_MS):
  * A remark about something that waits for others, and may take any time: for another cluster, for a maintenance window,
  * or for the user. A cluster with no other blockers is not stuck, however long it waits.
  */
-export function leftToOthers(blocker: string, requeueAfterMs: number | null = null): Remark {
+export function externalBlocker(blocker: string, requeueAfterMs: number | null = null): Remark {
   return { kind: 'Note', blockers: [blocker], requeueAfterMs, mayTakeAnyTime: true };
 }
 

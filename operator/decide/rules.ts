@@ -4,48 +4,48 @@ import { adopt } from './adopt.ts';
 import { shieldVolumes } from './argocd-protection.ts';
 import { authentication } from './authentication.ts';
 import { beginUpgrade } from './begin-upgrade.ts';
-import { finishForming, form } from './bootstrap.ts';
-import { identity } from './cluster-id.ts';
+import { bootstrapCluster, finishBootstrap } from './bootstrap.ts';
+import { checkClusterId } from './cluster-id.ts';
 import type { ConfiguredView } from './cluster-view.ts';
-import { dataDiffers } from './data-mismatch.ts';
+import { handleDataMismatch } from './data-mismatch.ts';
 import { deletion } from './deletion.ts';
 import { chooseLargerSize, growVolumes, takeBackGrowth } from './expand-volumes.ts';
 import { finishJoins } from './finish-joins.ts';
 import { follow } from './follow.ts';
 import { heal } from './heal.ts';
 import { hibernate } from './hibernate.ts';
-import { initial } from './initialize.ts';
-import { joint } from './joint-consensus.ts';
+import { initialize } from './initialize.ts';
+import { jointConsensus } from './joint-consensus.ts';
 import { markVolumes } from './mark-volumes.ts';
 import { moved } from './moved-cluster.ts';
-import { formerCluster } from './orphaned-statefulsets.ts';
+import { orphanedStatefulSets } from './orphaned-statefulsets.ts';
 import { paused } from './paused.ts';
 import { quorumBack, quorumLoss } from './quorum-loss.ts';
 import { quorumRecovery } from './quorum-recovery.ts';
 import { replaceBrokenPods } from './replace-broken-pods.ts';
 import { continueReplacement } from './replace-member.ts';
 import { restoreArchive } from './restore-archive.ts';
-import { restoreHindered } from './restore-conflict.ts';
-import { roll } from './rolling-update.ts';
+import { restoreConflict } from './restore-conflict.ts';
+import { rollingUpdate } from './rolling-update.ts';
 import type { Rule } from './rule.ts';
-import { shrink } from './scale-down.ts';
+import { scaleDown } from './scale-down.ts';
 import { disposeVolumes } from './scale-down-volumes.ts';
 import { sizeSets } from './size-statefulsets.ts';
-import { spread } from './spread-voters.ts';
+import { spreadVoters } from './spread-voters.ts';
 import { stuckPods } from './stuck-pods.ts';
-import { latchTarget } from './target-size.ts';
-import { letVolumesGo } from './terminating-volumes.ts';
-import { wipeStrangers } from './wipe-stale-volumes.ts';
+import { updateTargetSize } from './target-size.ts';
+import { unblockTerminatingVolumes } from './terminating-volumes.ts';
+import { wipeStaleVolumes } from './wipe-stale-volumes.ts';
 
 /** The rules for every RaftCluster. */
 export const rules: readonly Rule[] = [
   deletion,
   paused,
-  formerCluster,
-  initial,
+  orphanedStatefulSets,
+  initialize,
   // Who this cluster is comes before anything that touches its members.
-  identity,
-  restoreHindered,
+  checkClusterId,
+  restoreConflict,
   moved,
   adopt,
   beginUpgrade,
@@ -56,8 +56,8 @@ export const rules: readonly Rule[] = [
   // A pod that takes no part may be replaced whatever else is wrong: a broken rollout is healed by putting the spec back.
   replaceBrokenPods,
   restoreArchive,
-  form,
-  finishForming,
+  bootstrapCluster,
+  finishBootstrap,
 ];
 
 /**
@@ -69,22 +69,22 @@ export const rulesWithoutConfiguration: readonly Rule[] = [growVolumes, quorumLo
 /** The rules that are asked instead, for a RaftCluster whose members are known for certain. */
 export const rulesWithConfiguration: readonly Rule<ConfiguredView>[] = [
   quorumBack,
-  joint,
-  dataDiffers,
-  latchTarget,
+  jointConsensus,
+  handleDataMismatch,
+  updateTargetSize,
   continueReplacement,
   finishJoins,
   heal,
-  wipeStrangers,
-  letVolumesGo,
+  wipeStaleVolumes,
+  unblockTerminatingVolumes,
   addMembers,
   chooseLargerSize,
   growVolumes,
-  roll,
-  shrink,
+  rollingUpdate,
+  scaleDown,
   disposeVolumes,
   sizeSets,
-  spread,
+  spreadVoters,
   shieldVolumes,
   takeBackGrowth,
   follow,

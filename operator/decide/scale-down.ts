@@ -19,9 +19,9 @@ import {
   setNames,
 } from './cluster-view.ts';
 import { lostForMs } from './lost-members.ts';
-import { lacksRoom } from './pod-diagnosis.ts';
+import { lacksCapacity } from './pod-diagnosis.ts';
 import { action, firstOf, note, type Outcome, type Rule, record, skip } from './rule.ts';
-import { handOver } from './transfer-leadership.ts';
+import { transferLeadership } from './transfer-leadership.ts';
 
 /**
  * How long a member is given to leave the Services. A kubelet notices within four seconds that it is not ready; one
@@ -29,7 +29,7 @@ import { handOver } from './transfer-leadership.ts';
  */
 const LEAVING_MS = 15_000;
 
-export const shrink: Rule<ConfiguredView> = (view) =>
+export const scaleDown: Rule<ConfiguredView> = (view) =>
   firstOf(
     setNames.map((set) => {
       const surplus = instancesOf(view, set).filter(({ isWanted, member }) => !isWanted && member !== null);
@@ -45,7 +45,7 @@ function remove(view: ConfiguredView, victim: Instance): Outcome {
   assert(view.target.Voters > 0, 'a cluster is never shrunk to nothing');
   const objection = objectionToRemoval(view, member) ?? (victim.isHealthy ? objectionToFewer(view, member) : null);
   if (objection !== null) return note(`${name} is not scaled away now: ${objection}`);
-  if (leader?.name === name && member.role === 'Voter') return handOver(view, victim, 'it is scaled away');
+  if (leader?.name === name && member.role === 'Voter') return transferLeadership(view, victim, 'it is scaled away');
   const leaving = leaveServices(view, victim, member);
   if (leaving !== null) return leaving;
   return action(
@@ -85,7 +85,7 @@ function objectionToFewer(view: ClusterView, { role }: ApiMember): string | null
   if (role !== 'Voter') return null;
   const staying = instancesOf(view, 'Voters').filter(({ isWanted }) => isWanted);
   const away = staying.find(
-    (instance) => instance.member?.role === 'Voter' && !instance.isHealthy && !isRoomNeeded(view, instance),
+    (instance) => instance.member?.role === 'Voter' && !instance.isHealthy && !isCapacityNeeded(view, instance),
   );
   if (away !== undefined) return `first ${away.name}, which stays, must be healthy again`;
   const left = view.voters.length - 1;
@@ -96,10 +96,10 @@ function objectionToFewer(view: ClusterView, { role }: ApiMember): string | null
  * Whether no node has had room for the pod for as long as a member may be away, and no pod is about to make room already. Until then
  * a new node may come, of an autoscaler for instance.
  */
-function isRoomNeeded(view: ClusterView, { name, pod }: Instance): boolean {
-  const isRoomComing = view.instances.some(
+function isCapacityNeeded(view: ClusterView, { name, pod }: Instance): boolean {
+  const isCapacityComing = view.instances.some(
     (instance) => !instance.isWanted && instance.member === null && instance.pod !== null,
   );
-  const patienceMs = view.spec.healing.notReadyAfterSeconds * 1000;
-  return pod !== null && lacksRoom(pod) && (lostForMs(view, name) ?? 0) >= patienceMs && !isRoomComing;
+  const lostTimeoutMs = view.spec.healing.notReadyAfterSeconds * 1000;
+  return pod !== null && lacksCapacity(pod) && (lostForMs(view, name) ?? 0) >= lostTimeoutMs && !isCapacityComing;
 }

@@ -18,7 +18,7 @@ import { type Outcome, type Rule, record, skip } from './rule.ts';
 const CALM_MS = 60_000;
 const DAY_MS = 86_400_000;
 
-export const spread: Rule<ConfiguredView> = (view) => {
+export const spreadVoters: Rule<ConfiguredView> = (view) => {
   const { criticalNode } = view.observed;
   if (criticalNode === null || view.spec.updateStrategy.type === 'Manual' || !isCalm(view)) return skip;
   const { lastMove } = view.status;

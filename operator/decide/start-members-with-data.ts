@@ -7,7 +7,7 @@ import type { Outcome } from './rule.ts';
 import { scaleSet } from './scale-statefulset.ts';
 
 /** Sets the ordinals that run; null when the StatefulSets let each of these pods run already. */
-export function runAllWithData(view: ClusterView): Outcome | null {
+export function startMembersWithData(view: ClusterView): Outcome | null {
   for (const set of setNames) {
     const live = view.sets[set];
     if (live === null) continue;

@@ -29,12 +29,12 @@ export const stuckPods: Rule = ({ instances, nowMs }) =>
         return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, `its node ${pod.node.name} is out of service`);
       }
       if (nowMs < pod.deletionDueMs) return skip;
-      return note(`pod ${pod.name} cannot be proved to have stopped: ${howToProve(pod.node)}`);
+      return note(`pod ${pod.name} cannot be proved to have stopped: ${nodeFencingAdvice(pod.node)}`);
     }),
   );
 
 /** Tells what to do about a node that is not ready, so that it is certain that nothing runs there. */
-export function howToProve({ name, exists, isOutOfService }: NodeView): string {
+export function nodeFencingAdvice({ name, exists, isOutOfService }: NodeView): string {
   return exists && !isOutOfService
     ? `bring node ${name} back, taint it node.kubernetes.io/out-of-service, or delete it`
     : `Kubernetes removes it soon, for node ${name} is gone`;

@@ -12,12 +12,12 @@ import {
 } from './cluster-view.ts';
 import { note, type Outcome, type Rule, record, skip } from './rule.ts';
 
-export const latchTarget: Rule<ConfiguredView> = (view) => {
+export const updateTargetSize: Rule<ConfiguredView> = (view) => {
   const { spec, target, status, sets } = view;
   if (spec.replicas === target.Voters && spec.readReplicas === target.Readers) return skip;
   const subject = `the size ${spec.replicas}+${spec.readReplicas}`;
   // A size of 0 comes from a status that was lost while the pods were stopped. To shrink to it would lose everything.
-  if (target.Voters === 0) return latch(view);
+  if (target.Voters === 0) return recordTarget(view);
   if (status.replacing !== undefined) return note(`${subject} waits until ${status.replacing.name} is replaced`);
   for (const set of setNames) {
     const wanted = set === 'Voters' ? spec.replicas : spec.readReplicas;
@@ -36,10 +36,10 @@ export const latchTarget: Rule<ConfiguredView> = (view) => {
     if (inTheWay !== undefined)
       return note(`${subject} waits until you delete the volume ${inTheWay}, which an earlier RaftCluster has left`);
   }
-  return latch(view);
+  return recordTarget(view);
 };
 
-function latch({ spec, target, cluster }: ClusterView): Outcome {
+function recordTarget({ spec, target, cluster }: ClusterView): Outcome {
   const latched = { replicas: spec.replicas, readReplicas: spec.readReplicas, generation: cluster.metadata.generation };
   const changes = [
     ...(spec.replicas === target.Voters ? [] : [`from ${target.Voters} to ${spec.replicas} voters`]),

@@ -6,11 +6,11 @@ import { type ConfiguredView, type Instance, ref } from './cluster-view.ts';
 import { action, type Outcome, type Rule, skip } from './rule.ts';
 
 /** A member of the configuration keeps its pod: it serves from the deleted volume until it restarts. */
-export const letVolumesGo: Rule<ConfiguredView> = ({ instances }) =>
-  endHolder(instances.filter(({ isWanted, member }) => isWanted && member === null));
+export const unblockTerminatingVolumes: Rule<ConfiguredView> = ({ instances }) =>
+  deletePodOfTerminatingVolume(instances.filter(({ isWanted, member }) => isWanted && member === null));
 
 /** Deletes the first of these places' pods that holds a deleted volume. */
-export function endHolder(instances: readonly Instance[]): Outcome {
+export function deletePodOfTerminatingVolume(instances: readonly Instance[]): Outcome {
   for (const { pod, volume } of instances) {
     if (volume?.isTerminating !== true || pod === null || pod.deletionDueMs !== null) continue;
     return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'its volume is being deleted, and waits for it');

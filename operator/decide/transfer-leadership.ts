@@ -4,7 +4,7 @@ import { canBeUpdated } from './replace-broken-pods.ts';
 import { action, note, type Outcome } from './rule.ts';
 
 /** @param reason why the leader has to give leadership up */
-export function handOver(view: ClusterView, leader: Instance, reason: string): Outcome {
+export function transferLeadership(view: ClusterView, leader: Instance, reason: string): Outcome {
   const successor = successorOf(view, leader);
   if (successor === null) return note(`${leader.name} leads, and nobody can take over`);
   return action(

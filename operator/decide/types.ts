@@ -9,7 +9,7 @@ export type Decision = {
   readonly plan: Plan;
   /** Those of the plan's texts that may stand there for any time: a cluster that waits for nothing else is not stuck. */
   readonly withoutDeadline: readonly string[];
-  readonly shape: Shape;
+  readonly desired: DesiredState;
   /** When to look again though nothing has changed; null when a change in Kubernetes will tell. */
   readonly requeueAfterMs: number | null;
 };
@@ -27,7 +27,7 @@ export type Plan = {
 };
 
 /** Everything that the child objects are built from, beside the spec. */
-export type Shape = {
+export type DesiredState = {
   readonly image: string;
   /** The size with which a StatefulSet is created; the size of one that is there is changed by `ScaleSet` alone. */
   readonly setReplicas: Readonly<Record<SetName, number>>;

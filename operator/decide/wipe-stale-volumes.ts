@@ -5,7 +5,7 @@
 import { type ConfiguredView, holds, type Instance, isoTime } from './cluster-view.ts';
 import { firstOf, note, type Outcome, type Rule, record, skip } from './rule.ts';
 
-export const wipeStrangers: Rule<ConfiguredView> = (view) => {
+export const wipeStaleVolumes: Rule<ConfiguredView> = (view) => {
   if (view.status.replacing !== undefined) return skip;
   return firstOf(view.instances.filter(({ isWanted }) => isWanted).map((instance) => wipeOne(view, instance)));
 };

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { archiverTrouble } from './archiver-health.ts';
+import { archiverProblem } from './archiver-health.ts';
 
 const answering = (body: string) => async (url: string) => {
   assert.equal(url, 'http://[fd00::7]:8080/readyz');
@@ -13,10 +13,10 @@ test('why the log is not archived is told in the words of whoever archives it', 
     { name: 'backup', ok: false, message: 'connect ECONNREFUSED' },
   ];
   const answer = JSON.stringify({ ready: false, checks });
-  assert.equal(await archiverTrouble('fd00::7', 8080, answering(answer)), 'connect ECONNREFUSED');
+  assert.equal(await archiverProblem('fd00::7', 8080, answering(answer)), 'connect ECONNREFUSED');
 });
 
 test('one that does not say why, or does not answer, is no failure', async () => {
-  assert.equal(await archiverTrouble('fd00::7', 8080, answering('')), null);
-  assert.equal(await archiverTrouble('10.0.0.7', 8080, () => Promise.reject(new Error('no route'))), null);
+  assert.equal(await archiverProblem('fd00::7', 8080, answering('')), null);
+  assert.equal(await archiverProblem('10.0.0.7', 8080, () => Promise.reject(new Error('no route'))), null);
 });

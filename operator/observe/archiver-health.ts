@@ -8,7 +8,7 @@ const readiness = z.object({ checks: z.array(z.object({ ok: z.boolean(), message
 const DEADLINE_MS = 2000;
 
 /** Null when it is well, does not answer, or is of an earlier release, which says nothing. */
-export async function archiverTrouble(
+export async function archiverProblem(
   ip: string,
   port: number,
   fetch: (url: string, init: RequestInit) => Promise<Response>,

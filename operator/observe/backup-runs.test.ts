@@ -45,7 +45,7 @@ test('a backup is over when its program is, though the proxy of a service mesh g
   assert.deepEqual([taken.outcome, taken.report?.backup.revision, taken.isActive], ['Complete', 7, true]);
   const message = 'quorate: no such bucket\n';
   const failed = jobWith([podOf('Running', { terminated: { exitCode: 1, message } }, proxy)]);
-  assert.deepEqual([failed.outcome, failed.lastWords, failed.isActive], ['Failed', 'no such bucket', true]);
+  assert.deepEqual([failed.outcome, failed.terminationMessage, failed.isActive], ['Failed', 'no such bucket', true]);
 });
 
 test('without a sidecar a failure is tried again, and the report of a success is none', () => {

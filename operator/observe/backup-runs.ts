@@ -56,7 +56,7 @@ function endOf({ status }: Job, type: 'Complete' | 'Failed') {
 function backupJob(job: Stored<Job>, pods: readonly Pod[]): BackupJob {
   const newestFirst = pods.toSorted((a, b) => createdMs(b) - createdMs(a));
   const [newest] = newestFirst;
-  const words = newestFirst.map(lastWords).filter((said) => said !== null);
+  const words = newestFirst.map(terminationMessage).filter((said) => said !== null);
   // Kubernetes tries again when a sidecar fails after the backup was taken.
   const report = words.map(reportIn).find((said) => said !== null) ?? null;
   const failure = endOf(job, 'Failed');
@@ -75,7 +75,7 @@ function backupJob(job: Stored<Job>, pods: readonly Pod[]): BackupJob {
     hasStarted: state?.running !== undefined || state?.terminated !== undefined,
     startingSinceMs: createdMs(newest ?? job),
     newestUid: (newest ?? job).metadata!.uid!,
-    lastWords: words[0] ?? null,
+    terminationMessage: words[0] ?? null,
     report,
     waitingFor: newest === undefined ? null : waitingFor(newest),
     givenUpFor: failure === undefined ? null : whyGivenUp(failure),
@@ -108,16 +108,16 @@ function createdMs({ metadata }: KubeObject): number {
 }
 
 /** What its program said last: its report, or the end of its log. Why the pod ended, when the program could not speak. */
-function lastWords(pod: Pod): string | null {
+function terminationMessage(pod: Pod): string | null {
   const { status } = pod;
   const ended = commandIn(pod)?.state?.terminated;
-  if (ended?.message) return complaintIn(ended.message);
+  if (ended?.message) return errorMessageIn(ended.message);
   if (status?.phase !== 'Failed' && !ended?.exitCode) return null;
   return status?.message ?? ended?.reason ?? status?.reason ?? null;
 }
 
 /** The complaint of a `quorate` command at the end of its log; all of it when there is none. */
-export function complaintIn(log: string): string {
+export function errorMessageIn(log: string): string {
   const complaint = log.split('\n').findLast((line) => line.startsWith('quorate: '));
   return complaint?.slice('quorate: '.length) ?? log.trim();
 }
@@ -126,7 +126,7 @@ export function complaintIn(log: string): string {
 export function whyNotReady(pod: Pod): string | null {
   const container = commandIn(pod);
   const ended = container?.state?.terminated ?? container?.lastState?.terminated;
-  return ended?.message ? complaintIn(ended.message) : waitingFor(pod);
+  return ended?.message ? errorMessageIn(ended.message) : waitingFor(pod);
 }
 
 function waitingFor(pod: Pod): string | null {

@@ -5,7 +5,7 @@ import { archiveText, archiveToRestore } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { Pod } from '../kube/kinds.ts';
 import type { Stored } from '../kube/types.ts';
-import { complaintIn } from './backup-runs.ts';
+import { errorMessageIn } from './backup-runs.ts';
 import type { RestorerView } from './types.ts';
 
 type ContainerStatus = NonNullable<NonNullable<Pod['status']>['containerStatuses']>[number];
@@ -46,5 +46,5 @@ function problemOf({ state, lastState, restartCount }: ContainerStatus): string 
   const ended = state?.terminated ?? lastState?.terminated;
   if (ended === undefined || restartCount === 0) return null;
   if (ended.reason === 'OOMKilled') return 'it needs more memory than spec.resources.limits allows';
-  return ended.message ? complaintIn(ended.message) : (ended.reason ?? `it ended with code ${ended.exitCode}`);
+  return ended.message ? errorMessageIn(ended.message) : (ended.reason ?? `it ended with code ${ended.exitCode}`);
 }

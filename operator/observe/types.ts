@@ -221,7 +221,7 @@ export type VolumeView = {
   /** Whether the volume is kept for its user after its member was removed: it is never used again, nor destroyed. */
   readonly isReleased: boolean;
   /** Whether Argo CD is told, by the operator or by its user, what to do with it. */
-  readonly isArgoCdTold: boolean;
+  readonly hasArgoCdProtection: boolean;
   readonly disk: Disk;
   /** Annotations by which a volume may be known, and destroyed: docs/internals/operator-contract.md, "Destroying a volume". */
   readonly incarnation: string | null;
@@ -278,7 +278,7 @@ export type BackupJob = {
   /** The uid of that pod, or else of the Job. */
   readonly newestUid: string;
   /** What the last program said that has ended. */
-  readonly lastWords: string | null;
+  readonly terminationMessage: string | null;
   /** Its last words, where they are a report of success. */
   readonly report: BackupReport | null;
   /** Why its pod does not start, in the words of Kubernetes. */

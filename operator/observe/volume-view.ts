@@ -1,6 +1,6 @@
 /** Takes from claims and StatefulSets what decisions are made from. */
 
-import { annotations, argoCdLeaves, labels } from '../api/names.ts';
+import { annotations, argoCdProtection, labels } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
 import { controllerOf } from '../kube/controller-of.ts';
 import type { PersistentVolumeClaim, StatefulSet } from '../kube/kinds.ts';
@@ -35,7 +35,7 @@ export function volumeView(
     canExpand,
     isTerminating: metadata.deletionTimestamp !== undefined,
     isReleased: known[annotations.released] === 'true',
-    isArgoCdTold: Object.keys(argoCdLeaves).some((name) => name in known),
+    hasArgoCdProtection: Object.keys(argoCdProtection).some((name) => name in known),
     disk,
     incarnation: known[annotations.incarnation] ?? null,
     clusterId: known[annotations.clusterId] ?? null,

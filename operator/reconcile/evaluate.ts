@@ -17,7 +17,7 @@ export type DecidedView = { readonly view: ClusterView; readonly decision: Decis
 
 export type Evaluation = DecidedView & {
   /** The writes that are due, but for those that were refused a moment ago. */
-  readonly resourceWrite: readonly ResourceWrite[];
+  readonly writes: readonly ResourceWrite[];
 };
 
 export type EvaluationParts = {
@@ -51,8 +51,8 @@ export async function evaluate(
   if (observed === null) return null;
   const decidedView = decideOn(observed, parts);
   const due = pendingWrites(observed, decidedView.decision, sets, memory, parts);
-  const resourceWrite = due.filter((one) => !memory.refusals.isHeldBack(one, parts.clock.nowMs()));
-  return { ...(memory.refusals.keepOnly(due) ? decideAgain(observed, memory, parts) : decidedView), resourceWrite };
+  const writes = due.filter((one) => !memory.refusals.isHeldBack(one, parts.clock.nowMs()));
+  return { ...(memory.refusals.keepOnly(due) ? decideAgain(observed, memory, parts) : decidedView), writes };
 }
 
 /** Judges the same observation once more, with the refusals that are known by now. */
@@ -71,17 +71,17 @@ function decideOn(observed: Observed, { decide }: Pick<EvaluationParts, 'decide'
 
 function pendingWrites(
   observed: Observed,
-  { shape }: Decision,
+  { desired }: Decision,
   sets: readonly Stored<StatefulSet>[],
   memory: ClusterMemory,
   parts: EvaluationParts,
 ): readonly ResourceWrite[] {
-  if (!shape.mayApply) return [];
-  const children = pendingChildren(observed, shape, sets, parts.caches, parts.operatorNamespace);
+  if (!desired.mayApply) return [];
+  const children = pendingChildren(observed, desired, sets, parts.caches, parts.operatorNamespace);
   return [
     // Secrets come first, because pods refer to them.
     ...pendingSecrets(observed.cluster, memory, parts).map((due): ResourceWrite => ({ verb: 'Issue', ...due })),
     ...children.filter((write) => !memory.mutations.isKnown(write)),
-    ...roleLabels(observed, shape),
+    ...roleLabels(observed, desired),
   ];
 }

@@ -5,7 +5,7 @@ import type { SetName } from '../api/names.ts';
 import { annotations, setName } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { OperatorCaches } from '../caches.ts';
-import type { Shape } from '../decide/types.ts';
+import type { DesiredState } from '../decide/types.ts';
 import type { StatefulSet } from '../kube/kinds.ts';
 import type { Cache, KubeObject, Stored } from '../kube/types.ts';
 import type { Observed } from '../observe/types.ts';
@@ -20,13 +20,13 @@ import type { ChildObject, LeaderAddress, LiveSet } from '../resources/types.ts'
  */
 export function pendingChildren(
   observed: Observed,
-  shape: Shape,
+  desired: DesiredState,
   sets: readonly Stored<StatefulSet>[],
   caches: OperatorCaches,
   operatorNamespace: string,
 ): readonly ChildWrite[] {
   const owned = ownedChildren(observed.cluster, caches);
-  return childWrites(wantedChildren(observed, shape, sets, caches, operatorNamespace), owned, (kind, name) => {
+  return childWrites(wantedChildren(observed, desired, sets, caches, operatorNamespace), owned, (kind, name) => {
     if (kind.kind === 'StatefulSet') return sets.find(({ metadata }) => metadata.name === name) ?? null;
     return owned.find((child) => child.kind.kind === kind.kind && child.object.metadata.name === name)?.object ?? null;
   });
@@ -34,14 +34,14 @@ export function pendingChildren(
 
 function wantedChildren(
   { cluster, hasPodMonitors, hasPrometheusRules, hasGrafanaDashboards, chartBringsAlerts }: Observed,
-  shape: Shape,
+  desired: DesiredState,
   sets: readonly Stored<StatefulSet>[],
   caches: OperatorCaches,
   operatorNamespace: string,
 ): readonly ChildObject[] {
-  return childObjects(cluster, shape, {
+  return childObjects(cluster, desired, {
     sets: { Voters: liveSet(cluster, sets, 'Voters'), Readers: liveSet(cluster, sets, 'Readers') },
-    leader: leaderAddress(cluster, shape.leaderPod, caches),
+    leader: leaderAddress(cluster, desired.leaderPod, caches),
     operatorNamespace,
     hasPodMonitors,
     hasPrometheusRules,

@@ -133,7 +133,7 @@ export class Reconciler {
   }
 
   /** Makes the writes of a pass: children, then the status, then the act that the status announces. */
-  async #write(context: ReconcileContext, { resourceWrite, ...seen }: Evaluation): Promise<Work> {
+  async #write(context: ReconcileContext, { writes, ...seen }: Evaluation): Promise<Work> {
     const { memory, reporter } = context;
     const { action } = seen.decision;
     let decidedView: DecidedView = seen;
@@ -146,7 +146,7 @@ export class Reconciler {
         (action?.kind === 'Record' && memory.blockedAction.problemOf(action) === null);
       if (!comesFirst) {
         const tell = (note: ActionEvent): void => reporter.tell(cluster, 'Write', note);
-        const change = await syncResources(cluster, resourceWrite, { ...this.#parts, ...context, tell });
+        const change = await syncResources(cluster, writes, { ...this.#parts, ...context, tell });
         // A decision that waited for an object is made anew, on a view that has it.
         if (change === 'Allowed') return { againAfterMs: STALE_VIEW_MS };
         if (change === 'Refused') decidedView = decideAgain(decidedView.view.observed, memory, this.#parts);
@@ -210,8 +210,8 @@ export class Reconciler {
   }
 }
 
-function asksForWrite({ view, decision, resourceWrite }: Evaluation, reporter: Reporter): boolean {
-  if (decision.action !== null || resourceWrite.length > 0) return true;
+function asksForWrite({ view, decision, writes }: Evaluation, reporter: Reporter): boolean {
+  if (decision.action !== null || writes.length > 0) return true;
   return differs(view.status, reporter.statusOf({ view, decision }));
 }
 

@@ -30,7 +30,12 @@ export class Reporter {
   readonly #fence: Fence;
   readonly #log: Log;
 
-  constructor(parts: ReporterParts, memory: Pick<ClusterMemory, 'blockedAction' | 'goodSecrets'>, fence: Fence, log: Log) {
+  constructor(
+    parts: ReporterParts,
+    memory: Pick<ClusterMemory, 'blockedAction' | 'goodSecrets'>,
+    fence: Fence,
+    log: Log,
+  ) {
     this.#parts = parts;
     this.#memory = memory;
     this.#fence = fence;

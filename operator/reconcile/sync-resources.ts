@@ -35,7 +35,7 @@ export type SyncParts = {
  */
 export async function syncResources(
   cluster: RaftCluster,
-  resourceWrite: readonly ResourceWrite[],
+  writes: readonly ResourceWrite[],
   { api, clock, clusterDomain, metrics, memory: { refusals, mutations }, fence, log, tell }: SyncParts,
 ): Promise<'Allowed' | 'Refused' | null> {
   const done: ResourceWrite[] = [];
@@ -45,7 +45,7 @@ export async function syncResources(
   // and this pass would never come to its act.
   let slow: RefusedWrite | null = null;
   try {
-    for (const one of resourceWrite) {
+    for (const one of writes) {
       const { kind, name } = objectOf(one);
       const { verb } = one;
       if (slow !== null) {

@@ -4,7 +4,7 @@ import type { RaftClusterSpecInput } from '../api/types.ts';
 import type { Pod } from '../kube/kinds.ts';
 import { backupJob } from './backup-job.ts';
 import { logArchiver } from './log-archiver.ts';
-import { clusterOf, shape } from './testing/specs.ts';
+import { clusterOf, desired } from './testing/specs.ts';
 
 const backup = { destination: { volume: { claimName: 'backups' } }, schedule: '0 3 * * *', continuous: true };
 const worthless = 'cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes';
@@ -14,7 +14,7 @@ function podsOf(spec: RaftClusterSpecInput): { readonly job: Pod; readonly archi
   const proved = { name: 'b', revision: 1, takenAt: 'T', proof: 'Compared' as const };
   const cluster = clusterOf({ backup, ...spec }, { hasFormed: true, backup: { lastProved: proved } });
   const job = backupJob(cluster, cluster.spec.backup!, 'image', { name: 'b', uid: 'u' });
-  return { job: job.spec!.template, archiver: logArchiver(cluster, shape)!.spec!.template };
+  return { job: job.spec!.template, archiver: logArchiver(cluster, desired)!.spec!.template };
 }
 
 test('labels and annotations of podTemplate reach the pods of backups, by which a service mesh leaves them alone', () => {

@@ -7,7 +7,7 @@ import type { Deployment, EndpointSlice, PodDisruptionBudget, Service, StatefulS
 import type { KubeObject } from '../kube/types.ts';
 import { childObjects, prunedKinds } from './child-objects.ts';
 import { grafanaDashboardKind } from './grafana-dashboard.ts';
-import { anySpec, clusterOf, nothingLive, shape } from './testing/specs.ts';
+import { anySpec, clusterOf, desired, nothingLive } from './testing/specs.ts';
 import type { ChildObject } from './types.ts';
 
 function named<T extends KubeObject>(children: readonly ChildObject[], kind: string, name: string): T | null {
@@ -20,7 +20,7 @@ function summary(children: readonly ChildObject[]): string[] {
 }
 
 test('the objects of a cluster of six lines, in the order in which they are applied', () => {
-  assert.deepEqual(summary(childObjects(clusterOf(), shape, nothingLive)), [
+  assert.deepEqual(summary(childObjects(clusterOf(), desired, nothingLive)), [
     'Service db-peers',
     'Service db',
     'Service db-leader',
@@ -36,7 +36,7 @@ test('the objects of a cluster of six lines, in the order in which they are appl
 test('the objects of a cluster of six lines, word for word', (t) => {
   // Update the snapshot (node --test-update-snapshots) only for an intended change: a changed pod template restarts
   // every member of every cluster when the operator is upgraded.
-  const objects = childObjects(clusterOf(), shape, nothingLive)
+  const objects = childObjects(clusterOf(), desired, nothingLive)
     .filter(({ kind }) => kind !== grafanaDashboardKind)
     .map(({ object }) => object);
   t.assert.snapshot(objects, {
@@ -46,13 +46,13 @@ test('the objects of a cluster of six lines, word for word', (t) => {
 
 test('every optional object has its switch', () => {
   const all = clusterOf({ readReplicas: 1, services: { readOnly: { enabled: true } } });
-  const more = summary(childObjects(all, shape, nothingLive));
+  const more = summary(childObjects(all, desired, nothingLive));
   assert.ok(more.includes('Service db-read') && more.includes('StatefulSet db-read'));
   const none = clusterOf({
     services: { leader: { enabled: false } },
     monitoring: { podMonitor: 'Disabled', prometheusRule: 'Disabled', dashboards: 'Disabled' },
   });
-  assert.deepEqual(summary(childObjects(none, { ...shape, minAvailable: null }, nothingLive)), [
+  assert.deepEqual(summary(childObjects(none, { ...desired, minAvailable: null }, nothingLive)), [
     'Service db-peers',
     'Service db',
     'StatefulSet db',
@@ -64,7 +64,7 @@ test('every optional object has its switch', () => {
     hasGrafanaDashboards: false,
   };
   assert.doesNotMatch(
-    summary(childObjects(clusterOf(), shape, withoutKinds)).join(),
+    summary(childObjects(clusterOf(), desired, withoutKinds)).join(),
     /PodMonitor|PrometheusRule|GrafanaDashboard/,
   );
 });
@@ -72,13 +72,15 @@ test('every optional object has its switch', () => {
 test('alerts are not told twice: where the chart brings them, a cluster brings its own only when told to', () => {
   const context = { ...nothingLive, chartBringsAlerts: true };
   const alertsOf = (prometheusRule: 'Auto' | 'Enabled' | 'Disabled'): boolean =>
-    summary(childObjects(clusterOf({ monitoring: { prometheusRule } }), shape, context)).includes('PrometheusRule db');
+    summary(childObjects(clusterOf({ monitoring: { prometheusRule } }), desired, context)).includes(
+      'PrometheusRule db',
+    );
   assert.deepEqual([alertsOf('Auto'), alertsOf('Enabled'), alertsOf('Disabled')], [false, true, false]);
 });
 
 test('what Prometheus and Grafana choose by labels has those that are given', () => {
   const labels = { release: 'kube-prometheus-stack' };
-  const children = childObjects(clusterOf({ monitoring: { labels } }), shape, nothingLive);
+  const children = childObjects(clusterOf({ monitoring: { labels } }), desired, nothingLive);
   const labelled = children.filter(({ object }) => object.metadata?.labels?.['release'] === labels.release);
   assert.deepEqual(summary(labelled), ['PodMonitor db', 'PrometheusRule db', 'GrafanaDashboard db']);
 });
@@ -87,7 +89,7 @@ test('whatever the spec, each object is owned, labelled, named once and of its k
   fc.assert(
     fc.property(anySpec, fc.boolean(), (spec, hasFormed) => {
       const cluster = { ...clusterOf({}, { hasFormed }), spec };
-      const children = childObjects(cluster, shape, nothingLive);
+      const children = childObjects(cluster, desired, nothingLive);
       assert.equal(new Set(summary(children)).size, children.length);
       for (const { kind, object } of children) {
         assert.equal(object.kind, kind.kind);
@@ -104,9 +106,9 @@ test('whatever the spec, each object is owned, labelled, named once and of its k
 test('the log is archived once there is a backup, and members keep more of it then', () => {
   const backup = { destination: { volume: { claimName: 'backups' } }, schedule: '0 3 * * *', continuous: true };
   const lastProved = { name: 'first', revision: 1, takenAt: '', proof: 'Compared' } as const;
-  const before = childObjects(clusterOf({ backup }), shape, nothingLive);
+  const before = childObjects(clusterOf({ backup }), desired, nothingLive);
   assert.equal(named(before, 'Deployment', 'db-log-archiver'), null);
-  const children = childObjects(clusterOf({ backup }, { backup: { lastProved } }), shape, nothingLive);
+  const children = childObjects(clusterOf({ backup }, { backup: { lastProved } }), desired, nothingLive);
   const archiver = named<Deployment>(children, 'Deployment', 'db-log-archiver')!;
   const podLabels = archiver.spec!.template.metadata!.labels!;
   const { selector } = named<Service>(children, 'Service', 'db-peers')!.spec!;
@@ -117,7 +119,7 @@ test('the log is archived once there is a backup, and members keep more of it th
   const { args, livenessProbe } = archiver.spec!.template.spec!.containers[0]!;
   assert.equal(livenessProbe?.httpGet?.path, '/readyz', 'it would go on with certificates that have expired');
   assert.deepEqual(args, ['backup', 'follow', '--to=/data/backups', '--health-port=8080']);
-  const led = childObjects(clusterOf({ backup }, { backup: { lastProved }, leader: 'db-0' }), shape, nothingLive);
+  const led = childObjects(clusterOf({ backup }, { backup: { lastProved }, leader: 'db-0' }), desired, nothingLive);
   assert.deepEqual(named(led, 'Deployment', 'db-log-archiver'), archiver, 'an election restarts it');
   const members = named<StatefulSet>(children, 'StatefulSet', 'db')!.spec!.template.spec!;
   const kept = members.containers[0]!.env!.find(({ name }) => name === 'QUORATE_LOG_ARCHIVE_SIZE');
@@ -131,34 +133,34 @@ test('StatefulSets are never pruned', () => {
 });
 
 test('the peers find each other before they are ready, by the names that the operator uses', () => {
-  const service = named<Service>(childObjects(clusterOf(), shape, nothingLive), 'Service', 'db-peers');
+  const service = named<Service>(childObjects(clusterOf(), desired, nothingLive), 'Service', 'db-peers');
   assert.equal(service?.spec?.publishNotReadyAddresses, true);
   assert.equal(service?.spec?.clusterIP, 'None');
   assert.equal(podHost('db', 'apps', 'db-0'), `db-0.${service?.metadata?.name}.apps.svc`);
 });
 
 test('the Service of the leader leads to the leader alone, and to nobody while there is none', () => {
-  const children = childObjects(clusterOf(), shape, nothingLive);
+  const children = childObjects(clusterOf(), desired, nothingLive);
   assert.equal(named<Service>(children, 'Service', 'db-leader')?.spec?.selector, undefined);
   const nobody = named<EndpointSlice>(children, 'EndpointSlice', 'db-leader-ipv4');
   assert.deepEqual(nobody?.endpoints, []);
   const leader = { podName: 'db-1', podUid: 'u1', ip: '10.0.0.7', nodeName: 'n2' };
   const led = named<EndpointSlice>(
-    childObjects(clusterOf(), shape, { ...nothingLive, leader }),
+    childObjects(clusterOf(), desired, { ...nothingLive, leader }),
     'EndpointSlice',
     'db-leader-ipv4',
   );
   assert.deepEqual(led?.endpoints?.[0]?.addresses, ['10.0.0.7']);
   assert.equal(led?.endpoints?.[0]?.targetRef?.name, 'db-1');
   assert.equal(led?.metadata?.labels?.['kubernetes.io/service-name'], 'db-leader');
-  const six = childObjects(clusterOf(), shape, { ...nothingLive, leader: { ...leader, ip: 'fd00::7' } });
+  const six = childObjects(clusterOf(), desired, { ...nothingLive, leader: { ...leader, ip: 'fd00::7' } });
   assert.equal(named<EndpointSlice>(six, 'EndpointSlice', 'db-leader-ipv6')?.addressType, 'IPv6');
 });
 
 test('the budget is an integer of pods that vote', () => {
   for (const minAvailable of [2, 3, 5]) {
     const budget = named<PodDisruptionBudget>(
-      childObjects(clusterOf(), { ...shape, minAvailable }, nothingLive),
+      childObjects(clusterOf(), { ...desired, minAvailable }, nothingLive),
       'PodDisruptionBudget',
       'db',
     );
@@ -170,7 +172,7 @@ test('the budget is an integer of pods that vote', () => {
 
 test('a StatefulSet that is there keeps its size and its claims', () => {
   const live = { replicas: 1, start: 2, claimSize: '500Mi', claimOwnerUid: 'former' };
-  const children = childObjects(clusterOf({ storage: { size: '2Gi' } }), shape, {
+  const children = childObjects(clusterOf({ storage: { size: '2Gi' } }), desired, {
     ...nothingLive,
     sets: { Voters: live, Readers: null },
   });
@@ -182,11 +184,11 @@ test('a StatefulSet that is there keeps its size and its claims', () => {
 
 test('a StatefulSet of read replicas stays when none are wanted any more', () => {
   const sets = { Voters: null, Readers: { replicas: 1, start: 0, claimSize: '1Gi', claimOwnerUid: 'u' } };
-  assert.ok(summary(childObjects(clusterOf(), shape, { ...nothingLive, sets })).includes('StatefulSet db-read'));
+  assert.ok(summary(childObjects(clusterOf(), desired, { ...nothingLive, sets })).includes('StatefulSet db-read'));
 });
 
 test('nothing but the operator restarts a pod, and nobody but it deletes a volume', () => {
-  const { spec } = named<StatefulSet>(childObjects(clusterOf(), shape, nothingLive), 'StatefulSet', 'db')!;
+  const { spec } = named<StatefulSet>(childObjects(clusterOf(), desired, nothingLive), 'StatefulSet', 'db')!;
   assert.equal(spec?.updateStrategy?.type, 'OnDelete');
   assert.equal(spec?.podManagementPolicy, 'Parallel');
   assert.deepEqual(spec?.persistentVolumeClaimRetentionPolicy, { whenDeleted: 'Retain', whenScaled: 'Retain' });

@@ -3,7 +3,7 @@
  */
 import { needsArchive } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Shape } from '../decide/types.ts';
+import type { DesiredState } from '../decide/types.ts';
 import {
   deploymentKind,
   endpointSliceKind,
@@ -33,12 +33,16 @@ import type { ChildObject, ResourceContext } from './types.ts';
  * Each StatefulSet keeps the `replicas` of the live one. Apply it with the resourceVersion that `context` was read at;
  * otherwise an apply that arrives late reverts a `ScaleSet` act.
  */
-export function childObjects(cluster: RaftCluster, shape: Shape, context: ResourceContext): readonly ChildObject[] {
-  const budget = podDisruptionBudget(cluster, shape);
-  const restoring = restorer(cluster, shape);
-  const archiving = logArchiver(cluster, shape);
-  const following = follower(cluster, shape);
-  const hasReaders = cluster.spec.readReplicas > 0 || shape.setReplicas.Readers > 0 || context.sets.Readers !== null;
+export function childObjects(
+  cluster: RaftCluster,
+  desired: DesiredState,
+  context: ResourceContext,
+): readonly ChildObject[] {
+  const budget = podDisruptionBudget(cluster, desired);
+  const restoring = restorer(cluster, desired);
+  const archiving = logArchiver(cluster, desired);
+  const following = follower(cluster, desired);
+  const hasReaders = cluster.spec.readReplicas > 0 || desired.setReplicas.Readers > 0 || context.sets.Readers !== null;
   return [
     ...services(cluster).map((object) => ({ kind: serviceKind, object })),
     ...(cluster.spec.services.leader.enabled
@@ -61,10 +65,10 @@ export function childObjects(cluster: RaftCluster, shape: Shape, context: Resour
     ...(restoring === null ? [] : [{ kind: deploymentKind, object: restoring }]),
     ...(archiving === null ? [] : [{ kind: deploymentKind, object: archiving }]),
     ...(following === null ? [] : [{ kind: deploymentKind, object: following }]),
-    ...(needsArchive(cluster) && shape.snapshotUrl === null
+    ...(needsArchive(cluster) && desired.snapshotUrl === null
       ? []
-      : [{ kind: statefulSetKind, object: statefulSet(cluster, shape, 'Voters', context) }]),
-    ...(hasReaders ? [{ kind: statefulSetKind, object: statefulSet(cluster, shape, 'Readers', context) }] : []),
+      : [{ kind: statefulSetKind, object: statefulSet(cluster, desired, 'Voters', context) }]),
+    ...(hasReaders ? [{ kind: statefulSetKind, object: statefulSet(cluster, desired, 'Readers', context) }] : []),
   ];
 }
 

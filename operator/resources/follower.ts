@@ -2,12 +2,12 @@
 import { type SourceToFollow, sourceToFollow } from '../api/follow.ts';
 import { labels, follower as nameOf } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Shape } from '../decide/types.ts';
+import type { DesiredState } from '../decide/types.ts';
 import type { Deployment } from '../kube/kinds.ts';
 import { memberParts, scratch, scratchVolume } from './backup-pod.ts';
 import { commandPod } from './command-pod.ts';
 import { paths } from './member-arguments.ts';
-import { onePodDeployment } from './single-pod-deployment.ts';
+import { singlePodDeployment } from './single-pod-deployment.ts';
 
 const MODES: Readonly<Record<SourceToFollow['mode'], readonly string[]>> = {
   Follow: [],
@@ -17,7 +17,7 @@ const MODES: Readonly<Record<SourceToFollow['mode'], readonly string[]>> = {
 const credentials = 'quorate-source';
 
 /** Null for a cluster that follows none, or has taken over. */
-export function follower(cluster: RaftCluster, { image }: Pick<Shape, 'image'>): Deployment | null {
+export function follower(cluster: RaftCluster, { image }: Pick<DesiredState, 'image'>): Deployment | null {
   const source = sourceToFollow(cluster);
   if (source === null) return null;
   const { endpoints, mode, secretName } = source;
@@ -42,10 +42,10 @@ export function follower(cluster: RaftCluster, { image }: Pick<Shape, 'image'>):
     ],
   });
   // Two would disturb each other in the middle of a switch.
-  return onePodDeployment(cluster, nameOf(cluster.metadata.name), {
+  return singlePodDeployment(cluster, nameOf(cluster.metadata.name), {
     // It lacks the label `cluster`, by which Services find members.
     labels: { [labels.name]: 'quorate-follower', [labels.instance]: cluster.metadata.name, [labels.task]: 'follow' },
-    worthlessVolume: scratch.name,
+    scratchVolumeName: scratch.name,
     spec,
     probes: {},
   });

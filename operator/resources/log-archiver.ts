@@ -2,10 +2,10 @@
 import { archivesLog } from '../api/archived-log.ts';
 import { labels, logArchiver as nameOf } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Shape } from '../decide/types.ts';
+import type { DesiredState } from '../decide/types.ts';
 import type { Deployment } from '../kube/kinds.ts';
 import { backupPod, scratch } from './backup-pod.ts';
-import { onePodDeployment } from './single-pod-deployment.ts';
+import { singlePodDeployment } from './single-pod-deployment.ts';
 
 export const archiverPort = 8080;
 
@@ -15,14 +15,14 @@ export function logArchiverLabels({ metadata }: Pick<RaftCluster, 'metadata'>): 
 }
 
 /** Null for a cluster whose log is not to be archived, or not yet. */
-export function logArchiver(cluster: RaftCluster, { image }: Pick<Shape, 'image'>): Deployment | null {
+export function logArchiver(cluster: RaftCluster, { image }: Pick<DesiredState, 'image'>): Deployment | null {
   const { backup } = cluster.spec;
   if (backup === undefined || !archivesLog(cluster)) return null;
   const httpGet = { path: '/readyz', port: archiverPort };
   // Two would do no harm, but a volume may let only one node have it.
-  const deployment = onePodDeployment(cluster, nameOf(cluster.metadata.name), {
+  const deployment = singlePodDeployment(cluster, nameOf(cluster.metadata.name), {
     labels: logArchiverLabels(cluster),
-    worthlessVolume: scratch.name,
+    scratchVolumeName: scratch.name,
     spec: backupPod(cluster, backup, image, ['follow', `--health-port=${archiverPort}`]),
     probes: {
       readinessProbe: { httpGet, periodSeconds: 5 },

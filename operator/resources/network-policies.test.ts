@@ -12,7 +12,7 @@ import { drillJob } from './drill-job.ts';
 import { logArchiver } from './log-archiver.ts';
 import { restorer } from './restorer.ts';
 import { type Caller, type Pod, passes } from './testing/network.ts';
-import { clusterOf, nothingLive, shape } from './testing/specs.ts';
+import { clusterOf, desired, nothingLive } from './testing/specs.ts';
 
 const [CLIENT, PEER, HEALTH, ARCHIVER] = [2379, 2380, 2381, 8080];
 
@@ -34,12 +34,12 @@ function clusterWith(spec: RaftClusterSpecInput): RaftCluster {
 }
 
 function policiesOf(cluster: RaftCluster): readonly NetworkPolicy[] {
-  const children = childObjects(cluster, shape, nothingLive);
+  const children = childObjects(cluster, desired, nothingLive);
   return children.filter(({ kind }) => kind.kind === 'NetworkPolicy').map(({ object }) => object as NetworkPolicy);
 }
 
 function podsOf(cluster: RaftCluster): Readonly<Record<'member' | 'reader' | 'archiver' | 'backup' | 'drill', Pod>> {
-  const templates = childObjects(cluster, shape, nothingLive).flatMap(({ kind, object }) =>
+  const templates = childObjects(cluster, desired, nothingLive).flatMap(({ kind, object }) =>
     kind.kind === 'StatefulSet' ? [(object as Deployment).spec!.template] : [],
   );
   const [member, reader] = templates.map((template) => podOf(template));
@@ -48,9 +48,9 @@ function podsOf(cluster: RaftCluster): Readonly<Record<'member' | 'reader' | 'ar
   return {
     member: member!,
     reader: reader!,
-    archiver: podOf(logArchiver(cluster, shape)!.spec!.template),
-    backup: podOf(backupJob(cluster, cluster.spec.backup!, shape.image, run).spec!.template),
-    drill: podOf(drillJob(cluster, shape.image, request).spec!.template),
+    archiver: podOf(logArchiver(cluster, desired)!.spec!.template),
+    backup: podOf(backupJob(cluster, cluster.spec.backup!, desired.image, run).spec!.template),
+    drill: podOf(drillJob(cluster, desired.image, request).spec!.template),
   };
 }
 
@@ -89,7 +89,7 @@ test('founders fetch a restored snapshot, where all else is closed', () => {
   const archive = { destination: { volume: { claimName: 'backups' } } };
   const cluster = clusterWith({ networkPolicy: { clientsFrom: [] }, bootstrap: { restore: { archive } } });
   const policies = [...everythingClosed, ...policiesOf(cluster)];
-  assert.ok(passes(policies, podsOf(clusterWith({})).member, podOf(restorer(cluster, shape)!.spec!.template), PEER));
+  assert.ok(passes(policies, podsOf(clusterWith({})).member, podOf(restorer(cluster, desired)!.spec!.template), PEER));
 });
 
 test('nobody else passes, whatever labels they give themselves in another namespace', () => {

@@ -4,14 +4,14 @@
  */
 import { labels } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Shape } from '../decide/types.ts';
+import type { DesiredState } from '../decide/types.ts';
 import type { PodDisruptionBudget } from '../kube/kinds.ts';
 import { childMeta } from './child-meta.ts';
 
 /** Null if the cluster should have no budget. */
 export function podDisruptionBudget(
   cluster: RaftCluster,
-  { minAvailable }: Pick<Shape, 'minAvailable'>,
+  { minAvailable }: Pick<DesiredState, 'minAvailable'>,
 ): PodDisruptionBudget | null {
   if (minAvailable === null) return null;
   return {

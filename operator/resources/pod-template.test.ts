@@ -8,12 +8,12 @@ import type { RaftClusterSpecInput } from '../api/spec.ts';
 import type { RaftCluster } from '../api/types.ts';
 import { gracePeriodSeconds, memberArguments, prestopTimeoutSeconds, stopTimeoutSeconds } from './member-arguments.ts';
 import { type PodTemplate, podTemplate, templateHash } from './pod-template.ts';
-import { anySpec, clusterOf, shape } from './testing/specs.ts';
+import { anySpec, clusterOf, desired } from './testing/specs.ts';
 
 type PodSpec = NonNullable<PodTemplate['spec']>;
 
 function podOf(spec: RaftClusterSpecInput = {}, status: RaftCluster['status'] = {}): PodSpec {
-  return podTemplate(clusterOf(spec, status), shape, 'Voters').spec!;
+  return podTemplate(clusterOf(spec, status), desired, 'Voters').spec!;
 }
 
 function memberOf({ containers }: PodSpec): PodSpec['containers'][number] {
@@ -109,14 +109,14 @@ test("the client in a member's container asks that member, with the certificates
 
 test('what belongs to the operator wins over what the user adds', () => {
   const cluster = clusterOf();
-  const { labels: reserved } = podTemplate(cluster, shape, 'Voters').metadata!;
+  const { labels: reserved } = podTemplate(cluster, desired, 'Voters').metadata!;
   const podTemplateOf = { labels: { ...reserved, [labels.cluster]: 'another', team: 'a' } };
   // The current CRD rejects such labels, but an older version of it may have accepted them.
   const forced = {
     ...cluster,
     spec: { ...cluster.spec, podTemplate: { ...cluster.spec.podTemplate, ...podTemplateOf } },
   };
-  const made = podTemplate(forced, shape, 'Voters').metadata?.labels;
+  const made = podTemplate(forced, desired, 'Voters').metadata?.labels;
   assert.equal(made?.[labels.cluster], 'db');
   assert.equal(made?.['team'], 'a');
 });
@@ -186,7 +186,7 @@ test('the founders of a restored cluster get the snapshot, and nobody after that
   assert.deepEqual(goingOn.initContainers?.[0]?.args?.at(-1), '--go-on');
   const directory = fetched.volumes?.find(({ name }) => name === 'quorate-restore')?.emptyDir;
   assert.deepEqual(directory, { sizeLimit: '1Gi' }, 'a download does not fill the disk of its node');
-  const readers = podTemplate(clusterOf({ bootstrap }), shape, 'Readers').spec;
+  const readers = podTemplate(clusterOf({ bootstrap }), desired, 'Readers').spec;
   assert.ok(!readers?.volumes?.some(({ name }) => name === 'quorate-restore'));
 });
 
@@ -224,9 +224,9 @@ test('the container that fetches a snapshot has the variables and mounts of the 
 });
 
 test('pods carry the hash of their template', () => {
-  const { metadata } = podTemplate(clusterOf(), shape, 'Voters');
+  const { metadata } = podTemplate(clusterOf(), desired, 'Voters');
   assert.equal(metadata?.annotations?.[annotations.templateHash], hash(clusterOf()));
-  assert.notEqual(hash(clusterOf()), templateHash(clusterOf(), shape, 'Readers'));
+  assert.notEqual(hash(clusterOf()), templateHash(clusterOf(), desired, 'Readers'));
 });
 
 test('what pods are made of changes the hash, and restarts them', () => {

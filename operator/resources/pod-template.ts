@@ -2,7 +2,7 @@
 import * as names from '../api/names.ts';
 import { fetchContainer as fetchContainerName } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Shape } from '../decide/types.ts';
+import type { DesiredState } from '../decide/types.ts';
 import type { StatefulSet } from '../kube/kinds.ts';
 import { adminTokenMount, adminTokenVolume } from './admin-token-secret.ts';
 import { clusterLabels } from './child-meta.ts';
@@ -31,28 +31,28 @@ import { restrictedPod } from './security-context.ts';
 export type PodTemplate = NonNullable<StatefulSet['spec']>['template'];
 type PodSpec = NonNullable<PodTemplate['spec']>;
 type Volume = NonNullable<PodSpec['volumes']>[number];
-type TemplateShape = Pick<Shape, 'image'>;
+type TemplateState = Pick<DesiredState, 'image'>;
 
 /**
  * The hash that each pod carries as an annotation; a pod with a different hash is outdated and will be restarted. The
  * hash leaves out what is not worth a restart: the parts for a restore, which only founding members need, settings
  * derived from the volume's size, which a member picks up at its next restart, and what only `kubectl exec` reads.
  */
-export function templateHash(cluster: RaftCluster, shape: TemplateShape, set: names.SetName): string {
+export function templateHash(cluster: RaftCluster, desired: TemplateState, set: names.SetName): string {
   const storage = { ...cluster.spec.storage, size: '1Gi' };
   const resized = { ...cluster, spec: { ...cluster.spec, storage } };
   // Clusters exist whose hashes were made with this variable, so the hash goes on having it.
-  return hashOf(templateWith(resized, shape, set, nothingToRestore, [endpointsVariable(cluster, 'localhost')]));
+  return hashOf(templateWith(resized, desired, set, nothingToRestore, [endpointsVariable(cluster, 'localhost')]));
 }
 
 export function podTemplate(
   cluster: RaftCluster,
-  shape: TemplateShape & Pick<Shape, 'snapshotUrl'>,
+  desired: TemplateState & Pick<DesiredState, 'snapshotUrl'>,
   set: names.SetName,
 ): PodTemplate {
-  const restore = set === 'Voters' ? restoreParts(cluster, shape) : nothingToRestore;
-  const template = templateWith(cluster, shape, set, restore, execVariables(cluster));
-  const hash = templateHash(cluster, shape, set);
+  const restore = set === 'Voters' ? restoreParts(cluster, desired) : nothingToRestore;
+  const template = templateWith(cluster, desired, set, restore, execVariables(cluster));
+  const hash = templateHash(cluster, desired, set);
   return {
     ...template,
     metadata: {
@@ -68,7 +68,7 @@ export function podTemplate(
 
 function templateWith(
   cluster: RaftCluster,
-  { image }: TemplateShape,
+  { image }: TemplateState,
   set: names.SetName,
   restore: RestoreParts,
   forExec: Variables,

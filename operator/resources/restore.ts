@@ -5,7 +5,7 @@
 import * as names from '../api/names.ts';
 import { fetchedSnapshot, type Restore, restoreDirectory, snapshotSource } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Shape } from '../decide/types.ts';
+import type { DesiredState } from '../decide/types.ts';
 import type { Pod } from '../kube/kinds.ts';
 import { adminTokenFile, adminTokenMount } from './admin-token-secret.ts';
 
@@ -31,7 +31,7 @@ const volume = 'quorate-restore';
 const sourceVolume = 'quorate-restore-source';
 const sourceDirectory = '/restore-source';
 
-export function restoreParts(cluster: RaftCluster, { snapshotUrl }: Pick<Shape, 'snapshotUrl'>): RestoreParts {
+export function restoreParts(cluster: RaftCluster, { snapshotUrl }: Pick<DesiredState, 'snapshotUrl'>): RestoreParts {
   const restore = cluster.spec.bootstrap?.restore;
   const source = snapshotSource(cluster, snapshotUrl);
   if (restore === undefined || source === null || cluster.status.hasFormed === true) return nothingToRestore;

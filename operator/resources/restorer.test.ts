@@ -3,14 +3,14 @@ import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../api/spec.ts';
 import { podTemplate } from './pod-template.ts';
 import { restorer } from './restorer.ts';
-import { clusterOf, shape } from './testing/specs.ts';
+import { clusterOf, desired } from './testing/specs.ts';
 
 const destination = { s3: { bucket: 'mine', credentialsSecretName: 'key' } };
 type Restore = NonNullable<NonNullable<RaftClusterSpecInput['bootstrap']>['restore']>;
 type Archive = NonNullable<Restore['archive']>;
 
 function argsOf(archive: Archive): readonly string[] {
-  const made = restorer(clusterOf({ bootstrap: { restore: { archive } } }), shape);
+  const made = restorer(clusterOf({ bootstrap: { restore: { archive } } }), desired);
   return made?.spec?.template.spec?.containers[0]?.args ?? [];
 }
 
@@ -31,7 +31,11 @@ test('the command has what the spec says', () => {
 
 test('members never get the key of the bucket, and fetch with their token', () => {
   const bootstrap = { restore: { archive: { destination, encryptionSecretName: 'keys' } } };
-  const template = podTemplate(clusterOf({ bootstrap }), { ...shape, snapshotUrl: 'http://10.0.0.7:2380/a' }, 'Voters');
+  const template = podTemplate(
+    clusterOf({ bootstrap }),
+    { ...desired, snapshotUrl: 'http://10.0.0.7:2380/a' },
+    'Voters',
+  );
   assert.doesNotMatch(JSON.stringify(template), /AWS|"keys"/);
   const [fetching] = template.spec!.initContainers!;
   assert.deepEqual(fetching?.args, [
@@ -49,13 +53,13 @@ test('members never get the key of the bucket, and fetch with their token', () =
 
 test('there is room for the store and for the file that is made of it', () => {
   const spec = { storage: { size: '3Gi' }, bootstrap: { restore: { archive: { destination } } } };
-  const { volumes = [] } = restorer(clusterOf(spec), shape)?.spec?.template.spec ?? {};
+  const { volumes = [] } = restorer(clusterOf(spec), desired)?.spec?.template.spec ?? {};
   assert.deepEqual(volumes.find(({ emptyDir }) => emptyDir !== undefined)?.emptyDir, {
     sizeLimit: String(6 * 2 ** 30),
   });
 });
 
 test('other clusters have none', () => {
-  assert.equal(restorer(clusterOf(), shape), null);
-  assert.equal(restorer(clusterOf({ bootstrap: { restore: { url: 'https://example.com/s' } } }), shape), null);
+  assert.equal(restorer(clusterOf(), desired), null);
+  assert.equal(restorer(clusterOf({ bootstrap: { restore: { url: 'https://example.com/s' } } }), desired), null);
 });

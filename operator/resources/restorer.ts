@@ -6,18 +6,18 @@ import { annotations, labels, ports, restorer as restorerName } from '../api/nam
 import { quantityValue } from '../api/quantity.ts';
 import { type ArchiveToRestore, archiveText, archiveToRestore, restoreDirectory } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Shape } from '../decide/types.ts';
+import type { DesiredState } from '../decide/types.ts';
 import type { Deployment } from '../kube/kinds.ts';
 import { adminTokenFile, adminTokenMount, adminTokenVolume } from './admin-token-secret.ts';
 import { destinationParts } from './backup-destination.ts';
 import { clusterLabels } from './child-meta.ts';
 import { commandPod } from './command-pod.ts';
-import { onePodDeployment } from './single-pod-deployment.ts';
+import { singlePodDeployment } from './single-pod-deployment.ts';
 
 const volume = 'quorate-restore';
 
 /** Null for a cluster that begins with no archive, or has begun. */
-export function restorer(cluster: RaftCluster, { image }: Pick<Shape, 'image'>): Deployment | null {
+export function restorer(cluster: RaftCluster, { image }: Pick<DesiredState, 'image'>): Deployment | null {
   const archive = archiveToRestore(cluster);
   if (archive === null) return null;
   const location = destinationParts(archive);
@@ -37,7 +37,7 @@ export function restorer(cluster: RaftCluster, { image }: Pick<Shape, 'image'>):
     mounts: [...location.mounts, adminTokenMount, { name: volume, mountPath: restoreDirectory }],
   });
   // Two pods can come to two states, and there are two while one of them ends: founders must all have fetched from the same one.
-  return onePodDeployment(cluster, restorerName(cluster.metadata.name), {
+  return singlePodDeployment(cluster, restorerName(cluster.metadata.name), {
     labels: { ...clusterLabels(cluster), [labels.task]: 'restore' },
     annotations: { [annotations.snapshot]: archiveText(archive) },
     spec: serviceAccountName === undefined ? spec : { ...spec, serviceAccountName },

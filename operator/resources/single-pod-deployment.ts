@@ -8,11 +8,11 @@ import { childMeta } from './child-meta.ts';
 import { commandPodMeta } from './command-pod.ts';
 import type { Container } from './quorate-container.ts';
 
-export type OnePod = {
+export type SinglePod = {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
   /** A folder of the pod that nobody misses. */
-  readonly worthlessVolume?: string;
+  readonly scratchVolumeName?: string;
   readonly spec: NonNullable<Pod['spec']>;
   readonly probes: Pick<Container, 'readinessProbe' | 'livenessProbe'>;
 };
@@ -20,16 +20,16 @@ export type OnePod = {
 /** The Cluster Autoscaler takes no node away on which a pod has a folder of its own, but for those that are named here. */
 const worthlessVolumes = 'cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes';
 
-export function onePodDeployment(
+export function singlePodDeployment(
   cluster: RaftCluster,
   name: string,
-  { labels, annotations, worthlessVolume, spec, probes }: OnePod,
+  { labels, annotations, scratchVolumeName, spec, probes }: SinglePod,
 ): Deployment {
   const metadata = commandPodMeta(cluster, labels);
   const worthless =
-    worthlessVolume === undefined
+    scratchVolumeName === undefined
       ? {}
-      : { [worthlessVolumes]: [metadata.annotations?.[worthlessVolumes] ?? [], worthlessVolume].flat().join(',') };
+      : { [worthlessVolumes]: [metadata.annotations?.[worthlessVolumes] ?? [], scratchVolumeName].flat().join(',') };
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',

@@ -1,7 +1,7 @@
 /** The two StatefulSets of a cluster: one for voters, one for read replicas, which never vote. */
 import * as names from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Shape } from '../decide/types.ts';
+import type { DesiredState } from '../decide/types.ts';
 import type { StatefulSet } from '../kube/kinds.ts';
 import { childMeta, clusterLabels } from './child-meta.ts';
 import { podTemplate } from './pod-template.ts';
@@ -11,7 +11,7 @@ type Spec = NonNullable<StatefulSet['spec']>;
 
 export function statefulSet(
   cluster: RaftCluster,
-  shape: Pick<Shape, 'image' | 'setReplicas' | 'snapshotUrl'>,
+  desired: Pick<DesiredState, 'image' | 'setReplicas' | 'snapshotUrl'>,
   set: names.SetName,
   { sets }: Pick<ResourceContext, 'sets'>,
 ): StatefulSet {
@@ -22,7 +22,7 @@ export function statefulSet(
     kind: 'StatefulSet',
     metadata: childMeta(cluster, names.setName(name, set), { [names.labels.set]: names.setLabel(set) }),
     spec: {
-      replicas: live?.replicas ?? shape.setReplicas[set],
+      replicas: live?.replicas ?? desired.setReplicas[set],
       ordinals: { start: live?.start ?? 0 },
       serviceName: names.peerService(name),
       // Members start in any order. With `OrderedReady`, one pod that cannot start would keep all later ones from
@@ -36,7 +36,7 @@ export function statefulSet(
       // Saves ControllerRevisions: a rollback is a change of the RaftCluster, never `kubectl rollout undo`.
       revisionHistoryLimit: 1,
       selector: { matchLabels: { [names.labels.cluster]: name, [names.labels.set]: names.setLabel(set) } },
-      template: podTemplate(cluster, shape, set),
+      template: podTemplate(cluster, desired, set),
       volumeClaimTemplates: [claimTemplate(cluster, set, live)],
     },
   };

@@ -25,7 +25,7 @@ export function hindranceOfAll(cluster: RaftCluster | null, name: string): Findi
 }
 
 /** Why the cluster would not let in a user who shows this; null when it would. Nothing is done for such a user: logins that it has stay. */
-export function hindranceOf(authentication: RaftUserSpec['authentication'], cluster: RaftCluster): Finding | null {
+export function blockerOf(authentication: RaftUserSpec['authentication'], cluster: RaftCluster): Finding | null {
   const { name } = cluster.metadata;
   const { mode, clientCertificates } = cluster.spec.tls.client;
   if (authentication === 'Password' && clientCertificates === 'Required')

@@ -10,7 +10,7 @@ import { test } from 'node:test';
 import { issue, makeAuthority, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { paths } from '../../operator/resources/member-arguments.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
-import { clusterOf, shape } from '../../operator/resources/testing/specs.ts';
+import { clusterOf, desired } from '../../operator/resources/testing/specs.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
@@ -41,7 +41,7 @@ test('the commands of the runbooks work where clients must show certificates', {
     'https://localhost:2379': `https://localhost:${port}`,
   };
   const cluster = clusterOf({ tls: { client: { mode: 'OperatorManaged', clientCertificates: 'Required' } } });
-  const variables = podTemplate(cluster, shape, 'Voters').spec!.containers[0]!.env!;
+  const variables = podTemplate(cluster, desired, 'Voters').spec!.containers[0]!.env!;
   const env = Object.fromEntries(
     variables.flatMap(({ name, value = '' }) => (value in inPod ? [[name, inPod[value]!]] : [])),
   );

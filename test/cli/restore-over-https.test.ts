@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
 import { issue, makeAuthority, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
-import { clusterOf, shape } from '../../operator/resources/testing/specs.ts';
+import { clusterOf, desired } from '../../operator/resources/testing/specs.ts';
 import { run } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
@@ -23,7 +23,7 @@ test("a snapshot is fetched from a server of the user's own authority, once it i
   const url = `https://localhost:${(server.address() as AddressInfo).port}/snapshot`;
   const fetchWith = async (env: readonly { name: string; value: string }[]): Promise<string> => {
     const cluster = clusterOf({ bootstrap: { restore: { url } }, podTemplate: { env: [...env] } });
-    const container = podTemplate(cluster, shape, 'Voters').spec!.initContainers![0]!;
+    const container = podTemplate(cluster, desired, 'Voters').spec!.initContainers![0]!;
     const args = [...container.args!.slice(0, -1), `${directory.path}/fetched`];
     const variables = Object.fromEntries((container.env ?? []).map(({ name, value = '' }) => [name, value]));
     return (await run(args, { env: variables })).stderr;

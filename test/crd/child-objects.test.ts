@@ -8,7 +8,7 @@ import type { KubeObject, Stored } from '../../operator/kube/types.ts';
 import { backupJob } from '../../operator/resources/backup-job.ts';
 import { childObjects } from '../../operator/resources/child-objects.ts';
 import { logArchiver } from '../../operator/resources/log-archiver.ts';
-import { anySpec, clusterOf, nothingLive, shape } from '../../operator/resources/testing/specs.ts';
+import { anySpec, clusterOf, nothingLive, desired } from '../../operator/resources/testing/specs.ts';
 import fc from '../fast-check.ts';
 import { skip, useCrd } from './installed-crd.ts';
 
@@ -26,7 +26,7 @@ test('the API server takes the child objects of any spec, and keeps what they sa
   const context = { ...nothingLive, leader, ...withoutMonitoring };
   await fc.assert(
     fc.asyncProperty(anySpec, async (spec) => {
-      const wanted = childObjects(inNamespace({ ...clusterOf(), spec }), shape, context);
+      const wanted = childObjects(inNamespace({ ...clusterOf(), spec }), desired, context);
       for (const write of childWrites(wanted, [], () => null)) {
         const stored = (await dry.apply(write.kind, write.object)) as Stored<KubeObject>;
         assert.deepEqual(mutatedFields({ write, stored }), [], JSON.stringify(write.object));
@@ -56,8 +56,8 @@ test('it takes what backups any spec leads to, and keeps what that says', { skip
   await fc.assert(
     fc.asyncProperty(anySpec, async (spec) => {
       const cluster: RaftCluster = { ...live, metadata, spec: { ...spec, replicas: 3, backup } };
-      const archiver = { kind: deploymentKind, object: logArchiver(cluster, shape)! };
-      const job = { kind: jobKind, object: backupJob(cluster, backup, shape.image, run) };
+      const archiver = { kind: deploymentKind, object: logArchiver(cluster, desired)! };
+      const job = { kind: jobKind, object: backupJob(cluster, backup, desired.image, run) };
       for (const write of childWrites([archiver, job], [], () => null)) {
         const stored = (await dry.apply(write.kind, write.object)) as Stored<KubeObject>;
         assert.deepEqual(mutatedFields({ write, stored }), [], JSON.stringify(write.object));
@@ -65,7 +65,7 @@ test('it takes what backups any spec leads to, and keeps what that says', { skip
     }),
     { numRuns: 15 },
   );
-  const { spec: pod, metadata: named } = backupJob({ ...live, metadata }, backup, shape.image, run).spec!.template;
+  const { spec: pod, metadata: named } = backupJob({ ...live, metadata }, backup, desired.image, run).spec!.template;
   await dry.apply(podKind, {
     metadata: { ...named, name: 'run', namespace },
     spec: { ...pod!, serviceAccountName: 'default' },
@@ -77,7 +77,7 @@ test('its pods pass the restricted Pod Security Standard', { skip, timeout }, as
   const archive = { destination: { s3: { bucket: 'mine', credentialsSecretName: 'key' } } };
   const restores = [{ url: 'https://example.com/s' }, { archive }];
   const children = restores.flatMap((restore) =>
-    childObjects(clusterOf({ bootstrap: { restore } }), shape, nothingLive),
+    childObjects(clusterOf({ bootstrap: { restore } }), desired, nothingLive),
   );
   const templates = children.flatMap(({ object }) =>
     object.kind === 'StatefulSet' || object.kind === 'Deployment' ? [(object as StatefulSet).spec!.template] : [],

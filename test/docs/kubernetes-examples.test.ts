@@ -9,7 +9,7 @@ import type { RaftCluster } from '../../operator/api/types.ts';
 import type { NetworkPolicy } from '../../operator/kube/kinds.ts';
 import { childObjects } from '../../operator/resources/child-objects.ts';
 import { type Pod, passes } from '../../operator/resources/testing/network.ts';
-import { clusterOf, nothingLive, shape } from '../../operator/resources/testing/specs.ts';
+import { clusterOf, desired, nothingLive } from '../../operator/resources/testing/specs.ts';
 import { root } from './console-lines.ts';
 
 type Manifest = {
@@ -43,7 +43,7 @@ test('a cluster works in a namespace that closes all calls, in and out', () => {
   const file = 'examples/kubernetes/closed-namespace.yaml';
   const cluster = raftClusterIn(file);
   const { name, namespace } = cluster.metadata;
-  const made = childObjects(cluster, shape, nothingLive).filter(({ kind }) => kind.kind === 'NetworkPolicy');
+  const made = childObjects(cluster, desired, nothingLive).filter(({ kind }) => kind.kind === 'NetworkPolicy');
   const given = objectsOf(file).filter(({ kind }) => kind === 'NetworkPolicy');
   const policies = [
     { metadata: { namespace }, spec: { podSelector: {}, policyTypes: ['Ingress', 'Egress'] } },

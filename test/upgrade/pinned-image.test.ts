@@ -8,7 +8,7 @@ import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import type { Environment, Flags } from '../../node/config/parse-config.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
-import { anySpec, clusterOf, shape } from '../../operator/resources/testing/specs.ts';
+import { anySpec, clusterOf, desired } from '../../operator/resources/testing/specs.ts';
 import { releases } from '../../tools/release/releases.ts';
 import fc from '../fast-check.ts';
 import { releasedTree, withoutHistory as skip } from './released-tree.ts';
@@ -41,7 +41,7 @@ for (const release of releases) {
 }
 
 function memberOf(cluster: ReturnType<typeof clusterOf>): { args: readonly string[]; env: Environment } {
-  const member = podTemplate(cluster, shape, 'Voters').spec!.containers[0]!;
+  const member = podTemplate(cluster, desired, 'Voters').spec!.containers[0]!;
   // The kubelet would put in these variables.
   const args = member.args!.map((arg) => arg.replace('$(POD_NAME)', 'db-0').replace('$(POD_NAMESPACE)', 'apps'));
   return { args, env: Object.fromEntries(member.env!.map(({ name, value }) => [name, value])) };

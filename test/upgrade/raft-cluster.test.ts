@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { raftClusterSpec } from '../../operator/api/spec.ts';
 import { templateHash } from '../../operator/resources/pod-template.ts';
-import { anySpec, clusterOf, shape } from '../../operator/resources/testing/specs.ts';
+import { anySpec, clusterOf, desired } from '../../operator/resources/testing/specs.ts';
 import { releases } from '../../tools/release/releases.ts';
 import fc from '../fast-check.ts';
 import { releasedTree, withoutHistory as skip } from './released-tree.ts';
@@ -30,7 +30,7 @@ for (const release of releases) {
     fc.assert(
       fc.property(anySpec, fc.constantFrom('Voters', 'Readers'), (spec, set) => {
         const cluster = { ...clusterOf(), spec };
-        assert.equal(templateHash(cluster, shape, set), released.templateHash(cluster, shape, set));
+        assert.equal(templateHash(cluster, desired, set), released.templateHash(cluster, desired, set));
       }),
     );
   });

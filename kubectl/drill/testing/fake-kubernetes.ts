@@ -28,7 +28,7 @@ const STEP_MS = 1;
 /** For how many questions a pod is away. */
 const AWAY = 2;
 
-export class ModelledKubernetes {
+export class FakeKubernetes {
   /** What was done, in order. */
   readonly actions: string[] = [];
   readonly cluster: RaftCluster;

@@ -2,30 +2,31 @@
 import type { ApiMember } from '../../../client/types.ts';
 import { type Effect, effectOf } from '../action-effect.ts';
 import type { Decision } from '../types.ts';
-import { brokenBy, brokenQuorum, hasServing } from './invariants.ts';
+import { hasServing, quorumViolations, violationsOf } from './invariants.ts';
 import { CLUSTER } from './observe-world.ts';
 import { clusterIdOf, directoryOf, runs, type World } from './world.ts';
 
 /** Changes `world` as the decision would. @returns the promises that it broke */
-export function enact(world: World, decision: Decision): string[] {
-  const { action, shape } = decision;
+export function applyDecision(world: World, decision: Decision): string[] {
+  const { action, desired } = decision;
   // Children are written first, as in a pass; but not before a `Record`, whose content they are made from.
-  if (shape.mayApply && action?.kind !== 'Record' && action?.kind !== 'AddFinalizer') applyShape(world, decision);
+  if (desired.mayApply && action?.kind !== 'Record' && action?.kind !== 'AddFinalizer')
+    applyDesiredState(world, decision);
   if (action === null) return [];
   const { clusterID = '' } = world.status;
   const hadQuorum = hasServing(world, clusterID);
-  const problems = brokenBy(action, world);
+  const problems = violationsOf(action, world);
   apply(world, effectOf(action, { namespace: 'n', name: CLUSTER, uid: world.uid }));
-  return hadQuorum ? [...problems, ...brokenQuorum(world, clusterID, action)] : problems;
+  return hadQuorum ? [...problems, ...quorumViolations(world, clusterID, action)] : problems;
 }
 
-function applyShape(world: World, { shape }: Decision): void {
+function applyDesiredState(world: World, { desired }: Decision): void {
   for (const set of ['Voters', 'Readers'] as const) {
-    if (world.sets[set] === null && (set === 'Voters' || shape.setReplicas.Readers > 0)) {
-      world.sets[set] = { replicas: shape.setReplicas[set], start: 0 };
+    if (world.sets[set] === null && (set === 'Voters' || desired.setReplicas.Readers > 0)) {
+      world.sets[set] = { replicas: desired.setReplicas[set], start: 0 };
     }
   }
-  for (const [name, role] of Object.entries(shape.roleLabels)) {
+  for (const [name, role] of Object.entries(desired.roleLabels)) {
     const pod = world.pods[name];
     if (pod !== undefined) pod.role = role;
   }
@@ -44,7 +45,7 @@ function apply(world: World, effect: Effect): void {
       world.isGone = true;
       return;
     case 'Formed':
-      return form(world, effect);
+      return bootstrapCluster(world, effect);
     case 'MembersChanged': {
       if (raft === undefined) return;
       raft.configIndex += 1;
@@ -66,7 +67,7 @@ function apply(world: World, effect: Effect): void {
       if (raft !== undefined) raft.isAuthEnabled = effect.isEnabled;
       return;
     case 'QuorumRecovered':
-      return goOnAlone(world, effect);
+      return recoverAlone(world, effect);
     case 'VolumesChanged':
       for (const name of effect.names) {
         const volume = world.volumes[name] ?? {};
@@ -97,7 +98,7 @@ function apply(world: World, effect: Effect): void {
 }
 
 /** Tells the founders in these slots that run; the others are told by a later act, or never. */
-function form(world: World, { record, members, slots }: Extract<Effect, { kind: 'Formed' }>): void {
+function bootstrapCluster(world: World, { record, members, slots }: Extract<Effect, { kind: 'Formed' }>): void {
   for (const slot of slots) {
     const directory = directoryOf(world, slot);
     const id = members.find(({ incarnation }) => incarnation === directory?.incarnation)?.id;
@@ -114,7 +115,7 @@ function form(world: World, { record, members, slots }: Extract<Effect, { kind: 
   }
 }
 
-function goOnAlone(world: World, { slot, clusterId }: Extract<Effect, { kind: 'QuorumRecovered' }>): void {
+function recoverAlone(world: World, { slot, clusterId }: Extract<Effect, { kind: 'QuorumRecovered' }>): void {
   const directory = directoryOf(world, slot);
   const former = directory === null ? null : clusterIdOf(directory);
   if (directory === null || directory.grant === null || former === null || former === clusterId) return;

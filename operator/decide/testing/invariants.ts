@@ -19,7 +19,7 @@ import {
 } from './world.ts';
 
 /** The promises that an act breaks, judged by the world before it. */
-export function brokenBy(action: Action, world: World): string[] {
+export function violationsOf(action: Action, world: World): string[] {
   switch (action.kind) {
     case 'Record':
       return [...forgotten(world, action.status), ...notTakenOver(world, action.status)];
@@ -258,7 +258,7 @@ export function isRecovering({ status }: World): boolean {
  * Checks the quorum: if there was one, there is one after the act, whatever that stops, except for the restart of one
  * or two voters.
  */
-export function brokenQuorum(world: World, id: string, action: Action): string[] {
+export function quorumViolations(world: World, id: string, action: Action): string[] {
   const raft = world.rafts[id];
   if (raft === undefined || hasServing(world, id)) return [];
   if (world.spec.replicas === 0 || world.isDeleting || isRecovering(world)) return [];

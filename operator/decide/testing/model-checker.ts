@@ -2,7 +2,7 @@
 import type { RaftClusterSpec } from '../../api/types.ts';
 import { type ClusterView, viewOf } from '../cluster-view.ts';
 import type { Decision } from '../types.ts';
-import { enact } from './apply-decision.ts';
+import { applyDecision } from './apply-decision.ts';
 import { observeWorld } from './observe-world.ts';
 import { faultMoves, liftMarks, loseStatus, type Move, progressMoves } from './transitions.ts';
 import { BROKEN, newWorld, type World } from './world.ts';
@@ -21,7 +21,7 @@ export function reconcileOnce(world: World, decide: Decide, trace: string[]): De
   const decision = decide(viewOf(observeWorld(world)));
   if (decision.action !== null)
     trace.push(`  operator: ${decision.action.kind} ${decision.plan.subject}: ${decision.plan.reason}`);
-  const problems = enact(world, decision);
+  const problems = applyDecision(world, decision);
   if (problems.length > 0) throw new Violation(problems, trace);
   return decision;
 }

@@ -230,7 +230,7 @@ function volumeView(world: World, name: string): VolumeView | null {
     canExpand: false,
     isTerminating,
     isReleased,
-    isArgoCdTold: true,
+    hasArgoCdProtection: true,
     disk: { kind: 'OnNetwork' },
     incarnation,
     clusterId,

@@ -2,7 +2,7 @@
 import fc from '../../../test/fast-check.ts';
 import { type RaftClusterSpecInput, raftClusterSpec } from '../../api/spec.ts';
 import type { RaftCluster, RaftClusterSpec, RaftClusterStatus } from '../../api/types.ts';
-import type { Shape } from '../../decide/types.ts';
+import type { DesiredState } from '../../decide/types.ts';
 import type { ResourceContext } from '../types.ts';
 
 export function clusterOf(spec: RaftClusterSpecInput = {}, status: RaftClusterStatus = {}): RaftCluster {
@@ -22,7 +22,7 @@ export function clusterOf(spec: RaftClusterSpecInput = {}, status: RaftClusterSt
   };
 }
 
-export const shape: Shape = {
+export const desired: DesiredState = {
   image: 'quorate:1.0.0',
   setReplicas: { Voters: 3, Readers: 0 },
   minAvailable: 2,

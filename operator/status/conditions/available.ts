@@ -3,7 +3,7 @@
 import { listed } from '../../api/listed.ts';
 import { wholeSentence } from '../../api/sentence.ts';
 import { verb } from '../../api/verb.ts';
-import { troublesOf } from '../../decide/pod-diagnosis.ts';
+import { problemsOf } from '../../decide/pod-diagnosis.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
 export const available: Finder = ({ view, observed, cluster, voters, previous, members }) => {
@@ -30,7 +30,7 @@ export const available: Finder = ({ view, observed, cluster, voters, previous, m
   }
   const away = names.filter((name) => members.some((member) => member.name === name && !member.ready));
   const who = away.length === 0 ? 'too few answer' : `${listed(away)} ${verb(away, 'is', 'are')} not ready`;
-  const [trouble] = troublesOf(view, away);
+  const [trouble] = problemsOf(view, away);
   const why = trouble === undefined ? '' : ` ${wholeSentence(trouble)}`;
   return no('NoQuorum', `${quorum} of ${names.length} voters are needed, and ${who}.${why}`);
 };

@@ -3,21 +3,21 @@
 import { listed } from '../../api/listed.ts';
 import { capitalized } from '../../api/sentence.ts';
 import { verb } from '../../api/verb.ts';
-import { formerHome, movedHere, wayHome } from '../../decide/moved-cluster.ts';
-import { hinderingVolumes, wayOut } from '../../decide/restore-conflict.ts';
+import { movedClusterAdvice, movedClusterReason, originalLocation } from '../../decide/moved-cluster.ts';
+import { conflictingVolumes, restoreConflictAdvice } from '../../decide/restore-conflict.ts';
 import type { Slot } from '../../observe/types.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
 export const clusterIdConsistent: Finder = ({ view, observed, previous }) => {
-  const hindering = hinderingVolumes(view);
-  if (hindering.length > 0) {
+  const conflicting = conflictingVolumes(view);
+  if (conflicting.length > 0) {
     return no(
       'RestoreHindered',
-      `${listed(hindering)} ${verb(hindering, 'holds', 'hold')} data of a deleted RaftCluster, and nothing is started on it: ${wayOut(hindering)}.`,
+      `${listed(conflicting)} ${verb(conflicting, 'holds', 'hold')} data of a deleted RaftCluster, and nothing is started on it: ${restoreConflictAdvice(conflicting)}.`,
     );
   }
-  const home = formerHome(view);
-  if (home !== null) return no('MembersMoved', `${capitalized(movedHere)}: ${wayHome(home)}.`);
+  const home = originalLocation(view);
+  if (home !== null) return no('MembersMoved', `${capitalized(movedClusterReason)}: ${movedClusterAdvice(home)}.`);
   const held = observed.slots.flatMap((slot) => {
     const id = clusterIdIn(slot);
     return id === null ? [] : [{ name: slot.name, id }];

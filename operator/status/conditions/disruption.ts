@@ -7,7 +7,7 @@ import type { Slot } from '../../observe/types.ts';
 import { type Finder, no, yes } from './finding.ts';
 
 export const disruptionBudget: Finder = ({ observed, cluster, decision, voters }) => {
-  const { minAvailable } = decision.shape;
+  const { minAvailable } = decision.desired;
   if (cluster.spec.disruption.mode === 'Disabled') {
     return no('Disabled', 'disruption.mode is Disabled: a drain may take the quorum.');
   }

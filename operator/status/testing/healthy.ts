@@ -108,7 +108,7 @@ export function volumeOf(ordinal: number, change: Partial<VolumeView> = {}): Vol
     canExpand: true,
     isTerminating: false,
     isReleased: false,
-    isArgoCdTold: true,
+    hasArgoCdProtection: true,
     disk: { kind: 'OnNetwork' },
     incarnation: `i${ordinal}`,
     clusterId,
@@ -212,14 +212,14 @@ export const steady: Plan = { action: 'Steady', subject: '', reason: 'the cluste
 
 export function decisionOf(
   plan: Partial<Plan> = {},
-  shape: Partial<Decision['shape']> = {},
+  desired: Partial<Decision['desired']> = {},
   withoutDeadline: readonly string[] = [],
 ): Decision {
   return {
     action: null,
     plan: { ...steady, ...plan },
     withoutDeadline,
-    shape: {
+    desired: {
       image,
       setReplicas: { Voters: 3, Readers: 0 },
       minAvailable: 2,
@@ -227,7 +227,7 @@ export function decisionOf(
       leaderPod: 'db-0',
       snapshotUrl: null,
       mayApply: true,
-      ...shape,
+      ...desired,
     },
     requeueAfterMs: null,
   };

@@ -1,6 +1,6 @@
 /** Judges a simulated cluster: after each step what must never have happened, and at rest what must have been done. */
 import type { ApiMember } from '../../../client/types.ts';
-import { annotations, argoCdLeaves, labels, volumeName } from '../../../operator/api/names.ts';
+import { annotations, argoCdProtection, labels, volumeName } from '../../../operator/api/names.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
 import { BROKEN } from './controllers.ts';
 import { asksForLess, capacityOf, wrongSize } from './disk-growth.ts';
@@ -12,7 +12,7 @@ import { FORMER, NAME, NAMESPACE, type StoredCluster } from './stored-cluster.ts
 /** Why a cluster may be at rest without being whole. */
 const legitimate = [/^spec\.replicas is 0/, /^the quorum is lost/, /^too few founders answer/];
 
-export class Judge {
+export class InvariantChecker {
   readonly #cluster: StoredCluster;
   readonly #store: ObjectStore;
   readonly #members: ModelMembers;
@@ -169,7 +169,7 @@ export class Judge {
         throw new Error(`at rest with ${metadata.name}, which no member needs`);
       }
       const known = metadata.annotations ?? {};
-      if (Object.entries(argoCdLeaves).some(([name, value]) => known[name] !== value)) {
+      if (Object.entries(argoCdProtection).some(([name, value]) => known[name] !== value)) {
         throw new Error(`at rest with ${metadata.name}, which Argo CD may delete`);
       }
     }

@@ -1,4 +1,4 @@
-import { annotations, argoCdLeaves, labels, volumeName } from '../../../operator/api/names.ts';
+import { annotations, argoCdProtection, labels, volumeName } from '../../../operator/api/names.ts';
 import { raftClusterSpec } from '../../../operator/api/spec.ts';
 import { orphanFinalizer, type RaftClusterSpecInput } from '../../../operator/api/types.ts';
 import type { OperatorCaches } from '../../../operator/caches.ts';
@@ -39,7 +39,7 @@ import {
   waitsForRestart,
 } from './disk-growth.ts';
 import { EventAudit } from './event-audit.ts';
-import { Judge } from './invariant-checker.ts';
+import { InvariantChecker } from './invariant-checker.ts';
 import { ModelMembers } from './model-members.ts';
 import { Nodes, nodeOf } from './nodes.ts';
 import { copy, type Fields, ObjectStore } from './object-store.ts';
@@ -130,7 +130,7 @@ class Run {
   readonly #store = new ObjectStore(() => new Date(START_MS + this.#nowMs).toISOString());
   readonly #cluster = new StoredCluster(this.#store);
   readonly #nodes: Nodes;
-  readonly #judge: Judge;
+  readonly #checker: InvariantChecker;
   readonly #controllers: Controllers;
   readonly #applied = new Map<string, Fields>();
   /** The operator's processes; the last one leads. */
@@ -155,7 +155,7 @@ class Run {
     this.#random = random;
     this.#decide = decide;
     this.#nodes = new Nodes(this.#store, this.#pick(['Local', 'Zonal', 'Anywhere']), () => this.#nowMs);
-    this.#judge = new Judge(this.#cluster, this.#store, this.#members, this.#nodes);
+    this.#checker = new InvariantChecker(this.#cluster, this.#store, this.#members, this.#nodes);
     this.#mutated = isMutated ? withOtherContainer : (_, written) => written;
     const nowIso = () => new Date(START_MS + this.#nowMs).toISOString();
     const growth = new DiskGrowth(this.#store, this.#random() < 0.3, nowIso);
@@ -282,12 +282,12 @@ class Run {
       this.#tamper(kind);
       this.#fault(this.#pick(['pod', 'damage', 'volume']));
       await this.#untilRest();
-      this.#judge.mustBeHealed(kind);
+      this.#checker.mustBeHealed(kind);
       this.#refused.clear();
     }
     this.#trace.push('from here on nothing happens by itself, and nothing is refused');
     await this.#untilRest();
-    const end = this.#judge.mustBeWhole();
+    const end = this.#checker.mustBeWhole();
     // Only some runs do this, because so many passes take as long as the run itself.
     if (end === 'whole' && this.#random() < 0.1) await this.#mustStayQuiet();
     return end;
@@ -297,14 +297,14 @@ class Run {
   async closeAndOpen(): Promise<void> {
     this.#editSpec({ networkPolicy: { clientsFrom: [] } });
     await this.#untilRest();
-    this.#judge.mustFollowNetworkPolicy();
+    this.#checker.mustFollowNetworkPolicy();
     this.#trace.push('a stranger deletes the NetworkPolicy');
     this.#store.delete('NetworkPolicy', NAMESPACE, NAME);
     await this.#untilRest();
-    this.#judge.mustFollowNetworkPolicy();
+    this.#checker.mustFollowNetworkPolicy();
     this.#editSpec({ networkPolicy: null });
     await this.#untilRest();
-    this.#judge.mustFollowNetworkPolicy();
+    this.#checker.mustFollowNetworkPolicy();
   }
 
   /** Checks that the same manifest applied again and again gives nothing to write and nothing to say. */
@@ -666,7 +666,7 @@ class Run {
       case 'unshield': {
         // The volume claim as an older version of the operator has left it.
         const bare = {
-          metadata: { annotations: Object.fromEntries(Object.keys(argoCdLeaves).map((key) => [key, null])) },
+          metadata: { annotations: Object.fromEntries(Object.keys(argoCdProtection).map((key) => [key, null])) },
         };
         const claim = this.#store.get('PersistentVolumeClaim', NAMESPACE, `data-${name}`);
         if (claim !== null) this.#store.patch('PersistentVolumeClaim', NAMESPACE, claim.metadata.name, bare);
@@ -740,7 +740,7 @@ class Run {
 
   #check(): void {
     if (this.#silent.length > 0) throw new Error(`written without an event: ${this.#silent.join(', ')}`);
-    this.#judge.check();
+    this.#checker.check();
   }
 
   #pick<T>(items: readonly T[]): T {
