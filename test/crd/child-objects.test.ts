@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mutatedFields, childWrites } from '../../operator/actions/children.ts';
+import { childWrites, mutatedFields } from '../../operator/actions/children.ts';
 import { backupSpec } from '../../operator/api/backup.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { deploymentKind, jobKind, podKind, type StatefulSet } from '../../operator/kube/kinds.ts';
@@ -8,7 +8,7 @@ import type { KubeObject, Stored } from '../../operator/kube/types.ts';
 import { backupJob } from '../../operator/resources/backup-job.ts';
 import { childObjects } from '../../operator/resources/child-objects.ts';
 import { logArchiver } from '../../operator/resources/log-archiver.ts';
-import { anySpec, clusterOf, nothingLive, desired } from '../../operator/resources/testing/specs.ts';
+import { anySpec, clusterOf, desired, nothingLive } from '../../operator/resources/testing/specs.ts';
 import fc from '../fast-check.ts';
 import { skip, useCrd } from './installed-crd.ts';
 

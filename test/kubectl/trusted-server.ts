@@ -3,7 +3,7 @@ import { writeFile } from 'node:fs/promises';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
-import { issueCertificate, issueCa } from '../../operator/certificates/issue.ts';
+import { issueCa, issueCertificate } from '../../operator/certificates/issue.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 
 export type TrustedServer = AsyncDisposable & {

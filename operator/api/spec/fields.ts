@@ -1,0 +1,19 @@
+/** Field schemas that several parts of the spec share. */
+import { z } from 'zod';
+import { rules } from '../rules.ts';
+
+/** A part of a core type that is handed to the pod as it is. */
+export const opaque = z.record(z.string(), z.unknown());
+export const text = z.record(z.string(), z.string()).meta({ maxProperties: 64 });
+
+const ownKey =
+  "k.startsWith('quorate.dev/') || k == 'app.kubernetes.io/name' || k == 'app.kubernetes.io/instance' || k == 'app.kubernetes.io/managed-by'";
+/** Labels or annotations. */
+export function foreignKeys(what: string): typeof text {
+  return text.meta(
+    rules({
+      rule: `self.all(k, !(${ownKey}))`,
+      message: `${what} quorate.dev/… and app.kubernetes.io/name, instance and managed-by belong to the operator`,
+    }),
+  );
+}

@@ -1,0 +1,59 @@
+/** `spec.tls`: peer and client TLS. */
+import { z } from 'zod';
+import { type Rule, rules } from '../rules.ts';
+
+const tls = z.object({
+  mode: z
+    .enum(['Disabled', 'Secret', 'OperatorManaged'])
+    .describe(
+      'Secret: certificates from a Secret of yours. OperatorManaged: issued and rotated by the operator. Cannot change.',
+    ),
+  secretName: z
+    .string()
+    .min(1)
+    .max(253)
+    .optional()
+    .describe('Secret with tls.crt, tls.key and ca.crt, for the mode Secret.'),
+});
+
+/** Rules against switching TLS on or off: members of two modes could not talk to each other while the change rolls. */
+function tlsRules(use: 'peer' | 'client'): readonly Rule[] {
+  return [
+    {
+      rule: "has(self.secretName) == (self.mode == 'Secret')",
+      message: `tls.${use}.secretName belongs to the mode Secret: give it there, and only there`,
+    },
+    {
+      rule: 'self.mode == oldSelf.mode',
+      message: `tls.${use}.mode cannot change: restore a snapshot into a new RaftCluster instead`,
+      fieldPath: '.mode',
+    },
+  ];
+}
+
+export const tlsModes = z.object({
+  peer: tls
+    .extend({ mode: tls.shape.mode.default('OperatorManaged') })
+    .meta(rules(...tlsRules('peer')))
+    .prefault({})
+    .describe('Encryption between members.'),
+  client: tls
+    .extend({
+      mode: tls.shape.mode.default('Disabled'),
+      clientCertificates: z
+        .enum(['None', 'Optional', 'Required'])
+        .default('None')
+        .describe(
+          'Whether clients show a certificate. One who does may make administrative calls, unless it is that of a RaftUser.',
+        ),
+    })
+    .meta(
+      rules(...tlsRules('client'), {
+        rule: "self.mode != 'Disabled' || self.clientCertificates == 'None'",
+        message: 'tls.client.clientCertificates needs a tls.client.mode other than Disabled',
+        fieldPath: '.clientCertificates',
+      }),
+    )
+    .prefault({})
+    .describe('Encryption between clients and members.'),
+});
