@@ -22,6 +22,7 @@ export const checks: readonly Check[] = [
   },
   { name: 'dead code', args: [bin('knip/bin/knip.js'), '--no-progress', '--no-config-hints'] },
   { name: 'one-way imports', args: ['tools/check-imports.ts'] },
+  { name: 'test suites', args: ['tools/check-suites.ts'] },
   { name: 'pages made from code', args: ['tools/made-pages.ts', '--check'], mend: 'npm run docs' },
   { name: 'CRD', args: ['tools/crds.ts', '--check'], mend: 'npm run crds' },
   { name: 'alerts and dashboards', args: ['tools/monitoring.ts', '--check'], mend: 'npm run monitoring' },

@@ -90,23 +90,23 @@ test('the files are named with their times, and what each has said stands togeth
   assert.match(lines[one + 1]!, / two /);
 });
 
-const skips = {
-  'node/a.test.ts': `
-    test('fine', () => {});
-    test('left out', { skip: 'needs a browser' }, () => {});`,
-};
-
-test('a skip is said aloud with its reason', () => {
-  const { status, lines, last } = runTestsOf(skips);
+test('a skip is listed with its reason, and fails the run on Linux', () => {
+  const { status, lines, last } = runTestsOf({
+    'node/a.test.ts': `test('fine', () => {}); test('left out', { skip: 'needs a browser' }, () => {});`,
+  });
   assert.ok(lines.includes('SKIPPED node/a.test.ts: left out (needs a browser)'));
   assert.equal(last, '1 passed, 0 failed, 1 skipped');
-  assert.equal(status, 0);
+  assert.equal(status, process.platform === 'linux' ? 1 : 0);
 });
 
-test('under CI a skip fails the run, unless this platform cannot run it', () => {
-  assert.equal(runTestsOf(skips, { CI: 'true' }).status, 1);
-  const elsewhere = { 'node/a.test.ts': skips['node/a.test.ts'].replace('needs a browser', 'platform: needs Windows') };
-  assert.equal(runTestsOf(elsewhere, { CI: 'true' }).status, 0);
+test('a missing prerequisite fails the run before any test, with its install command', () => {
+  const files = { 'test/cli/a.test.ts': `test('one', () => {});`, 'test/ui/b.test.ts': `test('two', () => {});` };
+  const { status, lines } = runTestsOf(files, { QUORATE_CHROMIUM: '/missing/chromium' }, ['--suite', 'integration']);
+  assert.match(
+    lines.join('\n'),
+    /^Missing: Chromium.*\n {2}Needed by test\/ui\/b\.test\.ts\n {2}Install: .*apt-get install .* chromium\nNo test was run.*$/,
+  );
+  assert.equal(status, 1);
 });
 
 test('--no-e2e leaves out the tests on Kubernetes, and nothing else', () => {

@@ -1,77 +1,97 @@
-/**
- * `npm test`: the static checks, then every `*.test.ts`, then one line that sums up.
- * `npm test -- node/raft cli/main.test.ts`: only the tests below these paths, without the checks.
- * `npm test -- --no-e2e`: all but `test/e2e`, which another machine can run meanwhile.
- * `npm test -- --quick`: the checks, the tests beside the code, and some seeds of the simulation.
- */
+/** The test runner behind `npm test` and the named suites. `npm test -- --help` lists its options. */
+import { availableParallelism } from 'node:os';
+import path from 'node:path';
 import { compileCacheDirectory } from '../cli/compile-cache.ts';
 import { checks, runChecks, shortSimulation } from './checks.ts';
-import { findTests, ROOMS_WITH_TESTS } from './find-tests.ts';
-import { describeTime, runTests, type Totals, withSetup } from './run-tests.ts';
+import { findTests } from './test-runner/find-tests.ts';
+import { findMissingPrerequisites } from './test-runner/missing-prerequisites.ts';
+import { programDirectories } from './test-runner/prerequisites.ts';
+import { describeTime, runTests, type Totals, withSetup } from './test-runner/run-files.ts';
+import { type Schedule, schedule } from './test-runner/schedule.ts';
+import { type Selection, select, USAGE } from './test-runner/selection.ts';
 
-const asked = process.argv.slice(2);
-const isQuick = asked.includes('--quick');
-const named = asked.filter((arg) => arg !== '--no-e2e');
-const paths = isQuick ? ROOMS_WITH_TESTS : named;
-/** Installs the operator before the first of the tests on a cluster, and takes it away after the last. */
-const OPERATOR = 'test/e2e/operator.ts';
-/** How many files are named at the end with their times. */
-const SLOWEST = 20;
-const isCi = process.env['CI'] === 'true';
+/** Installs the operator before the first end-to-end test and removes it after the last. */
+const OPERATOR_SETUP = 'test/e2e/operator.ts';
+const SLOWEST_FILES_LISTED = 20;
+/** More RaftClusters at once would starve the three-node test cluster. */
+const SHARED_CLUSTER_WORKERS = 3;
+/** One more than there are cores, because tests with real processes spend time waiting. */
+const LOCAL_WORKERS = availableParallelism() + 1;
 
-// Each file runs in a process of its own, and most load the same modules: compiled once, they start in half the time.
+// Each file runs in its own process and most load the same modules: a shared compile cache halves their startup time.
 process.env['NODE_COMPILE_CACHE'] ??= compileCacheDirectory;
-// Copies of the tree, which some tests make, find what was compiled by its path from the cache's folder.
+// Some tests copy the tree. A portable cache also serves the copies.
 process.env['NODE_COMPILE_CACHE_PORTABLE'] ??= '1';
+process.env['PATH'] = [...programDirectories, process.env['PATH']].join(path.delimiter);
 
-const first = isQuick ? [...checks, shortSimulation] : named.length === 0 ? checks : [];
-if (!(await runChecks(first))) process.exit(1);
+const selection = readSelection(process.argv.slice(2));
+const missing = findMissingPrerequisites(selection.files, selection.shouldInstall);
+if (missing.length > 0) fail(`${missing.join('\n')}\nNo test was run. Add --install to run the install commands.`);
 
-const found = findTests(paths);
-const { local } = found;
-const { endToEnd, endToEndAlone } = asked.includes('--no-e2e') ? { endToEnd: [], endToEndAlone: [] } : found;
-if (local.length + endToEnd.length + endToEndAlone.length === 0) {
-  console.error(`no test found${paths.length > 0 ? ` below ${paths.join(', ')}` : ''}`);
+const checksToRun = { None: [], Static: checks, StaticAndSimulation: [...checks, shortSimulation] }[selection.checks];
+if (!(await runChecks(checksToRun))) process.exit(1);
+
+const totals: Totals = { passed: 0, times: [], failed: [], skipped: [] };
+await runSchedule(schedule(selection.files.map((file) => file.path)));
+const isSuccess = report(totals);
+// A process left behind by a killed test file keeps its pipes open, and Node would wait for them.
+process.stdout.write('', () => process.exit(isSuccess ? 0 : 1));
+
+function readSelection(args: readonly string[]): Selection {
+  if (args.includes('--help')) {
+    console.log(USAGE);
+    process.exit(0);
+  }
+  try {
+    return select(args, findTests());
+  } catch (error) {
+    return fail(`${USAGE}\n\n${(error as Error).message}`);
+  }
+}
+
+function fail(message: string): never {
+  console.error(message);
   process.exit(1);
 }
 
-const totals: Totals = { passed: 0, times: [], failed: [], skipped: [] };
-
-/** Runs the files of a queue, so many at a time. */
-async function runSideBySide(queue: string[], count: number): Promise<void> {
-  await Promise.all(Array.from({ length: count }, () => runTests(queue, totals)));
+/** Local files use the CPU time that the end-to-end tests leave: they get more workers as those finish. */
+async function runSchedule({ local, sharedCluster, exclusiveCluster }: Schedule): Promise<void> {
+  const runWorkers = async (queue: string[], count: number): Promise<void> => {
+    await Promise.all(Array.from({ length: count }, () => runTests(queue, totals)));
+  };
+  const sharingEnded = Promise.withResolvers<void>();
+  const runEndToEnd = async (): Promise<void> => {
+    if (sharedCluster.length + exclusiveCluster.length === 0) return;
+    await withSetup(OPERATOR_SETUP, totals, async () => {
+      await runWorkers(sharedCluster, SHARED_CLUSTER_WORKERS);
+      sharingEnded.resolve();
+      await runWorkers(exclusiveCluster, 1);
+    });
+  };
+  const endToEnd = runEndToEnd().finally(sharingEnded.resolve);
+  await Promise.all([
+    runWorkers(local, Math.max(1, LOCAL_WORKERS - 2)),
+    sharingEnded.promise.then(() => runWorkers(local, 1)),
+    endToEnd.then(() => runWorkers(local, 1)),
+  ]);
 }
 
-const sharingEnded = Promise.withResolvers<void>();
-
-async function runEndToEnd(): Promise<void> {
-  if (endToEnd.length + endToEndAlone.length === 0) return;
-  await withSetup(OPERATOR, totals, async () => {
-    await runSideBySide(endToEnd, 3);
-    sharingEnded.resolve();
-    await runSideBySide(endToEndAlone, 1);
-  });
+/** Prints the summary and returns whether the run passed. */
+function report({ passed, times, failed, skipped }: Totals): boolean {
+  const slowest = times.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST_FILES_LISTED);
+  if (slowest.length > 1) {
+    console.log(`the slowest files:\n${slowest.map((time) => `  ${describeTime(time)}`).join('\n')}`);
+  }
+  for (const { name, file, reason } of skipped) console.log(`SKIPPED ${file}: ${name} (${reason})`);
+  // Failures are repeated here because a long log is read from its end, and may be truncated to it.
+  for (const { name, file, why } of failed) {
+    console.log(`FAILED ${file}: ${name}`);
+    if (why !== '') console.log(why.replaceAll(/^/gm, '  '));
+  }
+  // On Linux every test must run. Other systems may skip the tests that need Linux.
+  const hasForbiddenSkip = skipped.length > 0 && process.platform === 'linux';
+  if (hasForbiddenSkip)
+    console.log('A skip fails the run: declare a prerequisite in tools/test-runner/suites.ts instead.');
+  console.log(`${passed} passed, ${failed.length} failed, ${skipped.length} skipped`);
+  return failed.length === 0 && !hasForbiddenSkip && passed > 0;
 }
-
-// The other files fill the time in which those on Kubernetes wait. More of them would keep two processors no busier, and each
-// would run out of its time.
-const kubernetes = runEndToEnd().finally(sharingEnded.resolve);
-const placesFreed = [Promise.resolve(), sharingEnded.promise, kubernetes];
-await Promise.all(placesFreed.map((freed) => freed.then(() => runSideBySide(local, 1))));
-
-const slowest = totals.times.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST);
-if (slowest.length > 1)
-  console.log(`the slowest files:\n${slowest.map((time) => `  ${describeTime(time)}`).join('\n')}`);
-for (const { name, file, reason } of totals.skipped) console.log(`SKIPPED ${file}: ${name} (${reason})`);
-// Failures are repeated at the end: a log of thousands of lines is read from its end, and may be cut to it.
-for (const { name, file, why } of totals.failed) {
-  console.log(`FAILED ${file}: ${name}`);
-  if (why !== '') console.log(why.replaceAll(/^/gm, '  '));
-}
-
-const forbiddenSkips = isCi ? totals.skipped.filter(({ reason }) => !reason.startsWith('platform:')) : [];
-if (forbiddenSkips.length > 0) console.log(`under CI a skip is a failure, unless its reason starts with "platform:"`);
-console.log(`${totals.passed} passed, ${totals.failed.length} failed, ${totals.skipped.length} skipped`);
-const isGood = totals.failed.length === 0 && forbiddenSkips.length === 0 && totals.passed > 0;
-// A process that a killed test file has left behind keeps its pipes to here open, for which Node would wait.
-process.stdout.write('', () => process.exit(isGood ? 0 : 1));

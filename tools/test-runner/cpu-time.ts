@@ -8,7 +8,7 @@ const TICKS_PER_SECOND = 100;
  * Processor time of all ended children, with that of every process that they had waited for. Null but on Linux, where
  * no system call is needed for it.
  */
-export function processorSecondsOfChildren(): number | null {
+export function cpuSecondsOfChildren(): number | null {
   if (process.platform !== 'linux') return null;
   const stat = readFileSync('/proc/self/stat', 'utf8');
   // The second field is the program's name, which may hold spaces and brackets; the sixteenth and seventeenth are the times.

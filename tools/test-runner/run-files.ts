@@ -4,13 +4,13 @@ import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
 import { pathToFileURL } from 'node:url';
 import { inspect } from 'node:util';
-import { processorSecondsOfChildren } from './processor-time.ts';
+import { cpuSecondsOfChildren } from './cpu-time.ts';
 
 type FileTime = {
   readonly file: string;
   readonly seconds: number;
   /** Processor time of the file's process and of all that it has started and waited for; null where it is not known. */
-  readonly processorSeconds: number | null;
+  readonly cpuSeconds: number | null;
 };
 
 export type Totals = {
@@ -64,24 +64,24 @@ async function runFile(file: string, totals: Totals): Promise<void> {
   let report = '';
   for await (const text of stream.compose(withoutSums).compose(new spec())) report += text as string;
   const seconds = (performance.now() - beganMs) / 1000;
-  const time = { file, seconds, processorSeconds: countProcessorSeconds() };
+  const time = { file, seconds, cpuSeconds: countCpuSeconds() };
   totals.times.push(time);
   process.stdout.write(`${describeTime(time)}\n${report}`);
 }
 
-let countedProcessorSeconds = 0;
+let countedCpuSeconds = 0;
 
 /** Processor time of the children that have ended since the last call: the process of the file that was just run. */
-function countProcessorSeconds(): number | null {
-  const seconds = processorSecondsOfChildren();
+function countCpuSeconds(): number | null {
+  const seconds = cpuSecondsOfChildren();
   if (seconds === null) return null;
-  const sinceLastCall = seconds - countedProcessorSeconds;
-  countedProcessorSeconds = seconds;
+  const sinceLastCall = seconds - countedCpuSeconds;
+  countedCpuSeconds = seconds;
   return sinceLastCall;
 }
 
-export function describeTime({ file, seconds, processorSeconds }: FileTime): string {
-  const work = processorSeconds === null ? '' : `, ${processorSeconds.toFixed(1)} s of processor time`;
+export function describeTime({ file, seconds, cpuSeconds }: FileTime): string {
+  const work = cpuSeconds === null ? '' : `, ${cpuSeconds.toFixed(1)} s of CPU time`;
   return `${file}: ${seconds.toFixed(1)} s${work}`;
 }
 

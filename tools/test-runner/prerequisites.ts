@@ -1,0 +1,116 @@
+/** The prerequisites that test suites can declare: how to detect each one, and how to get it. */
+import { spawnSync } from 'node:child_process';
+import { existsSync, readFileSync } from 'node:fs';
+import os from 'node:os';
+import path from 'node:path';
+import { cacheDirectory } from '../../test/cache-directory.ts';
+import { isCommitKnown } from '../release/commit.ts';
+import { releases } from '../release/releases.ts';
+import { isInstalled } from '../run-command.ts';
+
+export type Prerequisite = {
+  readonly description: string;
+  readonly isMet: () => boolean;
+  /** A shell command that `--install` may run, or a step that only the user can take. */
+  readonly remedy: { readonly command: string } | { readonly advice: string };
+};
+
+const programsDirectory = path.join(cacheDirectory, 'programs');
+const sudo = process.getuid?.() === 0 ? '' : 'sudo ';
+
+/** The directories that the install commands below write to. The runner puts them first on PATH. */
+export const programDirectories: readonly string[] = ['go', 'etcd', 'helm', 'kubectl', 'kube-apiserver'].map((name) =>
+  path.join(programsDirectory, name, 'bin'),
+);
+
+/** In installation order: later commands use earlier programs. */
+export const prerequisites = {
+  binutils: programs(['readelf'], fromApt('binutils')),
+  chromium: {
+    description: 'Chromium, on PATH or at QUORATE_CHROMIUM',
+    isMet: () => isInstalled(process.env['QUORATE_CHROMIUM'] ?? 'chromium'),
+    remedy: fromApt('chromium'),
+  },
+  curl: programs(['curl'], fromApt('curl')),
+  mmdebstrap: programs(['mmdebstrap', 'ip', 'newuidmap'], fromApt('mmdebstrap iproute2 uidmap')),
+  openssl: programs(['openssl'], fromApt('openssl')),
+  prometheus: programs(['prometheus', 'promtool'], fromApt('prometheus')),
+  python: {
+    description: 'python3 with venv and pip',
+    isMet: () => succeeds('python3', '-c', 'import venv, ensurepip'),
+    remedy: fromApt('python3-venv'),
+  },
+  'ssh-keygen': programs(['ssh-keygen'], fromApt('openssh-client')),
+  micromamba: programs(['micromamba'], {
+    advice: 'see https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html',
+  }),
+  go: { description: 'Go 1.26 or later', isMet: hasRecentGo, remedy: fromCondaForge('go', 'go-nocgo=1.26') },
+  etcd: programs(['etcd', 'etcdctl', 'etcdutl'], {
+    command: Object.entries({ etcd: 'server', etcdctl: 'etcdctl', etcdutl: 'etcdutl' })
+      .map(
+        ([program, module]) =>
+          `go build -C test/etcd/programs -o "${programsDirectory}/etcd/bin/${program}" go.etcd.io/etcd/${module}/v3`,
+      )
+      .join(' && '),
+  }),
+  helm: programs(['helm'], fromCondaForge('helm', 'kubernetes-helm=3.19.0')),
+  kubectl: programs(['kubectl'], fromCondaForge('kubectl', 'kubernetes-client=1.34.3')),
+  'kube-apiserver': programs(['kube-apiserver'], fromCondaForge('kube-apiserver', 'kubernetes-server=1.34.3')),
+  'git-history': {
+    description: 'a git clone with the commits of all releases',
+    isMet: () => releases.every(({ commit }) => isCommitKnown(commit)),
+    remedy: { command: 'git fetch --unshallow' },
+  },
+  'debian-12': {
+    description: 'Debian 12, whose packages the image is built from',
+    isMet: () => existsSync('/etc/debian_version') && readFileSync('/etc/debian_version', 'utf8').startsWith('12.'),
+    remedy: { advice: 'run the suite in the container image node:24-bookworm' },
+  },
+  ipv6: {
+    description: 'the IPv6 loopback address',
+    isMet: () => Object.values(os.networkInterfaces()).some((list) => list?.some(({ address }) => address === '::1')),
+    remedy: { advice: `run: ${sudo}sysctl net.ipv6.conf.lo.disable_ipv6=0` },
+  },
+  mount: {
+    description: 'permission to mount a tmpfs',
+    isMet: () => succeeds('unshare', '--mount', 'mount', '-t', 'tmpfs', 'tmpfs', os.tmpdir()),
+    remedy: { advice: 'run the suite as root; a container needs --privileged' },
+  },
+  kubernetes: variables('a disposable Kubernetes cluster', 'QUORATE_E2E_CONTEXT', 'QUORATE_E2E_IMAGE'),
+  'upgrade-image': variables('a second tag of the image', 'QUORATE_E2E_UPGRADE_IMAGE'),
+  'image-builder': variables('a command that builds images for the nodes', 'QUORATE_E2E_BUILD_IMAGE'),
+  'node-faults': variables('a command that disconnects and stops nodes', 'QUORATE_E2E_NODE_FAULTS'),
+} as const satisfies Record<string, Prerequisite>;
+
+export type PrerequisiteName = keyof typeof prerequisites;
+
+function programs(names: readonly string[], remedy: Prerequisite['remedy']): Prerequisite {
+  return { description: names.join(', '), isMet: () => names.every(isInstalled), remedy };
+}
+
+function variables(description: string, ...names: readonly string[]): Prerequisite {
+  return {
+    description: `${description} (${names.join(', ')})`,
+    isMet: () => names.every((name) => (process.env[name] ?? '') !== ''),
+    remedy: { advice: 'with Docker and kind, run: eval "$(.ci/kind up)"' },
+  };
+}
+
+function fromApt(packages: string): Prerequisite['remedy'] {
+  return { command: `${sudo}apt-get update -q && ${sudo}apt-get install -qy --no-install-recommends ${packages}` };
+}
+
+function fromCondaForge(name: string, spec: string): Prerequisite['remedy'] {
+  return {
+    command: `micromamba create -qy -p "${programsDirectory}/${name}" --override-channels -c conda-forge ${spec}`,
+  };
+}
+
+function succeeds(program: string, ...args: readonly string[]): boolean {
+  return spawnSync(program, args).status === 0;
+}
+
+function hasRecentGo(): boolean {
+  const { status, stdout } = spawnSync('go', ['env', 'GOVERSION'], { encoding: 'utf8' });
+  return status === 0 && Number(/^go1\.(\d+)/.exec(stdout)?.[1]) >= 26;
+}

@@ -1,0 +1,48 @@
+/** Decides the order of test files, and which of them may run concurrently. */
+
+export type Schedule = {
+  /** Files that need no operator. Each uses its own ports and directories. */
+  readonly local: string[];
+  /** End-to-end files that share one operator. They spend most of their time waiting for Kubernetes. */
+  readonly sharedCluster: string[];
+  /** End-to-end files that cordon or stop nodes, or replace the operator, and therefore run one at a time. */
+  readonly exclusiveCluster: string[];
+};
+
+const END_TO_END = 'test/e2e/';
+const EXCLUSIVE =
+  /^test\/e2e\/(?:drain|drain-under-way|maintenance-window|node-faults|operators|tour|upgrade-from-release|without-helm)\.test\.ts$/;
+
+/** These files start first, so that none of them is left running alone at the end. */
+const SLOWEST_FIRST: readonly string[] = [
+  'test/toolchain/bare-debian.test.ts',
+  'test/image/image.test.ts',
+  'test/package/package.test.ts',
+  'test/upgrade/programs.test.ts',
+  'test/etcd/robustness/robustness.test.ts',
+  'test/simulation/bugs/bugs.test.ts',
+  'test/simulation/simulation.test.ts',
+  'test/operator/simulation/simulation.test.ts',
+  'test/etcd/kube-apiserver.test.ts',
+  'test/kubectl/commands.test.ts',
+  'test/processes/kill.test.ts',
+  'test/docs/readme.test.ts',
+  'test/e2e/drill.test.ts',
+  'test/e2e/released-image.test.ts',
+  'test/e2e/measured.test.ts',
+  'test/e2e/lifecycle.test.ts',
+  'test/e2e/drain-under-way.test.ts',
+  'test/e2e/healing.test.ts',
+  'test/e2e/scaling.test.ts',
+  'test/e2e/rolling.test.ts',
+];
+
+export function schedule(files: readonly string[]): Schedule {
+  const ordered = [...new Set([...SLOWEST_FIRST.filter((file) => files.includes(file)), ...files])];
+  const endToEnd = ordered.filter((file) => file.startsWith(END_TO_END));
+  return {
+    local: ordered.filter((file) => !file.startsWith(END_TO_END)),
+    sharedCluster: endToEnd.filter((file) => !EXCLUSIVE.test(file)),
+    exclusiveCluster: endToEnd.filter((file) => EXCLUSIVE.test(file)),
+  };
+}

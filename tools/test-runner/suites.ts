@@ -1,0 +1,106 @@
+/** Assigns every test file to one suite. docs/internals/testing.md describes the suites. */
+import type { PrerequisiteName } from './prerequisites.ts';
+
+/** Maps a path prefix to the prerequisites of the test files under it. The longest prefix of any suite wins. */
+type Suite = Readonly<Record<string, readonly PrerequisiteName[]>>;
+
+/** `npm test`. It needs only Node, so the type allows no prerequisites. */
+const core: Readonly<Record<string, readonly []>> = {
+  'backup/': [],
+  'bench/': [],
+  'cli/': [],
+  'client/': [],
+  'follow/': [],
+  'kubectl/': [],
+  'node/': [],
+  'operator/': [],
+  'tools/': [],
+  'test/harness/': [],
+  'test/operator/': [],
+  'test/simulation/': [],
+  'test/processes/kill.test.ts': [],
+  'test/docs/readme.test.ts': [],
+};
+
+const integration: Suite = {
+  'backup/destination/s3/s3.test.ts': ['python'],
+  'test/cli/': [],
+  'test/cli/backup.test.ts': ['python'],
+  'test/cli/forming.test.ts': ['ipv6'],
+  'test/docs/': ['curl', 'openssl', 'etcd'],
+  'test/docs/monitoring.test.ts': ['curl', 'prometheus'],
+  'test/kubectl/': [],
+  'test/monitoring/': ['prometheus'],
+  'test/processes/': [],
+  'test/processes/lost-data.test.ts': ['mount'],
+  'test/simulation/bugs/': [],
+  'test/ui/': ['chromium'],
+};
+
+const compat: Suite = {
+  'test/crd/api-server-restart.test.ts': ['etcd', 'kube-apiserver'],
+  'test/crd/cert-manager.test.ts': ['etcd', 'kube-apiserver', 'go'],
+  'test/etcd/': ['etcd', 'go'],
+  'test/etcd/control-plane-moves.test.ts': ['etcd', 'kube-apiserver', 'kubectl'],
+  'test/etcd/ipv6.test.ts': ['ipv6'],
+  'test/etcd/kube-apiserver.test.ts': ['kube-apiserver', 'kubectl'],
+  'test/etcd/python.test.ts': ['python'],
+  'test/gitops/': ['go'],
+  'test/upgrade/': ['git-history'],
+  'test/upgrade/offered/': ['git-history', 'helm'],
+  'test/works-with/': ['micromamba', 'go', 'etcd'],
+};
+
+const packaging: Suite = {
+  'test/chart/': ['helm'],
+  'test/image/': ['debian-12', 'binutils'],
+  'test/package/': ['git-history'],
+  'test/release/': ['git-history', 'helm', 'ssh-keygen'],
+  'test/toolchain/': [],
+  'test/toolchain/bare-debian.test.ts': ['git-history', 'mmdebstrap'],
+  'tools/image/debian-packages.test.ts': ['debian-12'],
+  'tools/release/main.test.ts': ['git-history'],
+};
+
+const e2e: Suite = {
+  'test/crd/': ['kubernetes'],
+  'test/e2e/': ['kubernetes', 'kubectl', 'helm'],
+  'test/e2e/node-faults.test.ts': ['kubernetes', 'kubectl', 'helm', 'node-faults'],
+  'test/e2e/operator-dashboard.test.ts': ['kubernetes', 'kubectl', 'helm', 'prometheus'],
+  'test/e2e/maintenance-window.test.ts': ['kubernetes', 'kubectl', 'helm', 'upgrade-image'],
+  'test/e2e/tour.test.ts': ['kubernetes', 'kubectl', 'helm', 'upgrade-image'],
+  'test/e2e/released-image.test.ts': ['kubernetes', 'kubectl', 'helm', 'image-builder', 'git-history'],
+  'test/e2e/upgrade-from-release.test.ts': ['kubernetes', 'kubectl', 'helm', 'image-builder', 'git-history'],
+};
+
+export const suites = { core, integration, compat, packaging, e2e } as const;
+
+export type SuiteName = keyof typeof suites;
+
+export type TestFile = {
+  readonly path: string;
+  readonly suite: SuiteName;
+  readonly needs: readonly PrerequisiteName[];
+};
+
+const entries = Object.entries(suites)
+  .flatMap(([suite, prefixes]) =>
+    Object.entries<Suite[string]>(prefixes).map(([prefix, needs]) => ({ prefix, suite: suite as SuiteName, needs })),
+  )
+  .sort((a, b) => b.prefix.length - a.prefix.length);
+
+/** @returns null if the file belongs to no suite */
+export function classify(path: string): TestFile | null {
+  const entry = entries.find(({ prefix }) => path.startsWith(prefix));
+  return entry === undefined ? null : { path, suite: entry.suite, needs: entry.needs };
+}
+
+/** Reports test files that no suite would run, and prefixes that match no file. */
+export function findSuiteProblems(paths: readonly string[]): string[] {
+  return [
+    ...paths.filter((path) => classify(path) === null).map((path) => `${path} belongs to no suite`),
+    ...entries
+      .filter(({ prefix }) => !paths.some((path) => path.startsWith(prefix)))
+      .map(({ prefix, suite }) => `${prefix} in suite ${suite} matches no test file`),
+  ];
+}
