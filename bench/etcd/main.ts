@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { Command } from 'commander';
 import { parsePositive } from '../../cli/values.ts';
 import { issue, makeAuthority } from '../../node/transport/testing/certificates.ts';
-import { isOnPath } from '../../test/etcd/on-path.ts';
+import { isInstalled } from '../../tools/run-command.ts';
 import { fillStore } from '../large/store/fill-store.ts';
 import { leaveNothingBehind } from '../leave-nothing.ts';
 import { Acknowledged, sequentialKey } from './acknowledged.ts';
@@ -32,7 +32,7 @@ const options = new Command('bench:etcd')
   .parse()
   .opts<{ quick: boolean; rounds?: number; only: string }>();
 
-const missing = ['etcd', 'benchmark'].filter((program) => !isOnPath(program));
+const missing = ['etcd', 'benchmark'].filter((program) => !isInstalled(program));
 if (missing.length > 0) {
   console.error(`bench:etcd: ${missing.join(' and ')} not on PATH: etcd's server, and tools/benchmark of its sources`);
   process.exit(2);

@@ -1,6 +1,6 @@
 /** `npm run bench -- large`: loads of a size that stops clusters, beside etcd where it is asked for. */
 import { InvalidArgumentError } from 'commander';
-import { isOnPath } from '../../test/etcd/on-path.ts';
+import { isInstalled } from '../../tools/run-command.ts';
 import { etcd } from '../etcd/etcd.ts';
 import { quorate } from '../etcd/quorate.ts';
 import { etcdVersion } from '../etcd/version.ts';
@@ -12,7 +12,7 @@ import { table } from './table.ts';
 /** @param scale of the full size, at which there are ten million keys */
 export async function measureLarge(loads: readonly Load[], scale: number, isBesideEtcd: boolean): Promise<void> {
   if (isBesideEtcd) {
-    if (!isOnPath('etcd')) {
+    if (!isInstalled('etcd')) {
       console.error('bench large: etcd is not on PATH');
       process.exit(2);
     }

@@ -7,11 +7,11 @@ import { fileURLToPath } from 'node:url';
 import { Command } from 'commander';
 import { parse } from 'yaml';
 import { addOperatorSettings, operatorFlags, parseOperatorConfig } from '../../operator/config.ts';
-import { CHART, helm, type Manifest, only, render, withoutHelm } from './helm.ts';
+import { CHART, helm, type Manifest, only, render } from './helm.ts';
 
 const everything = ['metrics.podMonitor.enabled=true', 'prometheusRule.enabled=true', 'dashboards.enabled=true'];
 
-describe('the chart', { skip: withoutHelm }, () => {
+describe('the chart', () => {
   test('passes lint, whatever is switched on', () => {
     for (const values of [[], everything, [...everything, 'scope=Namespace', 'rbac.nodes=false', 'replicas=1']]) {
       const { status, output } = helm('lint', values);

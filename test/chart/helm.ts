@@ -6,12 +6,6 @@ import { parseAllDocuments } from 'yaml';
 
 export const CHART: string = fileURLToPath(new URL('../../charts/quorate', import.meta.url));
 
-/** Why tests that need helm are skipped, for their option `skip`; false when helm is there. */
-export const withoutHelm: string | false =
-  spawnSync('helm', ['version']).error === undefined
-    ? false
-    : 'helm is not on PATH (https://helm.sh/docs/intro/install)';
-
 export type Manifest = {
   readonly apiVersion: string;
   readonly kind: string;

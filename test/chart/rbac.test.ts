@@ -16,7 +16,7 @@ import { prunedKinds } from '../../operator/resources/child-objects.ts';
 import { grafanaDashboardKind } from '../../operator/resources/grafana-dashboard.ts';
 import { podMonitorKind } from '../../operator/resources/pod-monitor.ts';
 import { prometheusRuleKind } from '../../operator/resources/prometheus-rule.ts';
-import { type Manifest, render, withoutHelm } from './helm.ts';
+import { type Manifest, render } from './helm.ts';
 
 const OPERATOR = fileURLToPath(new URL('../../operator', import.meta.url));
 const known = {
@@ -47,7 +47,7 @@ const written: readonly (readonly [Kind<KubeObject>, string])[] = [
   ...['get', 'create', 'apply', 'patch'].map((call) => [kinds.statefulSetKind as Kind<KubeObject>, call] as const),
 ];
 
-describe('the roles', { skip: withoutHelm }, () => {
+describe('the roles', () => {
   for (const values of [[], ['scope=Namespace']]) {
     test(`allow what the operator does${values.length > 0 ? ', in one namespace' : ''}, and nothing else`, () => {
       const granted = grantedBy(render(...values));

@@ -7,7 +7,7 @@ import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import type { BackupRecord } from '../../backup/catalog/record.ts';
-import { skipMoto, startMoto } from '../../backup/destination/testing/moto.ts';
+import { startMoto } from '../../backup/destination/testing/moto.ts';
 import type { BackupReport } from '../../backup/snapshots/report.ts';
 import { createClient } from '../../client/client.ts';
 import { freePorts } from '../harness/free-ports.ts';
@@ -97,7 +97,7 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     );
   });
 
-  test('to a bucket, encrypted, and read after a change of the key', { skip: skipMoto }, async (t) => {
+  test('to a bucket, encrypted, and read after a change of the key', async (t) => {
     t.after(await startMoto('bucket'));
     const keys = join(directory.path, 'keys');
     await writeFile(keys, `${'a'.repeat(64)}\n`);

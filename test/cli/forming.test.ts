@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
-import { networkInterfaces } from 'node:os';
 import { test } from 'node:test';
 import { type Client, createClient } from '../../client/client.ts';
 import { formCluster, foundingRecord } from '../../client/forming.ts';
@@ -142,11 +141,8 @@ test('members join a cluster of one by --join, and leave it by member remove', l
   assert.equal((await two.status(({ state }) => state === 'Parked')).reason, 'Removed');
 });
 
-const hasIPv6 = networkInterfaces()['lo']?.some(({ family }) => family === 'IPv6') === true;
-
 test('members that know each other by IPv6 addresses alone form a cluster; listening on [::] they serve IPv4, too', {
   ...limits,
-  skip: hasIPv6 ? false : 'platform: this machine has no IPv6',
 }, async () => {
   await using directory = await temporaryDirectory();
   const first = await freePorts(6);

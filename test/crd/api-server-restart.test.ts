@@ -21,12 +21,9 @@ import {
 import type { KubeApi } from '../../operator/kube/types.ts';
 import { type RaftClusterObject, raftClusterKind } from '../../operator/observe/cluster-kind.ts';
 import { crdFile } from '../../tools/crd.ts';
-import { isOnPath } from '../etcd/on-path.ts';
 import { until } from '../harness/until.ts';
 
-const missing = ['etcd', 'kube-apiserver'].filter((program) => !isOnPath(program));
-const skip = missing.length > 0 && `platform: ${missing.join(' and ')} not on PATH`;
-const limits = { skip, timeout: 120_000 };
+const limits = { timeout: 120_000 };
 const namespace = 'clusters';
 /** The key under which kube-apiserver keeps an object in etcd. */
 const keyOf = (name: string): string => `/registry/quorate.dev/raftclusters/${namespace}/${name}`;
@@ -39,7 +36,6 @@ const asked = new Set<string>();
 const failures: { readonly kind: string; readonly error: KubeError }[] = [];
 
 before(async () => {
-  if (skip) return;
   controlPlane = await ControlPlane.start({ hasControllers: false });
   api = await controlPlane.connect();
   await api.create(customResourceDefinitionKind, parse(readFileSync(crdFile, 'utf8')) as CustomResourceDefinition);
@@ -55,7 +51,6 @@ before(async () => {
 });
 
 after(async () => {
-  if (skip) return;
   await Promise.all(caches.all.map((cache) => cache.stop()));
   await api.close();
   await controlPlane.stop();

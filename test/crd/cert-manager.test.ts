@@ -13,16 +13,13 @@ import {
 } from '../../operator/kube/kinds.ts';
 import type { Kind, KubeObject } from '../../operator/kube/types.ts';
 import { crdFile } from '../../tools/crd.ts';
-import { isOnPath } from '../etcd/on-path.ts';
 import { until } from '../harness/until.ts';
 
-const missing = ['etcd', 'kube-apiserver', 'go'].filter((program) => !isOnPath(program));
-const skip = missing.length > 0 && `platform: ${missing.join(' and ')} not on PATH`;
 const MODULE = fileURLToPath(new URL('../works-with/cert-manager', import.meta.url));
 const namespace = 'orders';
 const EXAMPLE = new URL('../../examples/kubernetes/cert-manager.yaml', import.meta.url);
 
-test('the API server takes all objects of the example, and knows each field', { skip, timeout: 240_000 }, async (t) => {
+test('the API server takes all objects of the example, and knows each field', { timeout: 240_000 }, async (t) => {
   const controlPlane = await ControlPlane.start({ hasControllers: false });
   t.after(() => controlPlane.stop());
   const api = await controlPlane.connect();

@@ -8,7 +8,7 @@ import { isKubeError } from '../../operator/kube/errors.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import { clusterOf, decisionOf, observedOf } from '../../operator/status/testing/healthy.ts';
 import { crdFile } from '../../tools/crd.ts';
-import { skip, useCrd } from './installed-crd.ts';
+import { useCrd } from './installed-crd.ts';
 import { refusedBySchema, ruleCases } from './rule-cases.ts';
 
 const crd = useCrd();
@@ -21,7 +21,7 @@ function isRefusal(error: unknown, ofWhat: string): boolean {
   return true;
 }
 
-test('every rule lets one object pass and refuses one', { skip, timeout }, async (t) => {
+test('every rule lets one object pass and refuses one', { timeout }, async (t) => {
   for (const [index, { rule, before, status, accepted, rejected, names }] of ruleCases.entries()) {
     await t.test(rule, async () => {
       if (names !== undefined) {
@@ -40,13 +40,13 @@ test('every rule lets one object pass and refuses one', { skip, timeout }, async
   }
 });
 
-test('types, bounds and patterns are refused by the field', { skip, timeout }, async () => {
+test('types, bounds and patterns are refused by the field', { timeout }, async () => {
   for (const [field, spec] of refusedBySchema) {
     await assert.rejects(crd().dryRun('refused', spec), (error) => isRefusal(error, field));
   }
 });
 
-test('an object of six lines gets every default, the same that the operator knows', { skip, timeout }, async () => {
+test('an object of six lines gets every default, the same that the operator knows', { timeout }, async () => {
   const { spec } = await crd().dryRun('defaults', { replicas: 3 });
   assert.deepEqual(spec, raftClusterSpec.parse({}));
   const empty = await crd().dryRun('defaults', undefined);
@@ -54,7 +54,6 @@ test('an object of six lines gets every default, the same that the operator know
 });
 
 test('an object that no operator has looked at is not settled for those who go by observedGeneration', {
-  skip,
   timeout,
 }, async () => {
   const { metadata, status } = await crd().apply('unseen', {});
@@ -62,7 +61,7 @@ test('an object that no operator has looked at is not settled for those who go b
   assert.deepEqual(status, { observedGeneration: -1 });
 });
 
-test('what is opaque is kept as it is, and what is misspelt is refused', { skip, timeout }, async () => {
+test('what is opaque is kept as it is, and what is misspelt is refused', { timeout }, async () => {
   const given = {
     podTemplate: { volumes: [{ name: 'a', configMap: { name: 'b', items: [{ key: 'c', path: 'd' }] } }] },
     podSecurityContext: { runAsUser: 1000, sysctls: [{ name: 'a', value: 'b' }] },
@@ -72,7 +71,7 @@ test('what is opaque is kept as it is, and what is misspelt is refused', { skip,
   await assert.rejects(crd().dryRun('opaque', { replica: 5 }), /spec\.replica: field not declared/);
 });
 
-test('a RaftBackup names its cluster, cannot change, and can have a Job of its name', { skip, timeout }, async () => {
+test('a RaftBackup names its cluster, cannot change, and can have a Job of its name', { timeout }, async () => {
   await crd().applyBackup('mine', { clusterName: 'db' });
   const refused = async (name: string, spec: unknown, why: string): Promise<void> =>
     assert.rejects(crd().dryRunBackup(name, spec), (error) => isRefusal(error, why));
@@ -84,7 +83,6 @@ test('a RaftBackup names its cluster, cannot change, and can have a Job of its n
 });
 
 test('a RaftUser has rights to prefixes or keys, and stays with its cluster and its Secret', {
-  skip,
   timeout,
 }, async () => {
   const permissions = [
@@ -119,7 +117,7 @@ test('a RaftUser has rights to prefixes or keys, and stays with its cluster and 
   await refused('a'.repeat(56), { clusterName: 'db' }, 'metadata.name must be at most 55 characters');
 });
 
-test('the status is kept whole, and /scale reads and writes', { skip, timeout }, async () => {
+test('the status is kept whole, and /scale reads and writes', { timeout }, async () => {
   await crd().apply('scaled', { replicas: 3 });
   const status = statusOf(viewOf(observedOf()), decisionOf(), clusterOf().status);
   assert.deepEqual((await crd().applyStatus('scaled', status)).status, status);
@@ -128,7 +126,7 @@ test('the status is kept whole, and /scale reads and writes', { skip, timeout },
   assert.equal((await crd().get('scaled'))?.spec.replicas, 5);
 });
 
-test('a growth that failed can be taken back, but not below what the volumes have', { skip, timeout }, async () => {
+test('a growth that failed can be taken back, but not below what the volumes have', { timeout }, async () => {
   await crd().apply('grown', { storage: { size: '10Ti' } });
   await crd().applyStatus('grown', { observedGeneration: 1, volumeSize: '5Gi' });
   assert.equal((await crd().dryRun('grown', { storage: { size: '10Gi' } })).spec.storage.size, '10Gi');
@@ -136,7 +134,6 @@ test('a growth that failed can be taken back, but not below what the volumes hav
 });
 
 test('a growth that the class does not allow can be taken back to what the volumes have', {
-  skip,
   timeout,
 }, async () => {
   await crd().apply('stuck', { storage: { size: '2Gi' } });

@@ -21,18 +21,13 @@ import type { Kind, KubeObject, Stored } from '../../operator/kube/types.ts';
 import { backupCrdFile } from '../../tools/backup-crd.ts';
 import { crdFile } from '../../tools/crd.ts';
 import { userCrdFile } from '../../tools/user-crd.ts';
+import { e2eSetting } from '../e2e/environment.ts';
 import { DryRun } from './dry-run.ts';
 
 export type Written = KubeObject & { readonly spec?: unknown; readonly status?: unknown };
 export type Read = Stored<Written & { readonly spec: RaftClusterSpec; readonly status?: RaftClusterStatus }>;
 
-const context = process.env['QUORATE_E2E_CONTEXT'] ?? '';
-
-/** Why tests with an API server are skipped, for their option `skip`; false when there is one. */
-export const skip: string | false =
-  context === ''
-    ? 'needs a Kubernetes API server: set QUORATE_E2E_CONTEXT to a kubeconfig context (docs/internals/testing.md)'
-    : false;
+const context = e2eSetting('CONTEXT');
 
 export class InstalledCrd {
   readonly api: HttpKubeApi;
@@ -160,11 +155,11 @@ export class InstalledCrd {
   }
 }
 
-/** Installs the CRD once for all tests of a file; not at all when they are skipped. */
+/** Installs the CRD once for all tests of a file. */
 export function useCrd(): () => InstalledCrd {
   let installed: InstalledCrd | null = null;
   before(async () => {
-    if (skip === false) installed = await InstalledCrd.install();
+    installed = await InstalledCrd.install();
   });
   after(() => installed?.remove());
   return () => installed!;

@@ -4,7 +4,6 @@ import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
 import { start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
-import { skipWithoutEtcdctl } from '../etcd/etcdctl.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
 import { linesOf } from './console-lines.ts';
@@ -33,7 +32,7 @@ test('a backup is taken and restored as the page says', { timeout: 180_000 }, as
   }
 });
 
-test('some keys come back out of a backup', { timeout: 180_000, skip: skipWithoutEtcdctl }, async () => {
+test('some keys come back out of a backup', { timeout: 180_000 }, async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start(1);
   await using restored = await UpCluster.start(1);

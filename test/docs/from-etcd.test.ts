@@ -9,9 +9,7 @@ import { aboutSetting, settingNames } from '../../node/config/settings.ts';
 import { UpCluster } from '../cli/testing/cluster.ts';
 import { start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
-import { skipWithoutEtcd } from '../etcd/beside-etcd/both-sides.ts';
-import { etcdctl, skipWithoutEtcdctl } from '../etcd/etcdctl.ts';
-import { isOnPath } from '../etcd/on-path.ts';
+import { etcdctl } from '../etcd/etcdctl.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { RealEtcd } from '../harness/real-etcd.ts';
 import { until } from '../harness/until.ts';
@@ -22,7 +20,6 @@ const PAGE = 'docs/migration/from-etcd.md';
 
 test('an etcd moves in by its snapshot', {
   timeout: 180_000,
-  skip: skipWithoutEtcd || skipWithoutEtcdctl,
 }, async (t) => {
   await using directory = await temporaryDirectory();
   const etcd = await RealEtcd.start();
@@ -36,7 +33,6 @@ test('an etcd moves in by its snapshot', {
   await using program = start(up!.replace(' moved', ` ${directory.path}/moved`).split(' ').slice(1));
   await program.printed('The cluster is ready');
   assert.match(await etcdctl(`http://127.0.0.1:${port}`, 'get', 'kept', '--write-out=fields'), /"ModRevision" : 2\n/);
-  if (!isOnPath('etcdutl')) return;
   await shell.run(`export QUORATE_ENDPOINTS=http://127.0.0.1:${port}`);
   const back = linesOf(PAGE, 'Back to etcd').map(({ text }) => text);
   assert.equal(back.pop(), 'etcd --data-dir back');
@@ -67,7 +63,6 @@ test('a member takes the place of the etcd of kubeadm by settings that there are
 
 test('a cluster takes over from a running etcd', {
   timeout: 180_000,
-  skip: skipWithoutEtcd || skipWithoutEtcdctl,
 }, async (t) => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start(1);

@@ -9,7 +9,6 @@ import { test } from 'node:test';
 import { parse } from 'yaml';
 import { type Program, run, start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
-import { isOnPath } from '../etcd/on-path.ts';
 import { until } from '../harness/until.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';
@@ -37,7 +36,6 @@ test('the three commands form a cluster', limits, async () => {
 
 test('with the certificates that the page makes, the unit starts members that speak TLS alone', {
   ...limits,
-  skip: isOnPath('openssl') ? false : 'openssl is not on PATH',
 }, async () => {
   await using directory = await temporaryDirectory();
   const loopback = await Loopback.reserve();

@@ -8,12 +8,10 @@ import { run, start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { until } from '../harness/until.ts';
 import { Prometheus } from '../monitoring/prometheus.ts';
-import { withoutPrometheus } from '../monitoring/promtool.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';
 
 test('Prometheus takes the example, knows members by their labels, and has their alerts', {
-  skip: withoutPrometheus,
   timeout: 180_000,
 }, async () => {
   await using directory = await temporaryDirectory();

@@ -16,7 +16,6 @@ import {
 
 test('backups by schedule and on request are proved, and what keeps one from being taken is told', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await kubectl.apply(volumeClaim('backups'));
   const destination = { volume: { claimName: 'backups', path: 'of/db' } };

@@ -20,7 +20,6 @@ import { restrictedPod } from './restricted-pod.ts';
 
 test('a value changed on the volume of the leader: shown, kept from spreading, and mended when its user says so', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, updateStrategy: { minReadySeconds: 1 } });
   for (const value of ['first', 'second']) assert.equal(await call(cluster, 'db-0', 'PUT', '/v1/kv/key', value), 200);

@@ -20,16 +20,15 @@ import {
 } from './raft-cluster.ts';
 
 /** Makes a RaftCluster with a name that no other test uses. */
-async function useDrained(t: TestContext): Promise<RaftClusterUnderTest | null> {
+async function useDrained(t: TestContext): Promise<RaftClusterUnderTest> {
   const cluster = await useNamespace(t);
-  return cluster === null ? null : { ...cluster, name: 'drained' };
+  return { ...cluster, name: 'drained' };
 }
 
 const onlyDrained = 'quorate.dev/cluster=drained';
 
 test('a node is drained in the middle of a rollout', async (t) => {
   const cluster = await useDrained(t);
-  if (cluster === null) return;
   await createCluster(cluster, { replicas: 3, updateStrategy: { minReadySeconds: 1 } });
   const traffic = await startTraffic(cluster);
   const node = (await cluster.kubectl.get('pod', 'drained-0'))!.spec.nodeName as string;
@@ -43,7 +42,6 @@ test('a node is drained in the middle of a rollout', async (t) => {
 
 test('a node is drained while a member is being replaced: it waits, is told why, and goes through', async (t) => {
   const cluster = await useDrained(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3 });
   const traffic = await startTraffic(cluster);
@@ -68,7 +66,6 @@ test('a node is drained while a member is being replaced: it waits, is told why,
 
 test('one voter has no budget that would block a drain, three have one of two', async (t) => {
   const cluster = await useDrained(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1 });
   assert.equal((await kubectl.list('pdb')).length, 0);

@@ -13,7 +13,6 @@ import { reportGap } from './report.ts';
 
 test('each node is drained in turn', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   await createCluster(cluster, { replicas: 3 });
   const traffic = await startTraffic(cluster);
   for (const node of await nodesOf(cluster)) {

@@ -23,7 +23,6 @@ const KINDS = [
 
 test('edits and deletions of owned objects are put back, no pod restarts', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3 });
   const pods = uidsOf(await podsOf(cluster));
@@ -60,7 +59,6 @@ test('edits and deletions of owned objects are put back, no pod restarts', async
 
 test('the same manifest a hundred times: nothing is written', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3 });
   const spec = { replicas: 3 };

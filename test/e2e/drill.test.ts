@@ -13,7 +13,6 @@ const MAIN = path.join(import.meta.dirname, '../../kubectl/main.ts');
 
 test('a drill passes, tells each fault with its gap, and leaves nothing behind', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl, environment } = cluster;
   const args = ['drill', 'db', '--for=10m', '--context', environment.context, '-n', kubectl.namespace];
   await kubectl.apply(volumeClaim('backups'));

@@ -17,7 +17,6 @@ import {
 
 test('a cluster follows another one under writes, and takes over with all that was acknowledged', async (t) => {
   const first = await useNamespace(t);
-  if (first === null) return;
   const { kubectl } = first;
   await createCluster(first, { replicas: 1 });
   const traffic = await startTraffic(first, { members: 1 });

@@ -15,7 +15,6 @@ import {
 
 test('status is lost, then the first founder with its volume: the cluster stays the one it was', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl, name } = cluster;
   await createCluster(cluster, { replicas: 3, healing: { notReadyAfterSeconds: 10 } });
   const traffic = await startTraffic(cluster);

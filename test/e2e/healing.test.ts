@@ -16,7 +16,6 @@ import {
 
 test('a member whose data is damaged is replaced by a new one, its volume with it', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, healing: { notReadyAfterSeconds: 10 } });
   const traffic = await startTraffic(cluster);
@@ -40,7 +39,6 @@ test('a member whose data is damaged is replaced by a new one, its volume with i
 
 test('with healing disabled a lost member is reported and left', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, healing: { mode: 'Disabled', notReadyAfterSeconds: 10 } });
   const former = await memberStatus(cluster, 'db-2');

@@ -10,7 +10,6 @@ const stuck = "--import=data:text/javascript,while(process.argv[1]?.endsWith('ma
 
 test('a pod that is told to stop while its program is still starting stops', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl, environment } = cluster;
   const env = [{ name: 'NODE_OPTIONS', value: stuck }];
   // A namespace has no ServiceAccount in its first moments, and takes no pod until then.

@@ -17,7 +17,6 @@ import {
 
 test("a member's administrative calls need the cluster's own token", async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1 });
   const secret = await kubectl.get('secret', 'db-admin-token');
@@ -34,7 +33,6 @@ test("a member's administrative calls need the cluster's own token", async (t) =
 
 test('clients speak TLS with certificates from the operator, and must show one', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, {
     replicas: 3,
@@ -60,7 +58,6 @@ test('clients speak TLS with certificates from the operator, and must show one',
 
 test('volumes grow with the spec, and never shrink', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1, storage: { size: '1Gi' } });
   await changeSpec(cluster, { storage: { size: '2Gi' } });
@@ -79,7 +76,6 @@ test('volumes grow with the spec, and never shrink', async (t) => {
 
 test('deleted and made again at once under the same name: retained volumes are adopted', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, storage: { reclaimPolicy: 'Retain' } });
   const { clusterID } = (await readCluster(cluster)).status;
@@ -96,7 +92,6 @@ test('deleted and made again at once under the same name: retained volumes are a
 
 test('a protected one stays until the protection goes', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1, deletionProtection: true });
   await kubectl.run(['delete', 'raftcluster', 'db', '--wait=false']);
@@ -110,7 +105,6 @@ test('a protected one stays until the protection goes', async (t) => {
 
 test('the members of a protected one that was deleted run on while the RaftCluster is made anew', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, deletionProtection: true });
   const { clusterID } = (await readCluster(cluster)).status;
@@ -129,7 +123,6 @@ test('the members of a protected one that was deleted run on while the RaftClust
 
 test('a namespace is deleted while its cluster has no quorum', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3 });
   for (const pod of ['db-0', 'db-1']) await kubectl.run(['delete', 'pvc', `data-${pod}`, '--wait=false']);
@@ -144,7 +137,6 @@ test('a namespace is deleted while its cluster has no quorum', async (t) => {
 
 test('a manifest that was never formed is deleted like any other', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await kubectl.apply(manifest('db', { replicas: 3, image: 'localhost/no-such-image:1' }));
   await eventually('its pods', 60_000, async () => (await kubectl.list('pods')).length === 3);

@@ -1,6 +1,7 @@
 /** Tests a cluster that leaves the image of a new operator for its maintenance window, and heals meanwhile. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { e2eSetting } from './environment.ts';
 import { eventually } from './kubectl.ts';
 import { installOperator } from './operator.ts';
 import {
@@ -17,10 +18,8 @@ import {
 
 test("a new operator's image waits for the window, and a dead member does not", async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
-  const { context, image, upgradeImage } = cluster.environment;
-  if (upgradeImage === null)
-    return t.skip('platform: set QUORATE_E2E_UPGRADE_IMAGE to the same image under another tag');
+  const { context, image } = cluster.environment;
+  const upgradeImage = e2eSetting('UPGRADE_IMAGE');
   const imagesInUse = async (): Promise<Set<string>> =>
     new Set((await podsOf(cluster)).map(({ spec }) => spec.containers[0].image));
   const inHalfAYear = ((new Date().getUTCMonth() + 6) % 12) + 1;

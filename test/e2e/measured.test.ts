@@ -23,7 +23,6 @@ import { report, reportGap } from './report.ts';
 
 test('six lines give a cluster that answers on its Service, and kubectl shows it in words', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl, name } = cluster;
   const beganMs = Date.now();
   await kubectl.apply(manifest(name, { replicas: 3 }));
@@ -53,7 +52,6 @@ test('six lines give a cluster that answers on its Service, and kubectl shows it
 
 test('1 to 3 to 5 to 3 to 1, by kubectl scale', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl, name } = cluster;
   await createCluster(cluster, { replicas: 1 });
   const traffic = await startTraffic(cluster, { members: 5 });
@@ -87,7 +85,6 @@ test('1 to 3 to 5 to 3 to 1, by kubectl scale', async (t) => {
 
 test('a changed setting restarts every pod, one at a time, the leader last', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, updateStrategy: { minReadySeconds: 1 } });
   const traffic = await startTraffic(cluster);
@@ -121,7 +118,6 @@ test('a changed setting restarts every pod, one at a time, the leader last', asy
 
 test('a deleted pod and a killed leader come back as the members they were', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3 });
   const traffic = await startTraffic(cluster);

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { drain } from './drain.ts';
+import { e2eSetting } from './environment.ts';
 import { command, eventually, Kubectl } from './kubectl.ts';
 import {
   createCluster,
@@ -20,9 +21,7 @@ for (const { fault, mend, what } of [
 ] as const) {
   test(`the leader's node loses its ${what}, and gets it back`, async (t) => {
     const cluster = await useNamespace(t);
-    if (cluster === null) return;
-    const faults = faultsOf(t, cluster);
-    if (faults === null) return;
+    const faults = e2eSetting('NODE_FAULTS');
     await createCluster(cluster, { replicas: 3 });
     const leader = await leaderOf(cluster);
     const node = await nodeOf(cluster, leader);
@@ -42,9 +41,7 @@ for (const { fault, mend, what } of [
 
 test('a pod on a dead node is given up only once the node is out of service', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
-  const faults = faultsOf(t, cluster);
-  if (faults === null) return;
+  const faults = e2eSetting('NODE_FAULTS');
   const { kubectl } = cluster;
   await createCluster(cluster, {
     replicas: 3,
@@ -78,16 +75,6 @@ test('a pod on a dead node is given up only once the node is out of service', as
   await isSettled(cluster, 300_000);
   await traffic.verify();
 });
-
-/** The command for faults of nodes. Without one the test is skipped, and this is null. */
-function faultsOf(t: TestContext, { environment }: RaftClusterUnderTest): string | null {
-  if (environment.nodeFaults === null) {
-    t.skip(
-      'platform: set QUORATE_E2E_NODE_FAULTS to a command that is called with cut, heal, stop or start and a node',
-    );
-  }
-  return environment.nodeFaults;
-}
 
 async function otherNode({ kubectl }: RaftClusterUnderTest, node: string): Promise<string> {
   return (await kubectl.list('nodes')).map(({ metadata }) => metadata.name).find((name) => name !== node)!;

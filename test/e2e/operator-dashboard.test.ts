@@ -6,7 +6,6 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { panelQueries } from '../monitoring/panel-queries.ts';
 import { Prometheus, type Target } from '../monitoring/prometheus.ts';
-import { withoutPrometheus } from '../monitoring/promtool.ts';
 import { eventually, Kubectl } from './kubectl.ts';
 import { operatorNamespace } from './operator.ts';
 import { forwardPort } from './port-forward.ts';
@@ -24,9 +23,8 @@ import {
 /** Metrics whose series exist only after a broken API server. */
 const ONLY_AFTER_FAILURES = ['quorate_operator_cache_failures_total'];
 
-test("every panel of the operator's dashboard shows data", { skip: withoutPrometheus }, async (t) => {
+test("every panel of the operator's dashboard shows data", async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl, name } = cluster;
   const prometheus = await Prometheus.start(await forwardedOperators(t, kubectl), true);
   t.after(() => prometheus.stop());

@@ -10,13 +10,11 @@ export const operatorRelease = 'quorate';
 
 export async function globalSetup(): Promise<void> {
   const environment = readEnvironment();
-  if (environment === null) return;
   await installOperator(environment.context, environment.image);
 }
 
 export async function globalTeardown(): Promise<void> {
   const environment = readEnvironment();
-  if (environment === null) return;
   const kubectl = new Kubectl(environment.context, operatorNamespace);
   // Clusters are deleted first: without an operator nobody would take their finalizers off. It is done by namespace,
   // because kubectl cannot wait for what it deletes across all of them.

@@ -23,7 +23,6 @@ import { report } from './report.ts';
 
 test('the operator is killed again and again while it forms: one cluster id, three members', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl, name } = cluster;
   await kubectl.apply(manifest(name, { replicas: 3 }));
   const seen = new Set<string>();
@@ -58,7 +57,6 @@ test('the operator is killed again and again while it forms: one cluster id, thr
 
 test('the acting operator is killed in the middle of growing', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1 });
   const traffic = await startTraffic(cluster, { members: 3 });
@@ -79,7 +77,6 @@ test('the acting operator is killed in the middle of growing', async (t) => {
 
 test('an acting operator that is paused and comes back when another acts ends itself and changes nothing', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   // The signal comes from a container beside it.
   await changeOperatorPods(kubectl, { shareProcessNamespace: true });
@@ -106,7 +103,6 @@ test('an acting operator that is paused and comes back when another acts ends it
 
 test('an operator serves its metrics and says who leads', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1 });
   const name = await actingOperator(kubectl);

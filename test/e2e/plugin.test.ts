@@ -17,7 +17,6 @@ const planted = { key: 'key-planted-4711', value: 'value-planted-4712', variable
 
 test('kubectl quorate does what it says, and its report holds no secret', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-plugin-'));
   t.after(() => rmSync(directory, { recursive: true }));
   await createCluster(cluster, {

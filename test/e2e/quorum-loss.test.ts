@@ -14,7 +14,6 @@ import {
 
 test('two of three volumes are lost: offered, consented to, re-formed from the survivor', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3, healing: { notReadyAfterSeconds: 10 } });
   const traffic = await startTraffic(cluster);

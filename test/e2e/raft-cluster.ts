@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import type { TestContext } from 'node:test';
 import type { ApiStatus } from '../../client/types.ts';
 import type { RaftClusterSpecInput } from '../../operator/api/types.ts';
-import { type Environment, howToRun, readEnvironment } from './environment.ts';
+import { type Environment, readEnvironment } from './environment.ts';
 import { eventually, Kubectl, type KubeJson } from './kubectl.ts';
 import { Traffic, type TrafficOptions } from './traffic.ts';
 
@@ -13,16 +13,9 @@ export type RaftClusterUnderTest = {
   readonly kubectl: Kubectl;
 };
 
-/**
- * Makes a namespace, which is removed when the test ends. Without a Kubernetes cluster the test is skipped, and this is
- * null.
- */
-export async function useNamespace(t: TestContext): Promise<RaftClusterUnderTest | null> {
+/** Creates a namespace that is deleted when the test ends. */
+export async function useNamespace(t: TestContext): Promise<RaftClusterUnderTest> {
   const environment = readEnvironment();
-  if (environment === null) {
-    t.skip(howToRun);
-    return null;
-  }
   const namespace = `quorate-e2e-${randomBytes(4).toString('hex')}`;
   const kubectl = new Kubectl(environment.context, namespace);
   await kubectl.apply({

@@ -4,25 +4,19 @@ import path from 'node:path';
 import type { Release } from '../../tools/release/releases.ts';
 import { cacheDirectory } from '../cache-directory.ts';
 import { releasedTree } from '../upgrade/released-tree.ts';
-import type { Environment } from './environment.ts';
+import { e2eSetting } from './environment.ts';
 import { command } from './kubectl.ts';
 
-/** Why tests with images of releases are skipped, for their option `skip`. */
-export const howToBuild = 'platform: set QUORATE_E2E_BUILD_IMAGE to a command that builds images for the nodes';
-
 /** The image's name and tag, once every node can start it. */
-export async function releasedImage(
-  release: Release,
-  { context, buildImage }: Environment & { readonly buildImage: string },
-): Promise<string> {
+export async function releasedImage(release: Release): Promise<string> {
   const image = `localhost/quorate:${release.version}-released`;
   const tree = await releasedTree(release);
   const uid = ['get', 'namespace', 'kube-system', '--output', 'jsonpath={.metadata.uid}'];
-  const cluster = await command('kubectl', ['--context', context, ...uid]);
+  const cluster = await command('kubectl', ['--context', e2eSetting('CONTEXT'), ...uid]);
   // A note that says which cluster has the image: a new one under the same name has none.
   const note = path.join(cacheDirectory, `image-${release.commit}`);
   if (existsSync(note) && readFileSync(note, 'utf8') === cluster) return image;
-  await command(buildImage, [tree, image]);
+  await command(e2eSetting('BUILD_IMAGE'), [tree, image]);
   writeFileSync(note, cluster);
   return image;
 }

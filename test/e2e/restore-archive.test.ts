@@ -25,7 +25,6 @@ const destination = { volume: { claimName: 'backups' } };
 
 test('a cluster that is gone with its volumes comes back as it was at a second, and as it was last', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await kubectl.apply(volumeClaim('backups', '1Gi'));
   await createCluster(cluster, {

@@ -17,7 +17,6 @@ import { restrictedPod } from './restricted-pod.ts';
 
 test('a backup of one cluster, from a URL and from a volume, is the beginning of others', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1 });
   await runInMember(

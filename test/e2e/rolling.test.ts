@@ -16,7 +16,6 @@ import {
 
 test('an image that does not start stops after one pod, and the old one put back heals it', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   await createCluster(cluster, { replicas: 3, updateStrategy: { minReadySeconds: 1 }, progressDeadlineSeconds: 15 });
   const traffic = await startTraffic(cluster);
   const before = new Map((await podsOf(cluster)).map(({ metadata }) => [metadata.name, metadata.uid]));
@@ -44,7 +43,6 @@ test('an image that does not start stops after one pod, and the old one put back
 
 test('restartedAt restarts all, paused restarts none', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 1, paused: false });
   const [first] = await podsOf(cluster);

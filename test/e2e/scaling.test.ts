@@ -17,7 +17,6 @@ import {
 
 test('the wish changes half way: what has begun is finished or undone, nothing is left over', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl, name } = cluster;
   await createCluster(cluster, { replicas: 3 });
   const traffic = await startTraffic(cluster, { members: 5 });
@@ -36,7 +35,6 @@ test('the wish changes half way: what has begun is finished or undone, nothing i
 
 test('read replicas come and go and never vote', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   await createCluster(cluster, { replicas: 1, readReplicas: 1, services: { readOnly: { enabled: true } } });
   const { members = [] } = await memberStatus(cluster, 'db-0');
   assert.deepEqual(members.map(({ name, role }) => `${name} ${role}`).sort(), ['db-0 Voter', 'db-read-0 Learner']);
@@ -47,7 +45,6 @@ test('read replicas come and go and never vote', async (t) => {
 
 test('hibernated and woken, it is the same cluster with the same data', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl } = cluster;
   await createCluster(cluster, { replicas: 3 });
   const before = await readCluster(cluster);

@@ -9,7 +9,7 @@ import path from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { assertPrints, linesOf, root } from '../docs/console-lines.ts';
 import { Shell } from '../docs/shell.ts';
-import { type Environment, howToRun, readEnvironment } from './environment.ts';
+import { type Environment, e2eSetting, readEnvironment } from './environment.ts';
 import { command } from './kubectl.ts';
 import { installOperator } from './operator.ts';
 import { useNamespace } from './raft-cluster.ts';
@@ -19,10 +19,7 @@ const LINE_TIMEOUT_MS = 600_000;
 
 test('the tour of Kubernetes in the README', async (t) => {
   const environment = readEnvironment();
-  if (environment === null) return t.skip(howToRun);
-  const { upgradeImage } = environment;
-  if (upgradeImage === null)
-    return t.skip('platform: set QUORATE_E2E_UPGRADE_IMAGE to the same image under another tag');
+  const upgradeImage = e2eSetting('UPGRADE_IMAGE');
   const shell = await openShell(t, environment);
   const lines = linesOf('README.md', 'On Kubernetes');
   for (const part of ['docker build', 'helm', 'apply', 'scale', 'delete pod', 'drain', 'metrics', 'uninstall']) {
@@ -39,7 +36,6 @@ test('the tour of Kubernetes in the README', async (t) => {
 
 test('the examples are what the API server takes', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   // The kinds of cert-manager are not there: test/crd/cert-manager.test.ts applies that example.
   const files = globSync('examples/kubernetes/*.yaml', { cwd: root }).filter((file) => !file.includes('cert-manager'));
   assert.ok(files.length >= 2);

@@ -27,7 +27,7 @@ import {
   startTraffic,
   useNamespace,
 } from './raft-cluster.ts';
-import { howToBuild, releasedImage } from './released-image.ts';
+import { releasedImage } from './released-image.ts';
 import { reportGap } from './report.ts';
 
 /**
@@ -55,10 +55,8 @@ const detailed: RaftClusterSpecInput = {
 for (const release of releases) {
   test(`chart, operator and members of ${release.version} are upgraded under load`, async (t) => {
     const first = await useNamespace(t);
-    if (first === null) return;
-    const { image, context, buildImage } = first.environment;
-    if (buildImage === null) return t.skip(howToBuild);
-    const released = await releasedImage(release, { ...first.environment, buildImage });
+    const { image, context } = first.environment;
+    const released = await releasedImage(release);
     t.after(() => installOperator(context, image));
     await installOperator(context, released, [], path.join(await releasedTree(release), 'charts/quorate'));
 

@@ -23,7 +23,6 @@ const PATIENCE = '--timeout=1m';
 
 test('three teams log in with their Secrets, and reach their own keys; a wrong password reaches none', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl, name: clusterName } = cluster;
   await createCluster(cluster, { replicas: 3 });
   await kubectl.apply(
@@ -84,7 +83,6 @@ test('three teams log in with their Secrets, and reach their own keys; a wrong p
 
 test('an application that shows its certificate reaches its own keys, and administers nothing', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { kubectl, name: clusterName } = cluster;
   const client = { mode: 'OperatorManaged', clientCertificates: 'Required' } as const;
   await createCluster(cluster, { replicas: 1, tls: { client }, authentication: 'Enabled' });

@@ -16,7 +16,6 @@ const GROWN = '1280Gi';
 
 test('volumes that fill up grow under writes, all of them, and a newcomer joins with as much', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   await createCluster(cluster, { replicas: 3, storage: { size: '1Ti' } });
   const traffic = await startTraffic(cluster);
   // Volumes may be folders of one large disk, which no test should fill. Instead, the limit comes close to what is free:

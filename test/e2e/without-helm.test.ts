@@ -8,7 +8,6 @@ import { createCluster, readCluster, useNamespace } from './raft-cluster.ts';
 
 test('the kind and one manifest are enough', async (t) => {
   const cluster = await useNamespace(t);
-  if (cluster === null) return;
   const { context, image } = cluster.environment;
   const system = new Kubectl(context, operatorNamespace);
   const file = readFileSync(new URL('../../deploy/operator.yaml', import.meta.url), { encoding: 'utf8' });

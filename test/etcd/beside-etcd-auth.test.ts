@@ -4,7 +4,7 @@ import { after, before, test } from 'node:test';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
 import fc from '../fast-check.ts';
 import { authRequest } from './beside-etcd/auth-requests.ts';
-import { BothSides, seed, skipWithoutEtcd as skip } from './beside-etcd/both-sides.ts';
+import { BothSides, seed } from './beside-etcd/both-sides.ts';
 import { comparable, hasEmptyRange, hasKey, keyRequest, leaseRequest } from './beside-etcd/requests.ts';
 import { reset } from './beside-etcd/reset.ts';
 import type { Answer, Request, Side } from './beside-etcd/side.ts';
@@ -16,11 +16,11 @@ const MOST_MS = 30_000;
 let sides: BothSides;
 
 before(async () => {
-  if (!skip) sides = await BothSides.start(['--bcrypt-cost=4']);
+  sides = await BothSides.start(['--bcrypt-cost=4']);
 });
 
 after(async () => {
-  if (!skip) await sides.remove();
+  await sides.remove();
 });
 
 const NO_TOKEN = 'not a token';
@@ -46,7 +46,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ caller, request: leaseRequest }) },
 );
 
-test('users, roles, and what they may', { skip }, async () => {
+test('users, roles, and what they may', async () => {
   const { theirs, ours } = sides;
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 30, size: 'max' }), async (steps) => {

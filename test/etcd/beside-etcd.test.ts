@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
 import fc from '../fast-check.ts';
-import { BothSides, seed, skipWithoutEtcd as skip } from './beside-etcd/both-sides.ts';
+import { BothSides, seed } from './beside-etcd/both-sides.ts';
 import { compactRequest, comparable, keyRequest, leaseRequest, watchRequest } from './beside-etcd/requests.ts';
 import { reset } from './beside-etcd/reset.ts';
 import type { Answer, Request, Side } from './beside-etcd/side.ts';
@@ -16,11 +16,11 @@ const MOST_MS = 30_000;
 let sides: BothSides;
 
 before(async () => {
-  if (!skip) sides = await BothSides.start();
+  sides = await BothSides.start();
 });
 
 after(async () => {
-  if (!skip) await sides.remove();
+  await sides.remove();
 });
 
 type Step =
@@ -37,7 +37,7 @@ const step: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.constantFrom(0n, 1n, 2n, 7n).map((id) => ({ kind: 'Cancel' as const, id })) },
 );
 
-test('keys, leases and watches', { skip }, async () => {
+test('keys, leases and watches', async () => {
   const { theirs, ours } = sides;
   await fc.assert(
     fc.asyncProperty(fc.array(step, { maxLength: 40, size: 'max' }), async (steps) => {

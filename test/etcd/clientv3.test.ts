@@ -11,17 +11,14 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { isOnPath } from './on-path.ts';
 
 const SOURCE = fileURLToPath(new URL('clientv3', import.meta.url));
-const skip = !isOnPath('go') && 'platform: go is not on PATH';
 
 let directory: string;
 let program: string;
 let cluster: LocalCluster;
 
 before(async () => {
-  if (skip) return;
   directory = await mkdtemp(join(tmpdir(), 'quorate-clientv3-'));
   program = join(directory, 'clientv3');
   await promisify(execFile)('go', ['build', '-o', program, '.'], { cwd: SOURCE });
@@ -29,7 +26,6 @@ before(async () => {
 });
 
 after(async () => {
-  if (skip) return;
   await cluster.remove();
   await rm(directory, { recursive: true, force: true });
 });
@@ -72,16 +68,16 @@ function unexpected(): never {
 }
 
 for (const scenario of ['keys', 'services', 'members', 'snapshot']) {
-  test(scenario, { skip }, async () => {
+  test(scenario, async () => {
     assert.deepEqual(await run(scenario), ['passed']);
   });
 }
 
 for (const scenario of ['leases', 'watch', 'mutex', 'election']) {
-  test(`${scenario}, while the leader is killed`, { skip }, () => runThroughKill(scenario));
+  test(`${scenario}, while the leader is killed`, () => runThroughKill(scenario));
 }
 
-test('restarts, of one member after the other', { skip }, async () => {
+test('restarts, of one member after the other', async () => {
   await cluster.settled();
   const members = [...cluster.members];
   await run('restarts', async () => {

@@ -12,16 +12,13 @@ import { endProcess } from '../harness/end-process.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { Relay } from '../harness/tcp-relay.ts';
 import { until } from '../harness/until.ts';
-import { isOnPath } from './on-path.ts';
 
-const missing = ['etcd', 'kube-apiserver', 'kubectl'].filter((program) => !isOnPath(program));
-const skip = missing.length > 0 && `platform: ${missing.join(' and ')} not on PATH`;
 const NAMESPACE = 'default';
 const OBJECTS_AFTER = 20;
 /** Prints one line for each event of a watch. */
 const EVENT_LINE = 'jsonpath={.type} {.object.metadata.name} {.object.data.n}{"\\n"}';
 
-test('an API server and its watches go on where its etcd has ended', { skip, timeout: 300_000 }, async () => {
+test('an API server and its watches go on where its etcd has ended', { timeout: 300_000 }, async () => {
   await using ends = new AsyncDisposableStack();
   const controlPlane = await ControlPlane.start({ hasControllers: false });
   ends.defer(() => controlPlane.stop());

@@ -2,20 +2,19 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { LocalCluster } from '../harness/local-cluster.ts';
-import { etcdctl, skipWithoutEtcdctl as skip } from './etcdctl.ts';
+import { etcdctl } from './etcdctl.ts';
 
 let cluster: LocalCluster;
 let endpoints: string;
 
 before(async () => {
-  if (skip) return;
   cluster = await LocalCluster.form(3);
   endpoints = cluster.members.map(({ url }) => url).join(',');
 });
 
-after(() => (skip ? undefined : cluster.remove()));
+after(() => cluster.remove());
 
-test('users, roles, and what they may on every member', { skip }, async () => {
+test('users, roles, and what they may on every member', async () => {
   const run = (...args: string[]): Promise<string> => etcdctl(endpoints, ...args);
   await run('user', 'add', 'root:secret');
   await run('role', 'add', 'root');

@@ -9,7 +9,7 @@ import { VERSION } from '../../node/process/version.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { etcdctl, skipWithoutEtcdctl as skip } from './etcdctl.ts';
+import { etcdctl } from './etcdctl.ts';
 
 const CLI = fileURLToPath(new URL('../../cli/main.ts', import.meta.url));
 
@@ -17,17 +17,16 @@ let cluster: LocalCluster;
 let endpoint: string;
 
 before(async () => {
-  if (skip) return;
   cluster = await LocalCluster.form(3);
   endpoint = cluster.members[0]!.url;
 });
 
-after(() => (skip ? undefined : cluster.remove()));
+after(() => cluster.remove());
 
 const json = async (...args: string[]): Promise<unknown> => JSON.parse(await etcdctl(endpoint, ...args, '-w', 'json'));
 type Listed = { members: { ID: number; name?: string; peerURLs: string[]; isLearner?: boolean }[] };
 
-test('endpoint health and status, alarm list, hashkv, defrag', { skip }, async () => {
+test('endpoint health and status, alarm list, hashkv, defrag', async () => {
   await etcdctl(endpoint, 'endpoint', 'health', '--cluster');
   const [status] = (await json('endpoint', 'status')) as { Status: { version: string; leader: number } }[];
   assert.equal(status!.Status.version, VERSION.etcdserver);
@@ -40,7 +39,7 @@ test('endpoint health and status, alarm list, hashkv, defrag', { skip }, async (
   assert.match(await etcdctl(endpoint, 'defrag'), /Finished defragmenting/);
 });
 
-test('a member is added by its address, joins, votes, moves and is removed', { skip }, async () => {
+test('a member is added by its address, joins, votes, moves and is removed', async () => {
   const client = await freePorts(2);
   const peer = client + 1;
   const added = await etcdctl(endpoint, 'member', 'add', 'm4', `--peer-urls=http://127.0.0.1:${peer}`, '--learner');
@@ -78,7 +77,7 @@ test('a member is added by its address, joins, votes, moves and is removed', { s
   cluster.members.pop();
 });
 
-test('move-leader, from the leader alone and to a voter', { skip }, async () => {
+test('move-leader, from the leader alone and to a voter', async () => {
   const all = cluster.members.map(({ url }) => url).join(',');
   const leader = await cluster.leader();
   const to = cluster.members.find((member) => member !== leader)!;
@@ -88,7 +87,7 @@ test('move-leader, from the leader alone and to a voter', { skip }, async () => 
   await assert.rejects(etcdctl(all, 'move-leader', 'beef'), /bad leader transferee/);
 });
 
-test('what snapshot save has fetched, quorate snapshot restores', { skip }, async () => {
+test('what snapshot save has fetched, quorate snapshot restores', async () => {
   await etcdctl(endpoint, 'put', 'kept', 'value');
   const file = join(cluster.directory, 'backup.db');
   assert.match(await etcdctl(endpoint, 'snapshot', 'save', file), /Snapshot saved at/);
@@ -108,7 +107,7 @@ test('what snapshot save has fetched, quorate snapshot restores', { skip }, asyn
   ]);
 });
 
-test('lock runs a command, elect tells of the winner', { skip }, async () => {
+test('lock runs a command, elect tells of the winner', async () => {
   assert.equal(await etcdctl(endpoint, 'lock', 'jobs', 'echo', 'done'), 'done\n');
   const elected = promisify(execFile)('etcdctl', [`--endpoints=${endpoint}`, 'elect', 'boss', 'me']);
   await until('the election', async () =>

@@ -9,9 +9,8 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { RealEtcd } from '../harness/real-etcd.ts';
-import { skipWithoutEtcd } from './beside-etcd/both-sides.ts';
 import { Side } from './beside-etcd/side.ts';
-import { etcdctl, skipWithoutEtcdctl } from './etcdctl.ts';
+import { etcdctl } from './etcdctl.ts';
 
 let directory: string;
 
@@ -32,7 +31,7 @@ async function withKeys(
   return `jwt,sign-method=${method},priv-key=${directory}/${method}.key,pub-key=${directory}/${method}.pub,ttl=10m`;
 }
 
-test('etcdctl with users, on every member', { skip: skipWithoutEtcdctl }, async () => {
+test('etcdctl with users, on every member', async () => {
   const authToken = await withKeys('RS256', generateKeyPairSync('rsa', { modulusLength: 2048 }));
   const cluster = await LocalCluster.form(3, [`--auth-token=${authToken}`]);
   try {
@@ -66,7 +65,7 @@ test('etcdctl with users, on every member', { skip: skipWithoutEtcdctl }, async 
   }
 });
 
-test("etcd takes our tokens, and we take etcd's", { skip: skipWithoutEtcd }, async () => {
+test("etcd takes our tokens, and we take etcd's", async () => {
   await writeFile(join(directory, 'secret'), randomBytes(32));
   const kinds = [
     await withKeys('PS256', generateKeyPairSync('rsa', { modulusLength: 2048 })),

@@ -5,18 +5,17 @@ import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
 import { promisify } from 'node:util';
 import { LocalCluster } from '../harness/local-cluster.ts';
-import { etcdctl as etcdctlAt, skipWithoutEtcdctl as skip } from './etcdctl.ts';
+import { etcdctl as etcdctlAt } from './etcdctl.ts';
 
 let cluster: LocalCluster;
 let endpoint: string;
 
 before(async () => {
-  if (skip) return;
   cluster = await LocalCluster.form(1);
   endpoint = `127.0.0.1:${cluster.members[0]!.port}`;
 });
 
-after(() => (skip ? undefined : cluster.remove()));
+after(() => cluster.remove());
 
 const etcdctl = (...args: string[]): Promise<string> => etcdctlAt(endpoint, ...args);
 
@@ -26,7 +25,7 @@ async function etcdctlWithInput(input: string, ...args: string[]): Promise<strin
   return (await running).stdout;
 }
 
-test('put, get, get --prefix, del', { skip }, async () => {
+test('put, get, get --prefix, del', async () => {
   assert.equal(await etcdctl('put', 'foo', 'bar'), 'OK\n');
   await etcdctl('put', 'foo2', 'baz');
   assert.equal(await etcdctl('get', 'foo'), 'foo\nbar\n');
@@ -36,7 +35,7 @@ test('put, get, get --prefix, del', { skip }, async () => {
   assert.equal(await etcdctl('del', '--prefix', 'foo'), '2\n');
 });
 
-test('txn, as it is typed', { skip }, async () => {
+test('txn, as it is typed', async () => {
   await etcdctl('put', 'user', 'bad');
   const twice = 'value("user") = "bad"\n\ndel user\nput user good\n\nput user worse\n\n';
   await assert.rejects(etcdctlWithInput(twice, 'txn', '-i'), /duplicate key given in txn request/);
@@ -46,7 +45,7 @@ test('txn, as it is typed', { skip }, async () => {
   assert.equal(await etcdctl('get', 'user', '--print-value-only'), 'good\n');
 });
 
-test('watch, from now and from the past', { skip }, async () => {
+test('watch, from now and from the past', async () => {
   const header = JSON.parse(await etcdctl('put', 'w', '1', '-w', 'json')) as { header: { revision: number } };
   const child = spawn('etcdctl', [`--endpoints=${endpoint}`, 'watch', 'w', `--rev=${header.header.revision}`], {
     stdio: ['ignore', 'pipe', 'inherit'],
@@ -68,7 +67,7 @@ test('watch, from now and from the past', { skip }, async () => {
   }
 });
 
-test('lease grant, timetolive, keep-alive, list, revoke', { skip }, async () => {
+test('lease grant, timetolive, keep-alive, list, revoke', async () => {
   const granted = await etcdctl('lease', 'grant', '60');
   const id = /^lease ([0-9a-f]+) granted with TTL\(60s\)\n$/.exec(granted)?.[1];
   assert.ok(id !== undefined, granted);
@@ -84,7 +83,7 @@ test('lease grant, timetolive, keep-alive, list, revoke', { skip }, async () => 
   assert.equal(await etcdctl('lease', 'timetolive', id), `lease ${id} already expired\n`);
 });
 
-test('compaction, logical and physical, and the words of what it refuses', { skip }, async () => {
+test('compaction, logical and physical, and the words of what it refuses', async () => {
   for (const value of ['1', '2', '3']) await etcdctl('put', 'c', value);
   const { header } = JSON.parse(await etcdctl('get', 'c', '-w', 'json')) as { header: { revision: number } };
   const { revision } = header;

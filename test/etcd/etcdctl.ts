@@ -1,10 +1,6 @@
 /** Runs etcd's own command line. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { isOnPath } from './on-path.ts';
-
-/** Why tests that need etcdctl are skipped, for their option `skip`; false when it is there. */
-export const skipWithoutEtcdctl: string | false = !isOnPath('etcdctl') && 'platform: etcdctl is not on PATH';
 
 /** Timeouts for a busy machine: etcdctl's own are for one that has time for it. */
 const patience = ['--dial-timeout=30s', '--command-timeout=60s'];

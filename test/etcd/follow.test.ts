@@ -7,7 +7,7 @@ import fc from '../fast-check.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { RealEtcd } from '../harness/real-etcd.ts';
 import { until } from '../harness/until.ts';
-import { seed, skipWithoutEtcd as skip } from './beside-etcd/both-sides.ts';
+import { seed } from './beside-etcd/both-sides.ts';
 import { bytes, keyRequest, leaseRequest } from './beside-etcd/requests.ts';
 import { Side } from './beside-etcd/side.ts';
 
@@ -51,7 +51,7 @@ async function assertSameAt({ theirs, ours }: World, revisions: Iterable<bigint>
   }
 }
 
-test('a cluster takes over from an etcd while programs write, and each write is there once', { skip }, async () => {
+test('a cluster takes over from an etcd while programs write, and each write is there once', async () => {
   await using world = await setUp(3);
   const { theirs, ours, args } = world;
   const requests = fc.sample(fc.oneof({ weight: 6, arbitrary: keyRequest }, leaseRequest), { seed, numRuns: REQUESTS });
@@ -103,9 +103,7 @@ test('a cluster takes over from an etcd while programs write, and each write is 
   assert.equal(lease['grantedTTL'], 600n);
 });
 
-test('what was begun goes on, even where etcd has compacted meanwhile, and until the last step etcd stays what it was', {
-  skip,
-}, async () => {
+test('what was begun goes on, even where etcd has compacted meanwhile, and until the last step etcd stays what it was', async () => {
   await using world = await setUp(1);
   const { theirs, ours, args } = world;
   const put = (key: string) => theirs.raw('KV/Put', 'PutRequest', { key: bytes(key), value: bytes(key) });

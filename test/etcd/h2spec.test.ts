@@ -13,10 +13,8 @@ import { issue, makeAuthority, makeTlsPaths } from '../../node/transport/testing
 import { start } from '../cli/testing/program.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
-import { isOnPath } from './on-path.ts';
 
 const SOURCE = fileURLToPath(new URL('h2spec', import.meta.url));
-const skip = !isOnPath('go') && 'platform: go is not on PATH';
 
 /**
  * The sections for plain text: all but `http2/3.5/2`. That one begins with something that is not HTTP/2's preface and
@@ -30,14 +28,13 @@ let directory: string;
 let program: string;
 
 before(async () => {
-  if (skip) return;
   directory = await mkdtemp(join(tmpdir(), 'quorate-h2spec-'));
   program = join(directory, 'h2spec');
   const args = ['build', '-o', program, 'github.com/summerwind/h2spec/cmd/h2spec'];
   await promisify(execFile)('go', args, { cwd: SOURCE });
 });
 
-after(() => (skip ? undefined : rm(directory, { recursive: true, force: true })));
+after(() => rm(directory, { recursive: true, force: true }));
 
 async function assertPasses(port: number, tests: number, ...args: string[]): Promise<void> {
   // Some tests go wrong in the middle of a body, and the gateway answers nothing before its end.
@@ -48,13 +45,13 @@ async function assertPasses(port: number, tests: number, ...args: string[]): Pro
   assert.match(stdout, new RegExp(`${tests} tests, ${tests} passed, 0 skipped, 0 failed`));
 }
 
-test('h2spec in plain text', { skip }, async (t) => {
+test('h2spec in plain text', async (t) => {
   const cluster = await LocalCluster.form(1);
   t.after(() => cluster.remove());
   await assertPasses(cluster.members[0]!.port, ALL_TESTS - 1, ...PLAIN_SECTIONS);
 });
 
-test('h2spec over TLS', { skip }, async (t) => {
+test('h2spec over TLS', async (t) => {
   const files = makeTlsPaths(t);
   await issue(await makeAuthority('quorate test'), files, ['127.0.0.1']);
   const port = await freePorts(2);

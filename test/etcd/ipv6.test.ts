@@ -1,6 +1,5 @@
 /** Tests members that listen on an IPv6 address and on nothing else, for clients and for each other. */
 import assert from 'node:assert/strict';
-import { networkInterfaces } from 'node:os';
 import { test } from 'node:test';
 import { createClient } from '../../client/client.ts';
 import { GrpcClient } from '../../node/etcd/testing/grpc-client.ts';
@@ -9,10 +8,7 @@ import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
 
-const hasIPv6 = networkInterfaces()['lo']?.some(({ family }) => family === 'IPv6') === true;
-const skip = !hasIPv6 && 'platform: this machine has no IPv6';
-
-test('forming, joining, the command line, HTTP and gRPC by IPv6 alone', { skip, timeout: 120_000 }, async (t) => {
+test('forming, joining, the command line, HTTP and gRPC by IPv6 alone', { timeout: 120_000 }, async (t) => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(6);
   const endpoints = [0, 2, 4].map((offset) => `http://[::1]:${port + offset}`);

@@ -12,10 +12,7 @@ import { endProcess } from '../harness/end-process.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { isOnPath } from './on-path.ts';
 
-const missing = ['kube-apiserver', 'kubectl'].filter((program) => !isOnPath(program));
-const skip = missing.length > 0 && `platform: ${missing.join(' and ')} not on PATH`;
 const OBJECTS = 1000;
 /** The objects are written by a client for each part: members take writes that come together in one step, for less work. */
 const PARTS = Array.from({ length: 8 }, (_, part) => part);
@@ -27,7 +24,6 @@ let server: ChildProcess;
 let connection: readonly string[];
 
 before(async () => {
-  if (skip) return;
   directory = await mkdtemp(join(tmpdir(), 'quorate-kube-'));
   cluster = await LocalCluster.form(3);
   const port = await freePorts(1);
@@ -67,7 +63,6 @@ before(async () => {
 });
 
 after(async () => {
-  if (skip) return;
   await endProcess(server);
   await cluster.remove();
   await rm(directory, { recursive: true, force: true });
@@ -185,7 +180,7 @@ async function watchThings(
   };
 }
 
-test('a thousand objects are created, watched and deleted while the leader is killed twice', { skip }, async () => {
+test('a thousand objects are created, watched and deleted while the leader is killed twice', async () => {
   const created = new Map<string, number>();
   const deleted = new Map<string, number>();
   const unexpected: string[] = [];

@@ -11,19 +11,17 @@ import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import fc from '../fast-check.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { RealEtcd } from '../harness/real-etcd.ts';
-import { seed, skipWithoutEtcd } from './beside-etcd/both-sides.ts';
+import { seed } from './beside-etcd/both-sides.ts';
 import { bytes, comparable, keyRequest, leaseRequest } from './beside-etcd/requests.ts';
 import { Side } from './beside-etcd/side.ts';
 import { WatchLog } from './beside-etcd/watch-log.ts';
-import { etcdctl, skipWithoutEtcdctl } from './etcdctl.ts';
-import { isOnPath } from './on-path.ts';
+import { etcdctl } from './etcdctl.ts';
 
-const skip = skipWithoutEtcd || skipWithoutEtcdctl || (!isOnPath('etcdutl') && 'platform: etcdutl is not on PATH');
 const ZERO = bytes('\0');
 const REQUESTS = 600;
 const REVISIONS = 25;
 
-test('a cluster goes on where an etcd has ended, and an etcd where the cluster has', { skip }, async () => {
+test('a cluster goes on where an etcd has ended, and an etcd where the cluster has', async () => {
   await using directory = await temporaryDirectory();
   await using ends = new AsyncDisposableStack();
   const etcd = await RealEtcd.start(['--bcrypt-cost=4']);

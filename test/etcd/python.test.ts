@@ -1,6 +1,6 @@
 /** Tests the Python package `aetcd` with three real members: its scenarios are in `python/scenarios.py`. */
 import assert from 'node:assert/strict';
-import { execFile, spawn, spawnSync } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -11,10 +11,8 @@ import { promisify } from 'node:util';
 import { LocalCluster } from '../harness/local-cluster.ts';
 
 const SOURCE = fileURLToPath(new URL('python', import.meta.url));
-const hasPython = spawnSync('python3', ['-c', 'import venv, ensurepip']).status === 0;
-const skip = !hasPython && 'platform: there is no python3 with venv and pip';
 
-test('keys, leases, locks, watches, members, a snapshot, and the loss of the leader', { skip }, async (t) => {
+test('keys, leases, locks, watches, members, a snapshot, and the loss of the leader', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-aetcd-'));
   t.after(() => rm(directory, { recursive: true, force: true }));
   const python = join(directory, 'bin/python');

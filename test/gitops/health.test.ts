@@ -17,11 +17,9 @@ import { decide } from '../../operator/decide/decide.ts';
 import type { Observed } from '../../operator/observe/types.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import { configurationOf, observedOf, settledOf, slotOf, startMs } from '../../operator/status/testing/healthy.ts';
-import { isOnPath } from '../etcd/on-path.ts';
 
 const SOURCE = fileURLToPath(new URL('health', import.meta.url));
 const EXAMPLE = new URL('../../examples/argocd/health.yaml', import.meta.url);
-const skip = !isOnPath('go') && 'platform: go is not on PATH';
 
 type Verdict = { readonly kstatus: string; readonly argo: string; readonly argoMessage: string };
 
@@ -30,7 +28,6 @@ let program: string;
 let script: string;
 
 before(async () => {
-  if (skip) return;
   directory = await mkdtemp(join(tmpdir(), 'quorate-gitops-'));
   program = join(directory, 'health');
   script = join(directory, 'health.lua');
@@ -40,7 +37,7 @@ before(async () => {
 });
 
 after(async () => {
-  if (!skip) await rm(directory, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
 function verdictOn(object: object): Verdict {
@@ -191,14 +188,14 @@ const cases: Readonly<
 };
 
 for (const [name, { see, kstatus, argo, words }] of Object.entries(cases)) {
-  test(`${name}: ${kstatus} to Flux, ${argo} to Argo CD`, { skip }, () => {
+  test(`${name}: ${kstatus} to Flux, ${argo} to Argo CD`, () => {
     const verdict = verdictOn(see());
     assert.deepEqual([verdict.kstatus, verdict.argo], [kstatus, argo], JSON.stringify(verdict));
     assert.match(verdict.argoMessage, words);
   });
 }
 
-test('whoever has changed the spec waits until the operator has seen it', { skip }, () => {
+test('whoever has changed the spec waits until the operator has seen it', () => {
   const cluster = seen(observedOf({ cluster: settledOf({}, {}).cluster }));
   const changed = { ...cluster, metadata: { ...cluster.metadata, generation: 2 } };
   const { kstatus, argo } = verdictOn(changed);

@@ -13,7 +13,7 @@ import { fetchImageParts } from '../../tools/image/image-parts.ts';
 import { linkedLibraries } from '../../tools/image/libraries.ts';
 import type { ImageFacts } from '../../tools/image/oci-layout.ts';
 import { type Platform, platforms } from '../../tools/image/platforms.ts';
-import { isInstalled, runCommand } from '../../tools/run-command.ts';
+import { runCommand } from '../../tools/run-command.ts';
 
 const facts: ImageFacts = {
   repository: 'registry.example/team/quorate',
@@ -26,14 +26,7 @@ const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-image-test-'));
 const layout = path.join(directory, 'layout');
 let parts: ImageParts;
 
-const skip = reasonToSkip();
-
-function reasonToSkip(): string | false {
-  if (!isInstalled('apt-get')) return 'platform: the image is made of Debian packages, with apt';
-  return isInstalled('readelf') ? false : 'readelf is not on PATH: apt-get install binutils';
-}
-
-describe('the image', { skip }, () => {
+describe('the image', () => {
   before(async () => {
     parts = fetchImageParts(path.join(directory, 'parts'), []);
     await make(parts, layout);

@@ -12,7 +12,6 @@ import { type Alert, ruleGroup } from '../../monitoring/alerts/types.ts';
 import type { AlertCase } from './alert-case.ts';
 import { memberAlertCases } from './member-alert-cases.ts';
 import { operatorAlertCases } from './operator-alert-cases.ts';
-import { withoutPrometheus } from './promtool.ts';
 
 const alerts: readonly Alert[] = [...memberAlerts, ...operatorAlerts];
 const cases: readonly AlertCase[] = [...memberAlertCases, ...operatorAlertCases];
@@ -23,7 +22,7 @@ test('every alert has one case', () => {
   assert.deepEqual(cases.map(({ alert }) => alert).sort(), alerts.map(({ name }) => name).sort());
 });
 
-describe('fires, and is quiet', { skip: withoutPrometheus }, () => {
+describe('fires, and is quiet', () => {
   for (const example of cases) {
     test(example.alert, () => {
       const alert = alerts.find(({ name }) => name === example.alert)!;

@@ -13,9 +13,8 @@ import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { panelQueries } from './panel-queries.ts';
 import { Prometheus, type Target } from './prometheus.ts';
-import { withoutPrometheus } from './promtool.ts';
 
-describe('the dashboard of members', { skip: withoutPrometheus }, () => {
+describe('the dashboard of members', () => {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-certificates-'));
   let cluster: LocalCluster | undefined;
   let prometheus: Prometheus | undefined;

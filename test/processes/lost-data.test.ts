@@ -100,8 +100,7 @@ test('a member whose log is damaged parks as Damaged and serves nothing; the oth
   }
 });
 
-test('on a full disk growth is refused with 507 while deletes work, and accepted again when there is space', async (t) => {
-  if (process.getuid?.() !== 0) return t.skip('needs root, to mount a small file system');
+test('on a full disk growth is refused with 507 while deletes work, and accepted again when there is space', async () => {
   const cluster = await LocalCluster.form(1, ['--min-free-space=64MiB', '--resume-free-space=96MiB']);
   const small = join(cluster.directory, 'small');
   await mkdir(small);

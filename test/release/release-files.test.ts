@@ -8,10 +8,8 @@ import { Spec, Validation } from '@cyclonedx/cyclonedx-library';
 import { parseAllDocuments } from 'yaml';
 import type { ImageFacts } from '../../tools/image/oci-layout.ts';
 import { signChecksums, writeChecksums } from '../../tools/release/checksums.ts';
-import { isCommitKnown } from '../../tools/release/commit.ts';
 import { writeReleaseFiles } from '../../tools/release/release-files.ts';
-import { lastRelease } from '../../tools/release/releases.ts';
-import { isInstalled, runCommand } from '../../tools/run-command.ts';
+import { runCommand } from '../../tools/run-command.ts';
 
 const facts: ImageFacts = {
   repository: 'registry.example/team/quorate',
@@ -26,16 +24,7 @@ const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-release-test-'));
 const release = path.join(directory, 'release');
 const again = path.join(directory, 'again');
 
-const skip = reasonToSkip();
-
-function reasonToSkip(): string | false {
-  if (!isInstalled('helm')) return 'helm is not on PATH (https://helm.sh/docs/intro/install)';
-  return isCommitKnown(lastRelease.commit)
-    ? false
-    : 'git has no commit of the last release: clone with the whole history';
-}
-
-describe('a release', { skip }, () => {
+describe('a release', () => {
   before(async () => {
     const modules = path.join(directory, 'node_modules');
     mkdirSync(modules);

@@ -4,17 +4,15 @@ import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { after, before, test } from 'node:test';
 import { TYPES_CACHE } from '../../tools/checks.ts';
-import { BareRoot, missingForBareRoot } from './bare-root.ts';
+import { BareRoot } from './bare-root.ts';
 
 const workTree = path.join(import.meta.dirname, '../..');
-const skip = missingForBareRoot() ?? false;
 const minutes = 60_000;
 
 let root: BareRoot;
 
 before(
   () => {
-    if (skip !== false) return;
     root = BareRoot.create();
     root.copyWorkTree(workTree, 'quorate');
     root.copyRegistryAccess();
@@ -38,9 +36,7 @@ test('these are the commands and the prerequisites that the README names', () =>
   }
 });
 
-test('without libatomic1, npm ci installs everything, with nothing to worry about on the screen, and npm start says in one line what is missing', {
-  skip,
-}, () => {
+test('without libatomic1, npm ci installs everything, with nothing to worry about on the screen, and npm start says in one line what is missing', () => {
   root.change('mkdir "$1/hidden" && mv "$1"/usr/lib/*/libatomic.so.1* "$1/hidden"');
   try {
     assert.match(type('test "$(id -u)" != 0; node --version'), /^v18\./);
@@ -58,7 +54,7 @@ test('without libatomic1, npm ci installs everything, with nothing to worry abou
   }
 });
 
-test('the checks and the tests run there, under the pinned Node', { skip }, () => {
+test('the checks and the tests run there, under the pinned Node', () => {
   // The compiler still reads every file there, but does not check once more what it has just found right in this tree.
   const checked = path.join(workTree, TYPES_CACHE);
   if (existsSync(checked)) root.copyFile(checked, `quorate/${TYPES_CACHE}`);
@@ -66,9 +62,7 @@ test('the checks and the tests run there, under the pinned Node', { skip }, () =
   assert.match(type('npm test -- test/toolchain/launcher.test.ts'), /^\d+ passed, 0 failed, 0 skipped$/m);
 });
 
-test('npm start gives a cluster to write to, Ctrl-C ends it cleanly, and it goes on with the same data', {
-  skip,
-}, () => {
+test('npm start gives a cluster to write to, Ctrl-C ends it cleanly, and it goes on with the same data', () => {
   const output = type(`
     set -m  # jobs are process groups, so that the signal reaches all of one as from a terminal
     start() {

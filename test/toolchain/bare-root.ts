@@ -27,14 +27,6 @@ const HOME = '/home/newcomer';
 
 export type Network = 'host' | 'loopback';
 
-/** Why no bare root can be made here; null when one can. */
-export function missingForBareRoot(): string | null {
-  if (process.platform !== 'linux') return 'platform: needs Linux';
-  const commands = ['mmdebstrap', 'unshare', 'chroot', 'ip', ...(isRoot() ? [] : ['newuidmap'])];
-  const missing = commands.filter((command) => spawnSync('which', [command]).status !== 0);
-  return missing.length === 0 ? null : `needs ${missing.join(', ')}, which .ci/run installs`;
-}
-
 export class BareRoot {
   readonly #directory: string;
 

@@ -114,9 +114,6 @@ const otherNode = ['/usr/bin/node', '/usr/local/bin/node'].find((file) => {
   const { stdout } = spawnSync(file, ['--version'], { encoding: 'utf8' });
   return typeof stdout === 'string' && stdout !== '' && stdout.trim() !== process.version;
 });
-const needsOtherNode = {
-  skip: otherNode === undefined && 'platform: needs a second Node in /usr/bin or /usr/local/bin',
-};
 
 async function withProgram(source: string, body: (file: string) => Promise<void>): Promise<void> {
   const directory = await mkdtemp(path.join(os.tmpdir(), 'quorate-launch-'));
@@ -129,26 +126,19 @@ async function withProgram(source: string, body: (file: string) => Promise<void>
   }
 }
 
-test(
-  'under another Node the program runs with the pinned one, its arguments and its exit code',
-  needsOtherNode,
-  async () => {
-    assert.notEqual(findPinnedNode(process.platform, process.arch), null);
-    const source = `console.log(JSON.stringify([process.version, process.argv.slice(2)])); process.exitCode = 7;`;
-    await withProgram(source, async (file) => {
-      const run = spawnSync(otherNode!, ['tools/run.cjs', file, 'a', '--b'], { cwd: root, encoding: 'utf8' });
-      assert.deepEqual(JSON.parse(run.stdout), [process.version, ['a', '--b']]);
-      assert.equal(run.status, 7);
-      assert.equal(run.stderr, '');
-    });
-  },
-);
+test('under another Node the program runs with the pinned one, its arguments and its exit code', async () => {
+  assert.notEqual(findPinnedNode(process.platform, process.arch), null);
+  const source = `console.log(JSON.stringify([process.version, process.argv.slice(2)])); process.exitCode = 7;`;
+  await withProgram(source, async (file) => {
+    const run = spawnSync(otherNode!, ['tools/run.cjs', file, 'a', '--b'], { cwd: root, encoding: 'utf8' });
+    assert.deepEqual(JSON.parse(run.stdout), [process.version, ['a', '--b']]);
+    assert.equal(run.status, 7);
+    assert.equal(run.stderr, '');
+  });
+});
 
-test(
-  'under another Node a signal reaches the program, and the one that ends it comes back',
-  needsOtherNode,
-  async () => {
-    const source = `
+test('under another Node a signal reaches the program, and the one that ends it comes back', async () => {
+  const source = `
     process.on('SIGTERM', () => {
       console.log('told');
       process.removeAllListeners('SIGTERM');
@@ -156,18 +146,17 @@ test(
     });
     setInterval(() => {}, 1000);
     console.log('ready');`;
-    await withProgram(source, async (file) => {
-      const child = spawn(otherNode!, ['tools/run.cjs', file], { cwd: root, stdio: ['ignore', 'pipe', 'inherit'] });
-      let output = '';
-      child.stdout.on('data', (chunk: Buffer) => {
-        output += chunk.toString();
-        if (output === 'ready\n') child.kill('SIGTERM');
-      });
-      const [code, signal] = await new Promise<[number | null, NodeJS.Signals | null]>((resolve) => {
-        child.on('close', (...outcome) => resolve(outcome));
-      });
-      assert.equal(output, 'ready\ntold\n');
-      assert.deepEqual([code, signal], [null, 'SIGTERM']);
+  await withProgram(source, async (file) => {
+    const child = spawn(otherNode!, ['tools/run.cjs', file], { cwd: root, stdio: ['ignore', 'pipe', 'inherit'] });
+    let output = '';
+    child.stdout.on('data', (chunk: Buffer) => {
+      output += chunk.toString();
+      if (output === 'ready\n') child.kill('SIGTERM');
     });
-  },
-);
+    const [code, signal] = await new Promise<[number | null, NodeJS.Signals | null]>((resolve) => {
+      child.on('close', (...outcome) => resolve(outcome));
+    });
+    assert.equal(output, 'ready\ntold\n');
+    assert.deepEqual([code, signal], [null, 'SIGTERM']);
+  });
+});

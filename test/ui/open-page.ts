@@ -1,6 +1,5 @@
 /** Opens the page at /ui in a real browser, and fails the test when the page has errors or breaks its policy. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
 import test, { type TestContext } from 'node:test';
 import { type Browser, type BrowserContextOptions, chromium, type Page } from 'playwright-core';
 
@@ -8,7 +7,6 @@ const executablePath = process.env['QUORATE_CHROMIUM'] ?? '/usr/bin/chromium';
 
 /** Options of every test that needs the browser. */
 export const inBrowser = {
-  skip: existsSync(executablePath) ? false : `there is no ${executablePath}: apt-get install chromium`,
   timeout: 120_000,
 };
 

@@ -12,14 +12,14 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { releases } from '../../tools/release/releases.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
-import { programOf, releasedTree, withoutHistory as skip } from './released-tree.ts';
+import { programOf, releasedTree } from './released-tree.ts';
 
 const PRESENT = programOf(fileURLToPath(new URL('../..', import.meta.url)));
 const SOURCES = ['bin', 'cli', 'client', 'examples', 'node', 'operator', 'package.json', 'test', 'tools'];
 const TESTS = ['client', 'commands', 'examples', 'security'].map((name) => `test/cli/${name}.test.ts`);
 
 for (const release of releases) {
-  test(`client, examples and commands of ${release.version} work with members of this version`, { skip }, async (t) => {
+  test(`client, examples and commands of ${release.version} work with members of this version`, async (t) => {
     const tree = await releasedTree(release);
     await using directory = await temporaryDirectory();
     for (const path of SOURCES) await cp(join(tree, path), join(directory.path, path), { recursive: true });

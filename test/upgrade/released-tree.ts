@@ -2,12 +2,12 @@
  * Makes the sources of a release with their packages, from git's history and the npm registry; they are kept from run
  * to run.
  */
-import { execFile, spawnSync } from 'node:child_process';
+import { execFile } from 'node:child_process';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { type Release, releases } from '../../tools/release/releases.ts';
+import type { Release } from '../../tools/release/releases.ts';
 import { cacheDirectory } from '../cache-directory.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -25,9 +25,6 @@ const MAKE = `
   npm ci --omit=dev >&2
   mv "$2.making" "$2"`;
 
-/** For the option `skip` of a test: why, or false. */
-export const withoutHistory: string | false = reasonToSkip();
-
 /** The root of the release's tree. */
 export async function releasedTree({ commit }: Release): Promise<string> {
   mkdirSync(cacheDirectory, { recursive: true });
@@ -40,13 +37,4 @@ export async function releasedTree({ commit }: Release): Promise<string> {
 /** The command `quorate` of a tree, a file for any Node. */
 export function programOf(tree: string): string {
   return join(tree, 'bin/quorate.cjs');
-}
-
-function reasonToSkip(): string | false {
-  if (process.platform !== 'linux') return 'platform: needs Linux';
-  const missing = releases.filter(
-    ({ commit }) => spawnSync('git', ['cat-file', '-e', `${commit}^{commit}`], { cwd: ROOT }).status !== 0,
-  );
-  if (missing.length === 0) return false;
-  return `git has no commit of ${missing.map(({ version }) => version).join(', ')}: clone with the whole history`;
 }

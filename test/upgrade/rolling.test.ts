@@ -9,10 +9,10 @@ import { until } from '../harness/until.ts';
 import { Load } from '../processes/load.ts';
 import { assertDataIsThere, writeData } from './kept-data.ts';
 import { administrator, assertUsersAreThere, enableUsers, hashOfKeys } from './kept-users.ts';
-import { programOf, releasedTree, withoutHistory as skip } from './released-tree.ts';
+import { programOf, releasedTree } from './released-tree.ts';
 
 for (const release of releases) {
-  test(`members of ${release.version} are upgraded one by one under load`, { skip }, async (t) => {
+  test(`members of ${release.version} are upgraded one by one under load`, async (t) => {
     const released = programOf(await releasedTree(release));
     const cluster = await LocalCluster.form(3, [], released);
     t.after(() => cluster.remove());

@@ -7,7 +7,7 @@ import type { Config } from '../../node/config/config.ts';
 import { type Environment, type Flags, parseConfig } from '../../node/config/parse-config.ts';
 import { variableOf } from '../../node/config/settings.ts';
 import { releases } from '../../tools/release/releases.ts';
-import { releasedTree, withoutHistory as skip } from './released-tree.ts';
+import { releasedTree } from './released-tree.ts';
 
 type Parse = typeof parseConfig;
 type ReleasedSettings = {
@@ -29,7 +29,7 @@ const VALUES = [
 const PATHS = ['data', 'data/here', '/var/lib/quorate', '/with a space/tls.crt'];
 
 for (const release of releases) {
-  test(`settings of ${release.version} are taken, and mean the same`, { skip }, async () => {
+  test(`settings of ${release.version} are taken, and mean the same`, async () => {
     const directory = pathToFileURL(join(await releasedTree(release), 'node/config/'));
     const { parseConfig: released } = (await import(new URL('parse-config.ts', directory).href)) as {
       parseConfig: Parse;

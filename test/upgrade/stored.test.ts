@@ -13,10 +13,10 @@ import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { buildOfFormat, formatsFile } from '../processes/build-of-format.ts';
 import { assertDataIsThere, assertNewestDataIsThere, type KeptData, writeData } from './kept-data.ts';
-import { releasedTree, withoutHistory as skip } from './released-tree.ts';
+import { releasedTree } from './released-tree.ts';
 
 for (const release of releases) {
-  test(`data and backups of ${release.version} open, whatever format its cluster spoke`, { skip }, async () => {
+  test(`data and backups of ${release.version} open, whatever format its cluster spoke`, async () => {
     const tree = await releasedTree(release);
     for (const format of await formatsOf(tree)) {
       await using build = await buildOfFormat(tree, format);

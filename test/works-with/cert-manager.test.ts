@@ -13,18 +13,16 @@ import { clientService, leaderService, podHost } from '../../operator/api/names.
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
-import { isOnPath } from '../etcd/on-path.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
 
 const SOURCE = fileURLToPath(new URL('cert-manager', import.meta.url));
 const EXAMPLE = new URL('../../examples/kubernetes/cert-manager.yaml', import.meta.url);
-const skip = !isOnPath('go') && 'platform: go is not on PATH';
 
 type Manifest = { readonly apiVersion: string };
 type Secret = Readonly<Record<'tls.crt' | 'tls.key' | 'ca.crt', string>>;
 
-test('a member with the certificate of the example is known by all its names', { skip }, async () => {
+test('a member with the certificate of the example is known by all its names', async () => {
   const objects = parseAllDocuments(readFileSync(EXAMPLE, 'utf8')).map((one) => one.toJS() as Manifest);
   const isTheirs = ({ apiVersion }: Manifest): boolean => apiVersion.startsWith('cert-manager.io/');
   const [cluster] = objects.filter((object) => !isTheirs(object)) as unknown as readonly RaftCluster[];

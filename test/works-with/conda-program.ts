@@ -8,7 +8,6 @@ import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
 import { cacheDirectory } from '../cache-directory.ts';
-import { isOnPath } from '../etcd/on-path.ts';
 
 export type CondaProgram = {
   readonly package: string;
@@ -17,12 +16,6 @@ export type CondaProgram = {
   readonly program: string;
   readonly sha256: string;
 };
-
-/** For the option `skip` of a test: why, or false. */
-export const skipWithoutConda: string | false =
-  process.platform !== 'linux' || process.arch !== 'x64'
-    ? 'platform: the checksums are those of Linux on x64'
-    : !isOnPath('micromamba') && 'platform: micromamba is not on PATH';
 
 /** @returns the path of the program, whose content is the one that was tried */
 export async function installed({ package: name, version, program, sha256 }: CondaProgram): Promise<string> {

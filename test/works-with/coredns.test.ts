@@ -9,12 +9,12 @@ import { endProcess } from '../harness/end-process.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { installed, skipWithoutConda as skip } from './conda-program.ts';
+import { installed } from './conda-program.ts';
 
 /** The UDP ports of 127.0.0.1 are taken: `freePorts` reserves a number by them. */
 const ADDRESS = '127.0.0.2';
 
-test('CoreDNS answers with the records of the moment, also after the leader was lost', { skip }, async (t) => {
+test('CoreDNS answers with the records of the moment, also after the leader was lost', async (t) => {
   const coredns = await installed({
     package: 'coredns',
     version: '1.8.4',

@@ -9,13 +9,13 @@ import { endProcess } from '../harness/end-process.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { installed, skipWithoutConda as skip } from './conda-program.ts';
+import { installed } from './conda-program.ts';
 
 type User = { readonly accessKeyId: string; readonly secretAccessKey: string };
 const ROOT: User = { accessKeyId: 'root', secretAccessKey: 'root-password' };
 const ANN: User = { accessKeyId: 'ann', secretAccessKey: 'ann-password' };
 
-test('two MinIO servers share their users, also after the store was away', { skip }, async (t) => {
+test('two MinIO servers share their users, also after the store was away', async (t) => {
   const minio = await installed({
     package: 'minio-server',
     version: '2024.12.18.13.15.44',

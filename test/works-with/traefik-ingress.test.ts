@@ -19,7 +19,6 @@ import { endProcess } from '../harness/end-process.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { skipWithoutConda as skip } from './conda-program.ts';
 import { installedTraefik } from './traefik-program.ts';
 
 const HOST = 'store.example.com';
@@ -33,7 +32,7 @@ const kinds: Readonly<Record<string, string>> = {
   services: 'Service',
 };
 
-test('gRPC and HTTP come through the Ingress of the example', { skip }, async (t) => {
+test('gRPC and HTTP come through the Ingress of the example', async (t) => {
   const program = await installedTraefik();
   const validity = { nowMs: Date.now(), lifetimeMs: 3_600_000 };
   const authority = await issueCa('test', validity);

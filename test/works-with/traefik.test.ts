@@ -8,10 +8,9 @@ import { endProcess } from '../harness/end-process.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { skipWithoutConda as skip } from './conda-program.ts';
 import { installedTraefik } from './traefik-program.ts';
 
-test('Traefik follows its routes, also after the store was away', { skip }, async (t) => {
+test('Traefik follows its routes, also after the store was away', async (t) => {
   const traefik = await installedTraefik();
   const cluster = await LocalCluster.form(1);
   t.after(() => cluster.remove());

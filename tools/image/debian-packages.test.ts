@@ -3,8 +3,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
-import { isInstalled } from '../run-command.ts';
-import { APT_HELPER, unpackDebianPackages } from './debian-packages.ts';
+import { unpackDebianPackages } from './debian-packages.ts';
 import { packagesOf, readPins } from './pinned-packages.ts';
 import { platforms } from './platforms.ts';
 
@@ -13,9 +12,7 @@ test('every platform has the same packages pinned', () => {
   for (const names of others) assert.deepEqual(names, first);
 });
 
-const skip = isInstalled(APT_HELPER) ? false : 'platform: needs apt';
-
-test('a mirror that no longer has a package is named, with both ways out', { skip }, (t) => {
+test('a mirror that no longer has a package is named, with both ways out', (t) => {
   const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-debian-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const unpack = (): void =>

@@ -27,8 +27,8 @@ export const programDirectories: readonly string[] = ['go', 'etcd', 'helm', 'kub
 export const prerequisites = {
   binutils: programs(['readelf'], fromApt('binutils')),
   chromium: {
-    description: 'Chromium, on PATH or at QUORATE_CHROMIUM',
-    isMet: () => isInstalled(process.env['QUORATE_CHROMIUM'] ?? 'chromium'),
+    description: 'Chromium, at /usr/bin/chromium or at QUORATE_CHROMIUM',
+    isMet: () => isInstalled(process.env['QUORATE_CHROMIUM'] ?? '/usr/bin/chromium'),
     remedy: fromApt('chromium'),
   },
   curl: programs(['curl'], fromApt('curl')),
@@ -41,6 +41,11 @@ export const prerequisites = {
     remedy: fromApt('python3-venv'),
   },
   'ssh-keygen': programs(['ssh-keygen'], fromApt('openssh-client')),
+  'system-node': {
+    description: 'a Node in /usr/bin or /usr/local/bin, besides the pinned one',
+    isMet: () => ['/usr/bin/node', '/usr/local/bin/node'].some(isInstalled),
+    remedy: fromApt('nodejs'),
+  },
   micromamba: programs(['micromamba'], {
     advice: 'see https://mamba.readthedocs.io/en/latest/installation/micromamba-installation.html',
   }),

@@ -56,7 +56,7 @@ const packaging: Suite = {
   'test/image/': ['debian-12', 'binutils'],
   'test/package/': ['git-history'],
   'test/release/': ['git-history', 'helm', 'ssh-keygen'],
-  'test/toolchain/': [],
+  'test/toolchain/': ['system-node'],
   'test/toolchain/bare-debian.test.ts': ['git-history', 'mmdebstrap'],
   'tools/image/debian-packages.test.ts': ['debian-12'],
   'tools/release/main.test.ts': ['git-history'],

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { skipMoto, startMoto } from '../testing/moto.ts';
+import { startMoto } from '../testing/moto.ts';
 import { pieces, testPromises } from '../testing/promises.ts';
 import { S3Destination } from './s3.ts';
 
@@ -9,7 +9,7 @@ const names = Array.from({ length: 1001 }, (_, at) => `${at}`.padStart(4, '0'));
 /** How many of these the test makes itself, all at the same time. The others are there before. */
 const MADE = 40;
 
-describe('S3', { skip: skipMoto, timeout: 300_000 }, () => {
+describe('S3', { timeout: 300_000 }, () => {
   let end: () => Promise<void>;
   before(async () => {
     end = await startMoto(

@@ -1,5 +1,5 @@
 /** moto, a server that speaks S3's protocol, on a free port of this machine and with credentials that open nothing else. */
-import { execFile, spawn, spawnSync } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { existsSync, readFileSync } from 'node:fs';
@@ -11,10 +11,6 @@ import { useS3Store } from './credentials.ts';
 
 const run = promisify(execFile);
 const requirements = join(import.meta.dirname, 'requirements.txt');
-const hasPython = spawnSync('python3', ['-c', 'import venv, ensurepip']).status === 0;
-
-/** Why tests with it cannot run on this machine; false where they can. */
-export const skipMoto: string | false = !hasPython && 'platform: there is no python3 with venv and pip';
 
 /**
  * Starts it with this bucket, and has this process and those that it starts speak to it. What it returns ends it.

@@ -1,10 +1,7 @@
 /** An etcd and a member, each with a caller of its own, for the tests of one file. */
 import { LocalCluster } from '../../harness/local-cluster.ts';
 import { RealEtcd } from '../../harness/real-etcd.ts';
-import { isOnPath } from '../on-path.ts';
 import { Side } from './side.ts';
-
-export const skipWithoutEtcd: string | false = !isOnPath('etcd') && 'platform: etcd is not on PATH';
 
 /**
  * The seed of the requests. It is the same each time, so that a run fails only because of a change; QUORATE_SEED sets

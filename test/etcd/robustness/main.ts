@@ -9,7 +9,7 @@ import { join, resolve } from 'node:path';
 import { Command } from 'commander';
 import { leaveNothingBehind } from '../../../bench/leave-nothing.ts';
 import { parsePositive } from '../../../cli/values.ts';
-import { isOnPath } from '../on-path.ts';
+import { isInstalled } from '../../../tools/run-command.ts';
 import { EtcdTests, type Verdict } from './etcd-tests.ts';
 import { faultsOf } from './faults.ts';
 import { runPhase } from './phase.ts';
@@ -37,7 +37,7 @@ const options = new Command('robustness')
   .opts<{ minutes: number; revisions: number; etcd: boolean; profile?: string; fault?: string; folder?: string }>();
 
 for (const program of ['go', ...(options.etcd ? ['etcd'] : [])]) {
-  if (isOnPath(program)) continue;
+  if (isInstalled(program)) continue;
   console.error(`robustness: ${program} is not on PATH`);
   process.exit(2);
 }

@@ -4,29 +4,25 @@ import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { isOnPath } from '../on-path.ts';
 import { Cluster } from './cluster.ts';
 import { EtcdTests, type Verdict } from './etcd-tests.ts';
 import { faultsOf } from './faults.ts';
 import { recordTraffic, runPhase } from './phase.ts';
 import { quorate } from './stores.ts';
 
-const skip = !isOnPath('go') && 'platform: go is not on PATH';
-
 let directory: string;
 let tests: EtcdTests;
 
 before(async () => {
-  if (skip) return;
   directory = await mkdtemp(join(tmpdir(), 'quorate-robustness-'));
   tests = await EtcdTests.build(directory);
 });
 
 after(async () => {
-  if (!skip) await rm(directory, { recursive: true, force: true });
+  await rm(directory, { recursive: true, force: true });
 });
 
-test("while the leader is killed, clients see what etcd's model allows", { skip }, async () => {
+test("while the leader is killed, clients see what etcd's model allows", async () => {
   const { strike } = faultsOf('Quorate').get('leader-killed')!;
   const history = join(directory, 'killed');
   const phase = { store: quorate(), profile: 'EtcdTrafficDeleteLeases', strike, revisions: 100, directory: history };
@@ -38,7 +34,7 @@ for (const [lie, broken] of [
   ['stale-read', /^linearization: Failure/],
   ['lost-event', /^watch: Failure/],
 ] as const) {
-  test(`the judge finds a ${lie}`, { skip }, async () => {
+  test(`the judge finds a ${lie}`, async () => {
     const { outcome, reason } = await judgeLiar(lie);
     assert.equal(outcome, 'violated');
     assert.match(reason, broken);

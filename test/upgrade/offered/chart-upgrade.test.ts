@@ -7,12 +7,12 @@ import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { releases } from '../../../tools/release/releases.ts';
-import { CHART, helm, withoutHelm } from '../../chart/helm.ts';
+import { CHART, helm } from '../../chart/helm.ts';
 import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
-import { releasedTree, withoutHistory } from '../released-tree.ts';
+import { releasedTree } from '../released-tree.ts';
 
 for (const release of releases) {
-  test(`the chart takes the reused values of ${release.version}`, { skip: withoutHistory || withoutHelm }, async () => {
+  test(`the chart takes the reused values of ${release.version}`, async () => {
     await using chart = await temporaryDirectory();
     await cp(CHART, chart.path, { recursive: true });
     await cp(join(await releasedTree(release), 'charts/quorate/values.yaml'), join(chart.path, 'values.yaml'));

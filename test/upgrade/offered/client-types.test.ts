@@ -7,7 +7,7 @@ import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { releases } from '../../../tools/release/releases.ts';
 import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
-import { releasedTree, withoutHistory as skip } from '../released-tree.ts';
+import { releasedTree } from '../released-tree.ts';
 
 const PRESENT = fileURLToPath(new URL('../../..', import.meta.url));
 const OPTIONS = [
@@ -45,7 +45,7 @@ export const releasedClient: Released<released.Client> = client;
 `;
 
 for (const release of releases) {
-  test(`what compiles with the client of ${release.version} still does`, { skip }, async () => {
+  test(`what compiles with the client of ${release.version} still does`, async () => {
     await using directory = await temporaryDirectory();
     declareClient(await releasedTree(release), join(directory.path, 'released'));
     declareClient(PRESENT, join(directory.path, 'present'));
