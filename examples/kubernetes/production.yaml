@@ -6,7 +6,7 @@ metadata:
 spec:
   replicas: 3
   # Pin it: without, the cluster follows the operator's own image when the operator is upgraded.
-  # image: REGISTRY/quorate:0.1.0
+  # image: REGISTRY/quorate:0.2.0
   # A deletion by mistake waits until this is false, and then still leaves the volumes.
   deletionProtection: true
   storage:

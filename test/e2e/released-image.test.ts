@@ -4,11 +4,12 @@
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { releases } from '../../tools/release/releases.ts';
+import { releaseName } from '../../tools/release/releases.ts';
+import { releasesUnderTest } from '../upgrade/released-tree.ts';
 import { releasedImage } from './released-image.ts';
 
-for (const release of releases) {
-  test(`the image of ${release.version} can still be built`, async () => {
+for (const release of releasesUnderTest) {
+  test(`the image of ${releaseName(release)} can still be built`, async () => {
     assert.match(await releasedImage(release), /:/);
   });
 }

@@ -1,7 +1,7 @@
 /** The image of a release, built from its own sources and given to the nodes, once for each cluster. */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
-import type { Release } from '../../tools/release/releases.ts';
+import { type Release, releaseName } from '../../tools/release/releases.ts';
 import { cacheDirectory } from '../cache-directory.ts';
 import { releasedTree } from '../upgrade/released-tree.ts';
 import { e2eSetting } from './environment.ts';
@@ -9,7 +9,7 @@ import { command } from './kubectl.ts';
 
 /** The image's name and tag, once every node can start it. */
 export async function releasedImage(release: Release): Promise<string> {
-  const image = `localhost/quorate:${release.version}-released`;
+  const image = `localhost/quorate:${releaseName(release)}`;
   const tree = await releasedTree(release);
   const uid = ['get', 'namespace', 'kube-system', '--output', 'jsonpath={.metadata.uid}'];
   const cluster = await command('kubectl', ['--context', e2eSetting('CONTEXT'), ...uid]);

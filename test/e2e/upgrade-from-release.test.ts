@@ -9,10 +9,10 @@ import { type TestContext, test } from 'node:test';
 import { type Client, createClient } from '../../client/index.ts';
 import { tlsFetch } from '../../client/tls.ts';
 import type { RaftClusterSpecInput } from '../../operator/api/types.ts';
-import { releases } from '../../tools/release/releases.ts';
+import { releaseName } from '../../tools/release/releases.ts';
 import { assertDataIsThere, writeData } from '../upgrade/kept-data.ts';
 import { assertUsersAreThere, enableUsers } from '../upgrade/kept-users.ts';
-import { releasedTree } from '../upgrade/released-tree.ts';
+import { releasedTree, releasesUnderTest } from '../upgrade/released-tree.ts';
 import { eventually, type Kubectl } from './kubectl.ts';
 import { installOperator } from './operator.ts';
 import { forwardPort } from './port-forward.ts';
@@ -52,8 +52,8 @@ const detailed: RaftClusterSpecInput = {
   monitoring: { podMonitor: 'Disabled', prometheusRule: 'Disabled', dashboards: 'Disabled' },
 };
 
-for (const release of releases) {
-  test(`chart, operator and members of ${release.version} are upgraded under load`, async (t) => {
+for (const release of releasesUnderTest) {
+  test(`chart, operator and members of ${releaseName(release)} are upgraded under load`, async (t) => {
     const first = await useNamespace(t);
     const { image, context } = first.environment;
     const released = await releasedImage(release);

@@ -9,15 +9,15 @@ import { pathToFileURL } from 'node:url';
 import type { Environment, Flags } from '../../node/config/parse-config.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
 import { anySpec, clusterOf, desired } from '../../operator/resources/testing/specs.ts';
-import { releases } from '../../tools/release/releases.ts';
+import { releaseName } from '../../tools/release/releases.ts';
 import fc from '../fast-check.ts';
-import { releasedTree } from './released-tree.ts';
+import { releasedTree, releasesUnderTest } from './released-tree.ts';
 
 type ReleasedConfig = { parseConfig(flags: Flags, env: Environment, readFile: () => string): unknown };
 type ReleasedSettings = { settingNames: readonly string[]; aboutSetting(name: string): { readonly flag: string } };
 
-for (const release of releases) {
-  test(`a member of ${release.version} takes the flags and variables of any pod`, async () => {
+for (const release of releasesUnderTest) {
+  test(`a member of ${releaseName(release)} takes the flags and variables of any pod`, async () => {
     const directory = pathToFileURL(join(await releasedTree(release), 'node/config/'));
     const { parseConfig } = (await import(new URL('parse-config.ts', directory).href)) as ReleasedConfig;
     const { settingNames, aboutSetting } = (await import(new URL('settings.ts', directory).href)) as ReleasedSettings;

@@ -6,23 +6,22 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { cp, rename, symlink, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { releases } from '../../tools/release/releases.ts';
+import { releaseName } from '../../tools/release/releases.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
-import { programOf, releasedTree } from './released-tree.ts';
+import { programOf, releasedTree, releasesUnderTest } from './released-tree.ts';
 
 const PRESENT = programOf(fileURLToPath(new URL('../..', import.meta.url)));
-const SOURCES = ['bin', 'cli', 'client', 'examples', 'node', 'operator', 'package.json', 'test', 'tools'];
 const TESTS = ['client', 'commands', 'examples', 'security'].map((name) => `test/cli/${name}.test.ts`);
 
-for (const release of releases) {
-  test(`client, examples and commands of ${release.version} work with members of this version`, async (t) => {
+for (const release of releasesUnderTest) {
+  test(`client, examples and commands of ${releaseName(release)} work with members of this version`, async (t) => {
     const tree = await releasedTree(release);
     await using directory = await temporaryDirectory();
-    for (const path of SOURCES) await cp(join(tree, path), join(directory.path, path), { recursive: true });
+    await cp(tree, directory.path, { recursive: true, filter: (path) => basename(path) !== 'node_modules' });
     await symlink(join(tree, 'node_modules'), join(directory.path, 'node_modules'));
     await runPresentMembers(directory.path);
 

@@ -6,12 +6,12 @@ import { pathToFileURL } from 'node:url';
 import { raftClusterSpec } from '../../operator/api/spec.ts';
 import { templateHash } from '../../operator/resources/pod-template.ts';
 import { anySpec, clusterOf, desired } from '../../operator/resources/testing/specs.ts';
-import { releases } from '../../tools/release/releases.ts';
+import { releaseName } from '../../tools/release/releases.ts';
 import fc from '../fast-check.ts';
-import { releasedTree } from './released-tree.ts';
+import { releasedTree, releasesUnderTest } from './released-tree.ts';
 
-for (const release of releases) {
-  test(`what a RaftCluster of ${release.version} says, and leaves unsaid, means the same`, async () => {
+for (const release of releasesUnderTest) {
+  test(`what a RaftCluster of ${releaseName(release)} says, and leaves unsaid, means the same`, async () => {
     const file = pathToFileURL(join(await releasedTree(release), 'operator/api/spec.ts'));
     const released = ((await import(file.href)) as { raftClusterSpec: typeof raftClusterSpec }).raftClusterSpec;
     assert.partialDeepStrictEqual(raftClusterSpec.parse({}), released.parse({}));
@@ -24,7 +24,7 @@ for (const release of releases) {
       }),
     );
   });
-  test(`an upgrade of the operator restarts no member of ${release.version} whose image stays`, async () => {
+  test(`an upgrade of the operator restarts no member of ${releaseName(release)} whose image stays`, async () => {
     const file = pathToFileURL(join(await releasedTree(release), 'operator/resources/pod-template.ts'));
     const released = (await import(file.href)) as { templateHash: typeof templateHash };
     fc.assert(

@@ -7,7 +7,7 @@ import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import type { Release } from '../../tools/release/releases.ts';
+import { lastRelease, type Release, releases } from '../../tools/release/releases.ts';
 import { cacheDirectory } from '../cache-directory.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
@@ -24,6 +24,10 @@ const MAKE = `
   cd "$2.making"
   npm ci --omit=dev >&2
   mv "$2.making" "$2"`;
+
+/** All releases, or only the last one if QUORATE_UPGRADE_FROM is `last`, as in CI. */
+export const releasesUnderTest: readonly Release[] =
+  process.env['QUORATE_UPGRADE_FROM'] === 'last' ? [lastRelease] : releases;
 
 /** The root of the release's tree. */
 export async function releasedTree({ commit }: Release): Promise<string> {

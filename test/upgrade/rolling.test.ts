@@ -3,16 +3,16 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Client, joinCluster } from '../../client/index.ts';
 import { AUTHORS_FORMAT } from '../../node/store/formats.ts';
-import { releases } from '../../tools/release/releases.ts';
+import { releaseName } from '../../tools/release/releases.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { Load } from '../processes/load.ts';
 import { assertDataIsThere, writeData } from './kept-data.ts';
 import { administrator, assertUsersAreThere, enableUsers, hashOfKeys } from './kept-users.ts';
-import { programOf, releasedTree } from './released-tree.ts';
+import { programOf, releasedTree, releasesUnderTest } from './released-tree.ts';
 
-for (const release of releases) {
-  test(`members of ${release.version} are upgraded one by one under load`, async (t) => {
+for (const release of releasesUnderTest) {
+  test(`members of ${releaseName(release)} are upgraded one by one under load`, async (t) => {
     const released = programOf(await releasedTree(release));
     const cluster = await LocalCluster.form(3, [], released);
     t.after(() => cluster.remove());
@@ -31,11 +31,13 @@ for (const release of releases) {
     ] as const) {
       await lead(client, cluster, leader);
       await assertDataIsThere(client, kept);
-      // Members that do not know the entry would stop at it.
-      const follow = client.at(first.url).followCluster({ source: 'f0f0f0f0f0f0f0f0', revision: null });
-      await assert.rejects(follow, /bring all members to this version first/);
-      const limit = client.at(first.url).setLimit('a/', { keys: 1 });
-      await assert.rejects(limit, /bring all members to this version first/);
+      if (release.newestFormat < 5) {
+        // Members that do not know the entry would stop at it.
+        const follow = client.at(first.url).followCluster({ source: 'f0f0f0f0f0f0f0f0', revision: null });
+        await assert.rejects(follow, /bring all members to this version first/);
+        const limit = client.at(first.url).setLimit('a/', { keys: 1 });
+        await assert.rejects(limit, /bring all members to this version first/);
+      }
       await growAndShrink(client, cluster, load, newcomerRuns);
     }
     await assertSameKeys(client, cluster, [first, second, third]);

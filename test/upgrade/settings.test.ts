@@ -6,8 +6,8 @@ import { pathToFileURL } from 'node:url';
 import type { Config } from '../../node/config/config.ts';
 import { type Environment, type Flags, parseConfig } from '../../node/config/parse-config.ts';
 import { variableOf } from '../../node/config/settings.ts';
-import { releases } from '../../tools/release/releases.ts';
-import { releasedTree } from './released-tree.ts';
+import { releaseName } from '../../tools/release/releases.ts';
+import { releasedTree, releasesUnderTest } from './released-tree.ts';
 
 type Parse = typeof parseConfig;
 type ReleasedSettings = {
@@ -28,8 +28,8 @@ const VALUES = [
 /** Paths. The release accepted any text for one, even a mistake. */
 const PATHS = ['data', 'data/here', '/var/lib/quorate', '/with a space/tls.crt'];
 
-for (const release of releases) {
-  test(`settings of ${release.version} are taken, and mean the same`, async () => {
+for (const release of releasesUnderTest) {
+  test(`settings of ${releaseName(release)} are taken, and mean the same`, async () => {
     const directory = pathToFileURL(join(await releasedTree(release), 'node/config/'));
     const { parseConfig: released } = (await import(new URL('parse-config.ts', directory).href)) as {
       parseConfig: Parse;

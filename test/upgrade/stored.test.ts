@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { pathToFileURL } from 'node:url';
 import { createClient } from '../../client/index.ts';
 import { FORMAT } from '../../node/store/formats.ts';
-import { releases } from '../../tools/release/releases.ts';
+import { releaseName } from '../../tools/release/releases.ts';
 import { Program, run, start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
@@ -13,10 +13,10 @@ import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { buildOfFormat, formatsFile } from '../processes/build-of-format.ts';
 import { assertDataIsThere, assertNewestDataIsThere, type KeptData, writeData } from './kept-data.ts';
-import { releasedTree } from './released-tree.ts';
+import { releasedTree, releasesUnderTest } from './released-tree.ts';
 
-for (const release of releases) {
-  test(`data and backups of ${release.version} open, whatever format its cluster spoke`, async () => {
+for (const release of releasesUnderTest) {
+  test(`data and backups of ${releaseName(release)} open, whatever format its cluster spoke`, async () => {
     const tree = await releasedTree(release);
     for (const format of await formatsOf(tree)) {
       await using build = await buildOfFormat(tree, format);

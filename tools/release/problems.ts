@@ -61,7 +61,7 @@ function problemsOfWorkTree(): readonly string[] {
  * would leave them with the old one.
  */
 function problemsOfVersion(version: string): readonly string[] {
-  const same = releases.find((release) => release.version === version);
+  const same = releases.findLast((release) => release.version === version);
   if (same !== undefined) {
     return [
       `${version} has been released (commit ${same.commit.slice(0, 7)}): raise the version first (docs/internals/releasing.md)`,

@@ -1,13 +1,24 @@
 /**
- * What has been released, oldest first. A release is one line here: every test in test/upgrade/, and that of the operator's
- * upgrade, then starts from it, too, and the notes of the next release say what has changed since.
+ * The releases, oldest first. The upgrade tests start from each of them, and the next release's notes compare with the
+ * last one.
  */
 export type Release = {
   readonly version: string;
-  /** The whole hash of the commit, since the trees made of it are kept under its name. */
+  /** The full commit hash. It identifies the release, because the first three share one version. */
   readonly commit: string;
+  /** The newest data format that the release supports. */
+  readonly newestFormat: number;
 };
 
-export const releases: readonly Release[] = [{ version: '0.1.0', commit: '84d928c4eb7b2a1e9770e8975c24ecc5b826ab3b' }];
+export const releases: readonly Release[] = [
+  { version: '0.1.0', commit: '84d928c4eb7b2a1e9770e8975c24ecc5b826ab3b', newestFormat: 3 },
+  { version: '0.1.0', commit: '8e9b50e6a26b216eb79a591b647d82939bc41b0d', newestFormat: 4 },
+  { version: '0.1.0', commit: '7def5b59d539e2be642fed11c2e703a1c138ffbe', newestFormat: 5 },
+];
 
 export const lastRelease: Release = releases.at(-1)!;
+
+/** A unique name that is also a valid image tag, such as `0.1.0-84d928c`. */
+export function releaseName({ version, commit }: Release): string {
+  return `${version}-${commit.slice(0, 7)}`;
+}

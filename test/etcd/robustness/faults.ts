@@ -4,7 +4,7 @@
  */
 import { rm } from 'node:fs/promises';
 import { type ApiStatus, compare, createClient, operation, QuorateError } from '../../../client/index.ts';
-import type { Release } from '../../../tools/release/releases.ts';
+import { releases } from '../../../tools/release/releases.ts';
 import { until } from '../../harness/until.ts';
 import { programOf, releasedTree } from '../../upgrade/released-tree.ts';
 import { type Cluster, type Member, PATIENCE_MS } from './cluster.ts';
@@ -17,7 +17,7 @@ const REFUSED_WRITES = 50;
 const SLOW_MS = 20;
 
 /** The oldest version that hands out its log from the beginning, as the judge wants it. */
-const UPGRADED_FROM: Release = { version: '0.1.0', commit: '8e9b50e6a26b216eb79a591b647d82939bc41b0d' };
+const UPGRADED_FROM = releases.find(({ newestFormat }) => newestFormat === 4)!;
 /**
  * That version tells a watch of the future of progress before its beginning, from where etcd's client goes on after a restart
  * (docs/guides/upgrading.md). The judge would end with that fault, which no later version can mend, so those members tell of no progress.

@@ -6,13 +6,13 @@ import assert from 'node:assert/strict';
 import { cp } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { releases } from '../../../tools/release/releases.ts';
+import { releaseName } from '../../../tools/release/releases.ts';
 import { CHART, helm } from '../../chart/helm.ts';
 import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
-import { releasedTree } from '../released-tree.ts';
+import { releasedTree, releasesUnderTest } from '../released-tree.ts';
 
-for (const release of releases) {
-  test(`the chart takes the reused values of ${release.version}`, async () => {
+for (const release of releasesUnderTest) {
+  test(`the chart takes the reused values of ${releaseName(release)}`, async () => {
     await using chart = await temporaryDirectory();
     await cp(CHART, chart.path, { recursive: true });
     await cp(join(await releasedTree(release), 'charts/quorate/values.yaml'), join(chart.path, 'values.yaml'));

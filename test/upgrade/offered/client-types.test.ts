@@ -5,9 +5,9 @@ import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { releases } from '../../../tools/release/releases.ts';
+import { releaseName } from '../../../tools/release/releases.ts';
 import { temporaryDirectory } from '../../cli/testing/temporary-directory.ts';
-import { releasedTree } from '../released-tree.ts';
+import { releasedTree, releasesUnderTest } from '../released-tree.ts';
 
 const PRESENT = fileURLToPath(new URL('../../..', import.meta.url));
 const OPTIONS = [
@@ -44,8 +44,8 @@ declare const client: Present<present.Client>;
 export const releasedClient: Released<released.Client> = client;
 `;
 
-for (const release of releases) {
-  test(`what compiles with the client of ${release.version} still does`, async () => {
+for (const release of releasesUnderTest) {
+  test(`what compiles with the client of ${releaseName(release)} still does`, async () => {
     await using directory = await temporaryDirectory();
     declareClient(await releasedTree(release), join(directory.path, 'released'));
     declareClient(PRESENT, join(directory.path, 'present'));

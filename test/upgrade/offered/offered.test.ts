@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { releases } from '../../../tools/release/releases.ts';
-import { releasedTree } from '../released-tree.ts';
+import { releaseName } from '../../../tools/release/releases.ts';
+import { releasedTree, releasesUnderTest } from '../released-tree.ts';
 import { offers } from './offered.ts';
 
 const PRESENT = fileURLToPath(new URL('../../..', import.meta.url));
 
-for (const release of releases) {
+for (const release of releasesUnderTest) {
   for (const [what, namesOf] of Object.entries(offers)) {
-    test(`${what} that ${release.version} offered is still there`, async () => {
+    test(`${what} that ${releaseName(release)} offered is still there`, async () => {
       const released = await namesOf(await releasedTree(release));
       assert.ok(released.length > 0);
       const present = new Set(await namesOf(PRESENT));
