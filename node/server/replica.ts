@@ -1,23 +1,23 @@
 /**
  * The driver of a member that belongs to a cluster: the parts that clients' calls go to, from its start to its end. The
- * wheel turns them (wheel.ts).
+ * wheel turns them (raft-loop.ts).
  */
 import { type Entry, type MemberId, NO_MEMBER, type RaftStatus } from '../raft/types.ts';
 import type { ClusterId, PeerHint } from '../storage/types.ts';
 import { Store } from '../store/store.ts';
 import type { RefusedHandshake } from '../transport/types.ts';
 import type { ClosedReason } from './closed.ts';
+import type { ComponentDependencies, Components } from './components.ts';
 import { storeOptions } from './core-options.ts';
 import { assertSpoken } from './format-guard.ts';
 import { mostCaughtUpVoter } from './leader/successor.ts';
-import type { Parts, PartsDependencies } from './parts.ts';
+import { RaftLoop, type RaftLoopEvents } from './raft-loop.ts';
 import { CommittedLog } from './reads/committed-log.ts';
-import { Wheel, type WheelEvents } from './wheel.ts';
 
-export type ReplicaDependencies = Omit<PartsDependencies, 'refused'> & {
+export type ReplicaDependencies = Omit<ComponentDependencies, 'refused'> & {
   /** Members to look for until the first snapshot tells the membership; empty for a member that has state. */
   readonly peerHints: readonly PeerHint[];
-  readonly events: WheelEvents & {
+  readonly events: RaftLoopEvents & {
     /** Told when a peer refuses this member. */
     refused(reason: RefusedHandshake): void;
   };
@@ -26,17 +26,17 @@ export type ReplicaDependencies = Omit<PartsDependencies, 'refused'> & {
 export class Replica {
   readonly id: MemberId;
   readonly clusterId: ClusterId;
-  readonly state: Parts['state'];
-  readonly space: Parts['space'];
-  readonly peers: Parts['peers'];
-  readonly leader: Parts['leader'];
-  readonly leadership: Parts['leadership'];
-  readonly writes: Parts['writes'];
-  readonly reads: Parts['reads'];
-  readonly hashes: Parts['hashes'];
+  readonly state: Components['state'];
+  readonly space: Components['space'];
+  readonly peers: Components['peers'];
+  readonly leader: Components['leader'];
+  readonly leadership: Components['leadership'];
+  readonly writes: Components['writes'];
+  readonly reads: Components['reads'];
+  readonly hashes: Components['hashes'];
   readonly committedLog: CommittedLog;
   readonly #with: ReplicaDependencies;
-  readonly #wheel: Wheel;
+  readonly #loop: RaftLoop;
   #hasCaughtUp = false;
   #wasRemoved = false;
   #halted: Promise<void> | null = null;
@@ -46,11 +46,11 @@ export class Replica {
     const store = directory.engine === null ? null : await Store.open(directory.engine, storeOptions(options));
     if (store !== null) assertSpoken(store.format);
     const replica = new Replica(dependencies, store);
-    const { raft, connections, peers, state } = replica.#wheel.parts;
+    const { raft, connections, peers, state } = replica.#loop.components;
     await connections.open(state.membership);
     peers.use(state.membership, peerHints);
     if (state.membership?.voters.length === 1) raft.campaign('Single');
-    replica.#wheel.start();
+    replica.#loop.start();
     void replica.#catchUp();
     return replica;
   }
@@ -60,23 +60,23 @@ export class Replica {
     this.id = id;
     this.clusterId = clusterId;
     this.#with = dependencies;
-    this.#wheel = new Wheel({ ...dependencies, refused: (reason) => this.#refused(reason) }, store, {
+    this.#loop = new RaftLoop({ ...dependencies, refused: (reason) => this.#refused(reason) }, store, {
       ...events,
       fatal: (error) => {
         this.#turnClientsAway('Stopping');
         events.fatal(error);
       },
     });
-    const { parts } = this.#wheel;
-    this.state = parts.state;
-    this.space = parts.space;
-    this.peers = parts.peers;
-    this.leader = parts.leader;
-    this.leadership = parts.leadership;
-    this.writes = parts.writes;
-    this.reads = parts.reads;
-    this.hashes = parts.hashes;
-    this.committedLog = new CommittedLog({ raft: parts.raft, stored: directory.log, clock });
+    const { components } = this.#loop;
+    this.state = components.state;
+    this.space = components.space;
+    this.peers = components.peers;
+    this.leader = components.leader;
+    this.leadership = components.leadership;
+    this.writes = components.writes;
+    this.reads = components.reads;
+    this.hashes = components.hashes;
+    this.committedLog = new CommittedLog({ raft: components.raft, stored: directory.log, clock });
   }
 
   /**
@@ -96,12 +96,12 @@ export class Replica {
   }
 
   raftStatus(): RaftStatus {
-    return this.#wheel.parts.raft.status();
+    return this.#loop.components.raft.status();
   }
 
   /** The entries of the log beyond the applied state, whether they are known to be committed or not. */
   unappliedEntries(): readonly Entry[] {
-    return this.#wheel.parts.raft.entriesFrom(this.state.appliedIndex + 1, Number.MAX_SAFE_INTEGER);
+    return this.#loop.components.raft.entriesFrom(this.state.appliedIndex + 1, Number.MAX_SAFE_INTEGER);
   }
 
   /**
@@ -140,8 +140,8 @@ export class Replica {
   }
 
   async #halt(): Promise<void> {
-    const { state, log, snapshots, calls, connections } = this.#wheel.parts;
-    this.#wheel.stop();
+    const { state, log, snapshots, calls, connections } = this.#loop.components;
+    this.#loop.stop();
     snapshots.stop();
     this.committedLog.stop();
     this.#turnClientsAway('Stopping');

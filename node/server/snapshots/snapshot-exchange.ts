@@ -22,7 +22,7 @@ export type SnapshotExchangeDependencies = {
   readonly clock: Clock;
   readonly observer: Observer;
   /** Steps the core and carries out its answer before it returns. */
-  readonly turn: () => void;
+  readonly iterate: () => void;
   readonly schedule: () => void;
   readonly fatal: (error: unknown) => void;
 };
@@ -39,12 +39,12 @@ export class SnapshotExchange {
 
   constructor(dependencies: SnapshotExchangeDependencies) {
     this.#with = dependencies;
-    const { self, raft, state, directory, network, clock, observer, turn, schedule } = dependencies;
+    const { self, raft, state, directory, network, clock, observer, iterate, schedule } = dependencies;
     this.#incoming = new IncomingSnapshots(directory, clock, observer, {
       offerToCore: (from, term, snapshot) => {
         this.#isAccepted = false;
         raft.step({ kind: 'InstallSnapshot', from, to: self, term, snapshot });
-        turn();
+        iterate();
         return this.#isAccepted;
       },
     });

@@ -234,7 +234,7 @@ export class AppliedState {
   }
 
   /** Begins work that is due beside applying; nothing waits for it. */
-  keepHouse(isSpaceLow: boolean): void {
+  runHousekeeping(isSpaceLow: boolean): void {
     this.writeOut();
     this.#housekeeping.tick(isSpaceLow);
   }

@@ -13,9 +13,9 @@ function start() {
 test('what is held back goes by itself after a millisecond, however many turns hold it back meanwhile', () => {
   const { clock, sentAtMs, news } = start();
   assert.equal(news.mayWait, true);
-  news.turnEnded(true);
+  news.iterationEnded(true);
   clock.advance(0.6);
-  news.turnEnded(true);
+  news.iterationEnded(true);
   assert.deepEqual(sentAtMs, []);
   clock.advance(5);
   assert.deepEqual(sentAtMs, [1]);
@@ -23,20 +23,20 @@ test('what is held back goes by itself after a millisecond, however many turns h
 
 test('what has gone with entries is not sent again, and the next waits its own time', () => {
   const { clock, sentAtMs, news } = start();
-  news.turnEnded(true);
+  news.iterationEnded(true);
   clock.advance(0.5);
-  news.turnEnded(false);
+  news.iterationEnded(false);
   clock.advance(5);
   assert.deepEqual(sentAtMs, []);
   assert.equal(news.mayWait, true);
-  news.turnEnded(true);
+  news.iterationEnded(true);
   clock.advance(5);
   assert.deepEqual(sentAtMs, [6.5]);
 });
 
 test('after a wait in vain nothing waits for a while', () => {
   const { clock, news } = start();
-  news.turnEnded(true);
+  news.iterationEnded(true);
   clock.advance(1);
   assert.equal(news.mayWait, false);
   clock.advance(99);

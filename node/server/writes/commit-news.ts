@@ -31,7 +31,7 @@ export class CommitNews {
   }
 
   /** Notes after each turn whether it has held back news. */
-  turnEnded(isHeld: boolean): void {
+  iterationEnded(isHeld: boolean): void {
     if (isHeld) {
       this.#timer ??= this.#clock.after(MAX_WAIT_MS, this.#waitedInVain);
     } else if (this.#timer !== null) {

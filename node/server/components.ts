@@ -1,6 +1,6 @@
 /**
  * Makes the parts of a replica, one layer after the other. A part knows others of its own layer and of those below. What comes
- * back up, from the disk, the state and the network, goes to the wheel that drives them all (wheel.ts).
+ * back up, from the disk, the state and the network, goes to the wheel that drives them all (raft-loop.ts).
  */
 import { Raft } from '../raft/raft.ts';
 import type { MemberId, RaftCore } from '../raft/types.ts';
@@ -30,7 +30,7 @@ import { AppliedState, type AppliedStateEvents } from './state/applied-state.ts'
 import { type StateAtStart, stateAtStart } from './state/state-at-start.ts';
 import { WritePath } from './writes/write-path.ts';
 
-export type PartsDependencies = {
+export type ComponentDependencies = {
   readonly clusterId: ClusterId;
   readonly id: MemberId;
   readonly directory: DataDirectory;
@@ -46,12 +46,12 @@ export type PartsDependencies = {
 };
 
 /** What comes back up from the parts. The wheel takes it, because it has them all. */
-export type PartsEvents = LogWriterEvents &
+export type ComponentEvents = LogWriterEvents &
   AppliedStateEvents & {
     /** Has a turn done soon. */
     schedule(): void;
     /** Does a turn before it returns. */
-    turn(): void;
+    iterate(): void;
     received: NetworkEvents['frame'];
     receiving: NetworkEvents['receiving'];
     connected(peer: MemberId): void;
@@ -82,24 +82,24 @@ type RequestParts = {
   readonly leadership: Leadership;
 };
 
-export type Parts = DiskParts & AgreementParts & RequestParts;
+export type Components = DiskParts & AgreementParts & RequestParts;
 
 /** @param store null until the first snapshot of a member that joins */
-export function assemble(given: PartsDependencies, store: Store | null, wheel: PartsEvents): Parts {
+export function assemble(given: ComponentDependencies, store: Store | null, loop: ComponentEvents): Components {
   const atStart = stateAtStart(given.directory.restored, store);
-  const disk = diskParts(given, store, atStart, wheel);
-  const agreement = agreementParts(given, disk, atStart, wheel);
-  return { ...disk, ...agreement, ...requestParts(given, { ...disk, ...agreement }, wheel) };
+  const disk = diskParts(given, store, atStart, loop);
+  const agreement = agreementParts(given, disk, atStart, loop);
+  return { ...disk, ...agreement, ...requestParts(given, { ...disk, ...agreement }, loop) };
 }
 
 function diskParts(
-  given: PartsDependencies,
+  given: ComponentDependencies,
   store: Store | null,
   { raft, membership }: StateAtStart,
-  wheel: PartsEvents,
+  loop: ComponentEvents,
 ): DiskParts {
   const { id, clusterId, directory, clock, observer, options } = given;
-  const log = new LogWriter(directory.log, raft.hardState, clock, observer, wheel);
+  const log = new LogWriter(directory.log, raft.hardState, clock, observer, loop);
   const state = new AppliedState(
     {
       id,
@@ -110,7 +110,7 @@ function diskParts(
       observer,
       storeOptions: storeOptions(options),
       recordConfiguration: (configuration) => log.recordConfiguration(configuration),
-      events: wheel,
+      events: loop,
     },
     store,
     membership,
@@ -128,16 +128,16 @@ function diskParts(
 }
 
 function agreementParts(
-  given: PartsDependencies,
+  given: ComponentDependencies,
   { log, state, space }: DiskParts,
   atStart: StateAtStart,
-  wheel: PartsEvents,
+  loop: ComponentEvents,
 ): AgreementParts {
   const { clusterId, id, directory, network, clock, random, options, observer, callHandlers, refused } = given;
   const { electionTimeoutMs } = options.timing;
   const { maxLogBytes, logTailBytes, maxAwaitedLogBytes } = options.limits;
-  const schedule = (): void => wheel.schedule();
-  const fatal = (error: unknown): void => wheel.fatal(error);
+  const schedule = (): void => loop.schedule();
+  const fatal = (error: unknown): void => loop.fatal(error);
 
   const raft: RaftCore = new Raft(
     {
@@ -166,7 +166,7 @@ function agreementParts(
   const peers = new Peers(id, options.clientUrl, network, clock, timings, electionTimeoutMs);
   const calls = new Calls(random, (to, frame) => network.send(to, frame), {
     ...callHandlers,
-    hash: ({ revision }) => wheel.hashAsked(revision),
+    hash: ({ revision }) => loop.hashAsked(revision),
     reportSpace: async (isLow, from) => {
       space.reported(from, isLow);
       return null;
@@ -181,7 +181,7 @@ function agreementParts(
     network,
     clock,
     observer,
-    turn: () => wheel.turn(),
+    iterate: () => loop.iterate(),
     schedule,
     fatal,
   });
@@ -197,9 +197,9 @@ function agreementParts(
     observer,
     options,
     events: {
-      frame: (from, frame) => wheel.received(from, frame),
-      receiving: (from) => wheel.receiving(from),
-      connected: (peer) => wheel.connected(peer),
+      frame: (from, frame) => loop.received(from, frame),
+      receiving: (from) => loop.receiving(from),
+      connected: (peer) => loop.connected(peer),
       snapshotOffered: (from, offer) => snapshots.offered(from, offer),
       refused,
     },
@@ -209,13 +209,13 @@ function agreementParts(
 }
 
 function requestParts(
-  given: PartsDependencies,
+  given: ComponentDependencies,
   { raft, state, space, peers, calls, leader }: DiskParts & AgreementParts,
-  wheel: PartsEvents,
+  loop: ComponentEvents,
 ): RequestParts {
   const { id, network, clock, random, options, observer } = given;
   const { electionTimeoutMs } = options.timing;
-  const schedule = (): void => wheel.schedule();
+  const schedule = (): void => loop.schedule();
   const writes = new WritePath({
     raft,
     leader,

@@ -17,12 +17,12 @@ import { configurationOf } from '../store/execute/membership.ts';
 import type { Store } from '../store/store.ts';
 import type { CommittedEntry, Membership, Result } from '../store/types.ts';
 import type { PeerFrame } from '../transport/types.ts';
+import { assemble, type ComponentDependencies, type ComponentEvents, type Components } from './components.ts';
 import { stateStallTicks } from './core-options.ts';
-import { assemble, type Parts, type PartsDependencies, type PartsEvents } from './parts.ts';
 import { Ticker } from './ticker.ts';
 import { CommitNews } from './writes/commit-news.ts';
 
-export type WheelEvents = {
+export type RaftLoopEvents = {
   /** Something has changed that a waiting call may look at: role, membership, applied state. */
   changed(): void;
   raft(event: RaftEvent): void;
@@ -36,22 +36,22 @@ const HOUSEKEEPING_MS = 50;
 /** How long a report of a low disk may take: until housekeeping comes again, because the next one repeats a lost one. */
 const SPACE_REPORT_TIMEOUT_MS = HOUSEKEEPING_MS;
 
-export class Wheel implements PartsEvents {
-  readonly parts: Parts;
-  readonly #with: PartsDependencies;
-  readonly #events: WheelEvents;
+export class RaftLoop implements ComponentEvents {
+  readonly components: Components;
+  readonly #with: ComponentDependencies;
+  readonly #events: RaftLoopEvents;
   readonly #commitNews: CommitNews;
   readonly #ticker: Ticker;
-  #isTurnScheduled = false;
+  #isIterationScheduled = false;
   #isStopped = false;
   #lastHousekeepingMs = 0;
 
   /** @param store null until the first snapshot of a member that joins */
-  constructor(dependencies: PartsDependencies, store: Store | null, events: WheelEvents) {
+  constructor(dependencies: ComponentDependencies, store: Store | null, events: RaftLoopEvents) {
     const { clock, options } = dependencies;
     this.#with = dependencies;
     this.#events = events;
-    this.parts = assemble(dependencies, store, this);
+    this.components = assemble(dependencies, store, this);
     this.#commitNews = new CommitNews(clock, () => this.schedule());
     this.#ticker = new Ticker(clock, options.timing.tickMs, (nowMs) => this.#tick(nowMs));
   }
@@ -74,19 +74,19 @@ export class Wheel implements PartsEvents {
 
   /** Schedules a turn, unless one is scheduled already. */
   schedule(): void {
-    if (this.#isTurnScheduled || this.#isStopped) return;
-    this.#isTurnScheduled = true;
-    this.#with.clock.soon(this.#scheduledTurn);
+    if (this.#isIterationScheduled || this.#isStopped) return;
+    this.#isIterationScheduled = true;
+    this.#with.clock.soon(this.#scheduledIteration);
   }
 
-  readonly #scheduledTurn = (): void => {
-    this.#isTurnScheduled = false;
-    if (!this.#isStopped) this.turn();
+  readonly #scheduledIteration = (): void => {
+    this.#isIterationScheduled = false;
+    if (!this.#isStopped) this.iterate();
   };
 
   /** Does one turn before it returns. */
-  turn(): void {
-    const { raft, writes, reads } = this.parts;
+  iterate(): void {
+    const { raft, writes, reads } = this.components;
     const mayHoldCommit = this.#commitNews.mayWait;
     try {
       for (;;) {
@@ -96,14 +96,14 @@ export class Wheel implements PartsEvents {
         if (output === null) break;
         this.#handleOutput(output);
       }
-      this.#commitNews.turnEnded(raft.isCommitHeld);
+      this.#commitNews.iterationEnded(raft.isCommitHeld);
     } catch (error) {
       this.fatal(error);
     }
   }
 
   #handleOutput(output: Output): void {
-    const { peers, log, state, timings, writes, reads, snapshots } = this.parts;
+    const { peers, log, state, timings, writes, reads, snapshots } = this.components;
     const { append, committed } = output;
     for (const event of output.events) this.#observe(event);
     peers.send(output.messages);
@@ -126,7 +126,7 @@ export class Wheel implements PartsEvents {
   }
 
   #observe(event: RaftEvent): void {
-    const { state, writes, leadership, timings, leader: knownLeader } = this.parts;
+    const { state, writes, leadership, timings, leader: knownLeader } = this.components;
     const { observer } = this.#with;
     observer.raftEvent(event);
     if (event.kind === 'RoleChanged') {
@@ -143,19 +143,19 @@ export class Wheel implements PartsEvents {
 
   /** The way back from the disk: what has waited for these entries to be durable goes on. */
   appended(token: AppendToken, replies: readonly Message[]): void {
-    this.parts.peers.send(replies);
-    this.parts.raft.appended(token);
+    this.components.peers.send(replies);
+    this.components.raft.appended(token);
     this.schedule();
   }
 
   async install(snapshot: SnapshotMetadata, hardState: HardState): Promise<void> {
-    const { state, snapshots } = this.parts;
+    const { state, snapshots } = this.components;
     await state.install(snapshots.take(snapshot.index), hardState);
   }
 
   received(from: MemberId, frame: PeerFrame): void {
     if (this.#isStopped) return;
-    const { raft, peers, timings, writes, calls } = this.parts;
+    const { raft, peers, timings, writes, calls } = this.components;
     peers.heardFrom(from);
     try {
       switch (frame.kind) {
@@ -185,30 +185,30 @@ export class Wheel implements PartsEvents {
   }
 
   receiving(from: MemberId): void {
-    this.parts.peers.heardFrom(from);
-    this.parts.raft.heard(from);
+    this.components.peers.heardFrom(from);
+    this.components.raft.heard(from);
   }
 
   connected(peer: MemberId): void {
-    this.parts.writes.connected(peer);
+    this.components.writes.connected(peer);
   }
 
   hashAsked(revision: number): Promise<string> {
-    return this.parts.hashes.own(revision);
+    return this.components.hashes.own(revision);
   }
 
   #tick(nowMs: number): void {
-    const { raft, state, writes, leader } = this.parts;
+    const { raft, state, writes, leader } = this.components;
     const isReleased = writes.release();
     const isDue = raft.tick(state.tick(stateStallTicks(this.#with.options)));
     leader.notice();
     const isHousekeepingDue = nowMs - this.#lastHousekeepingMs >= HOUSEKEEPING_MS;
-    if (isHousekeepingDue) this.#keepHouse(nowMs);
+    if (isHousekeepingDue) this.#runHousekeeping(nowMs);
     if (isReleased || isDue || isHousekeepingDue) this.schedule();
   }
 
-  #keepHouse(nowMs: number): void {
-    const { state, writes, reads, calls, leadership, space, cutter, peers, leader } = this.parts;
+  #runHousekeeping(nowMs: number): void {
+    const { state, writes, reads, calls, leadership, space, cutter, peers, leader } = this.components;
     this.#lastHousekeepingMs = nowMs;
     // The mere passing of time makes a leader that is missing a lost one, which callers may wait for.
     if (!leader.isKnown) this.#events.changed();
@@ -220,18 +220,18 @@ export class Wheel implements PartsEvents {
     space.tick();
     cutter.tick();
     peers.tick(nowMs);
-    state.keepHouse(space.isLow);
+    state.runHousekeeping(space.isLow);
   }
 
   /** Tells the leader that this member's disk is low, again and again while that lasts. */
   #reportLowSpace(): void {
-    const { leader } = this.parts;
+    const { leader } = this.components;
     if (!leader.isKnown || leader.isSelf) return;
     leader.ask('reportSpace', true, { timeoutMs: SPACE_REPORT_TIMEOUT_MS }).catch(() => {});
   }
 
   entriesApplied(entries: readonly CommittedEntry[], results: readonly (Result | null)[], bytes: number): void {
-    const { raft, writes, reads, leadership, cutter } = this.parts;
+    const { raft, writes, reads, leadership, cutter } = this.components;
     const { index } = entries.at(-1) as CommittedEntry;
     writes.answerApplied(entries, results);
     raft.appliedTo(index);
@@ -243,12 +243,12 @@ export class Wheel implements PartsEvents {
   }
 
   membershipApplied(index: number, membership: Membership): void {
-    this.parts.raft.applyConfiguration(index, configurationOf(membership));
+    this.components.raft.applyConfiguration(index, configurationOf(membership));
     this.#membershipChanged(membership);
   }
 
   snapshotInstalled(): void {
-    const { writes, reads, state } = this.parts;
+    const { writes, reads, state } = this.components;
     const { appliedIndex, membership } = state;
     writes.entriesSkipped();
     reads.answerThrough(appliedIndex);
@@ -256,7 +256,7 @@ export class Wheel implements PartsEvents {
   }
 
   #membershipChanged(membership: Membership): void {
-    this.parts.peers.use(membership, []);
+    this.components.peers.use(membership, []);
     this.#events.membershipChanged(membership);
     this.#events.changed();
   }
