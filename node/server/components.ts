@@ -11,7 +11,7 @@ import type { Membership } from '../store/types.ts';
 import type { Network, NetworkEvents, RefusedHandshake } from '../transport/types.ts';
 import type { Clock } from './clock.ts';
 import { raftOptions, storeOptions } from './core-options.ts';
-import { LogCutter } from './disk/log-cutter.ts';
+import { LogTruncator } from './disk/log-truncation.ts';
 import { LogWriter, type LogWriterEvents } from './disk/log-writer.ts';
 import { SpaceGuard } from './disk/space-guard.ts';
 import { KnownLeader } from './leader/known-leader.ts';
@@ -65,7 +65,7 @@ type DiskParts = { readonly log: LogWriter; readonly state: AppliedState; readon
 /** What the members agree on, and how they reach each other. */
 type AgreementParts = {
   readonly raft: RaftCore;
-  readonly cutter: LogCutter;
+  readonly truncator: LogTruncator;
   readonly timings: ReplicationTimings;
   readonly peers: Peers;
   readonly calls: Calls;
@@ -146,7 +146,7 @@ function agreementParts(
     },
     atStart.raft,
   );
-  const cutter = new LogCutter(
+  const truncator = new LogTruncator(
     {
       raft,
       maxLogBytes,
@@ -157,7 +157,7 @@ function agreementParts(
       storeBytes: async () => (await directory.engine?.sizeBytes()) ?? 0,
       isSpaceLow: () => space.isLow,
       flush: () => state.flush(),
-      cut: (base) => log.cut(base),
+      truncatePrefix: (base) => log.truncatePrefix(base),
       fatal,
     },
     atStart.raft.entries,
@@ -205,7 +205,7 @@ function agreementParts(
     },
     schedule,
   });
-  return { raft, cutter, timings, peers, calls, leader, snapshots, connections };
+  return { raft, truncator, timings, peers, calls, leader, snapshots, connections };
 }
 
 function requestParts(

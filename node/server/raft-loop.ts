@@ -208,7 +208,7 @@ export class RaftLoop implements ComponentEvents {
   }
 
   #runHousekeeping(nowMs: number): void {
-    const { state, writes, reads, calls, leadership, space, cutter, peers, leader } = this.components;
+    const { state, writes, reads, calls, leadership, space, truncator, peers, leader } = this.components;
     this.#lastHousekeepingMs = nowMs;
     // The mere passing of time makes a leader that is missing a lost one, which callers may wait for.
     if (!leader.isKnown) this.#events.changed();
@@ -218,7 +218,7 @@ export class RaftLoop implements ComponentEvents {
     leadership.tick();
     if (space.isLow) this.#reportLowSpace();
     space.tick();
-    cutter.tick();
+    truncator.tick();
     peers.tick(nowMs);
     state.runHousekeeping(space.isLow);
   }
@@ -231,13 +231,13 @@ export class RaftLoop implements ComponentEvents {
   }
 
   entriesApplied(entries: readonly CommittedEntry[], results: readonly (Result | null)[], bytes: number): void {
-    const { raft, writes, reads, leadership, cutter } = this.components;
+    const { raft, writes, reads, leadership, truncator } = this.components;
     const { index } = entries.at(-1) as CommittedEntry;
     writes.answerApplied(entries, results);
     raft.appliedTo(index);
     reads.answerThrough(index);
     leadership.entriesApplied(entries, results);
-    cutter.noteApplied(index, entries.length, bytes);
+    truncator.noteApplied(index, entries.length, bytes);
     this.#events.changed();
     this.schedule();
   }

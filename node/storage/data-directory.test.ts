@@ -180,7 +180,7 @@ function randomStep(model: Model, random: () => number): Step {
     const entries = log.entries.filter(({ index }) => index > base.index);
     return {
       after: { ...model, log: { ...log, base, hardState, entries } },
-      act: (directory) => directory.log.cut(base),
+      act: (directory) => directory.log.truncatePrefix(base),
     };
   }
   if (kind === 4) {
@@ -448,7 +448,7 @@ test('a state that is older than the log begins is refused', async () => {
     configuration: null,
     entries: [{ index: 2, term: 1, kind: 0, data: Buffer.alloc(0) }],
   });
-  await directory.log.cut({ index: 2, term: 1 });
+  await directory.log.truncatePrefix({ index: 2, term: 1 });
   await directory.close();
   await assert.rejects(open(disk), /applied 1, but the log begins after 2/);
 });

@@ -429,7 +429,7 @@ class OpenDataDirectory implements DataDirectory {
         this.#restored = null;
         return log.append(batch);
       },
-      cut: (base) => log.cut(base),
+      truncatePrefix: (base) => log.truncatePrefix(base),
       read: (from, through) => log.read(from, through),
       giveUpArchive: (bytes) => log.giveUpArchive(bytes),
       get sizeBytes() {

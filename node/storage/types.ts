@@ -85,7 +85,7 @@ export interface RaftLog {
    * Forgets entries through `base`, which have been applied. That is durable when it resolves; files are deleted a
    * little later.
    */
-  cut(base: LogPosition): Promise<void>;
+  truncatePrefix(base: LogPosition): Promise<void>;
   /** How many bytes the entries after the base take, which is what a cut can make smaller. */
   readonly sizeBytes: number;
   /**

@@ -38,9 +38,9 @@ test('a whole snapshot passes unchanged, however it is cut on its way', async ()
 test('what breaks off or is changed ends before the last chunk, so that it looks whole to nobody', async () => {
   const [header, first, last] = snapshot() as [Buffer, Buffer, Buffer];
   const whole = Buffer.concat([header, first, last]);
-  const cut = await passed(whole.subarray(0, whole.length - 1), 100);
-  assert.match(cut.error?.message ?? '', /ends before its last chunk/);
-  assert.ok(cut.written.equals(Buffer.concat([header, first])));
+  const truncatePrefix = await passed(whole.subarray(0, whole.length - 1), 100);
+  assert.match(truncatePrefix.error?.message ?? '', /ends before its last chunk/);
+  assert.ok(truncatePrefix.written.equals(Buffer.concat([header, first])));
   const flipped = Buffer.from(whole);
   flipped[flipped.length - 1]! ^= 1;
   const changed = await passed(flipped, 100);

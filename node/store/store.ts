@@ -27,7 +27,7 @@ import { resultBytes } from './reads/result-bytes.ts';
 import { findRevisionAt, type RevisionAt } from './reads/revision-at.ts';
 import { SnapshotReads } from './reads/snapshot-reads.ts';
 import { AbsentRows } from './rows/absent-rows.ts';
-import { BlockCutter } from './rows/block-cutter.ts';
+import { BlockSplitter } from './rows/block-splitter.ts';
 import { Clearings, clearingOf } from './rows/clearings.ts';
 import { Compaction, readCompactionProgress } from './rows/compaction.ts';
 import { History } from './rows/history.ts';
@@ -106,7 +106,7 @@ const MAX_RESULT_BYTES = 16 << 20;
 /** Each event that is held takes some kilobytes until its batch is done. */
 const MAX_HELD_EVENTS = 5000;
 /** How many keys of a range that was deleted become history before one of them is put again. Each is some ten microseconds. */
-const KEYS_PER_CUT = 200;
+const KEYS_PER_SPLIT = 200;
 const WATCH_BATCH: BatchLimits = { events: 1000, bytes: 1 << 20 };
 
 export class Store {
@@ -120,7 +120,7 @@ export class Store {
   readonly #snapshotReads: SnapshotReads;
   readonly #memory: EngineMemory;
   readonly #storedBlocks: StoredBlocks;
-  readonly #blockCutter: BlockCutter;
+  readonly #blockSplitter: BlockSplitter;
   readonly #clearings: Clearings;
   readonly #hub: WatchHub;
   readonly #options: StoreOptions;
@@ -150,7 +150,7 @@ export class Store {
     );
     this.#storedBlocks = storedBlocks;
     this.#clearings = clearings;
-    this.#blockCutter = new BlockCutter(engine, unwritten, storedBlocks.blocks);
+    this.#blockSplitter = new BlockSplitter(engine, unwritten, storedBlocks.blocks);
     this.#snapshotReads = new SnapshotReads(engine, unwritten, storedBlocks, clearings);
     this.#pointReads = new PointReads(unwritten.reader, {
       readAlone: (range) => this.#rangeInSnapshot(range),
@@ -326,9 +326,9 @@ export class Store {
    */
   async #besideClearings(entries: readonly CommittedEntry[]): Promise<readonly CommittedEntry[]> {
     if (this.#clearings.isEmpty) return entries;
-    const keysPerCut = Math.min(KEYS_PER_CUT, this.#maxHeldEvents);
+    const keysPerSplit = Math.min(KEYS_PER_SPLIT, this.#maxHeldEvents);
     const isInTheWay = (key: Buffer): boolean => this.#clearings.includes(key);
-    for (const key of keysPutBy(entries[0]!)) if (isInTheWay(key)) await this.#clearings.makeWay(key, keysPerCut);
+    for (const key of keysPutBy(entries[0]!)) if (isInTheWay(key)) await this.#clearings.makeWay(key, keysPerSplit);
     const end = entries.findIndex((entry) => keysPutBy(entry).some(isInTheWay));
     return end === -1 ? entries : entries.slice(0, end);
   }
@@ -449,7 +449,8 @@ export class Store {
   /** Some of the changes of a key, as far as history goes back. */
   async history(key: Buffer, page: HistoryPage): Promise<KeyHistory> {
     // Events of a large delete come later: that of this key is made now.
-    if (this.#clearings.includes(key)) await this.#clearings.makeWay(key, Math.min(KEYS_PER_CUT, this.#maxHeldEvents));
+    if (this.#clearings.includes(key))
+      await this.#clearings.makeWay(key, Math.min(KEYS_PER_SPLIT, this.#maxHeldEvents));
     const found = await this.#snapshotReads.read(0, async (_source, applied, { reader, clearedAt }) =>
       clearedAt(applied.revision).includes(key) ? null : readHistory(reader, key, page, applied),
     );
@@ -474,7 +475,7 @@ export class Store {
     if (await this.usage.countStep(this.#engine, this.#unwritten, maxRows)) return true;
     if (await this.#memory.absent.fillStep(this.#meta.applied, maxRows)) return true;
     if (!this.isSettled) return false;
-    if (await this.#blockCutter.step(maxRows)) return true;
+    if (await this.#blockSplitter.step(maxRows)) return true;
     // Blocks that were cut are kept with the next write, which a store at rest does not have.
     if (this.#storedBlocks.blocks.hasChanged && this.#unwritten.isEmpty) {
       await this.#unwritten.writeBeside((written) =>

@@ -26,7 +26,7 @@ const append = (entries: readonly Entry[], snapshot: SnapshotMetadata | null = n
 });
 
 /** A log whose writes wait until the test lets the oldest of them finish. */
-class SlowLog implements Pick<RaftLog, 'append' | 'cut'> {
+class SlowLog implements Pick<RaftLog, 'append' | 'truncatePrefix'> {
   readonly batches: LogBatch[] = [];
   readonly calls: string[] = [];
   #release: (() => void)[] = [];
@@ -37,7 +37,7 @@ class SlowLog implements Pick<RaftLog, 'append' | 'cut'> {
     return new Promise((resolve) => this.#release.push(resolve));
   }
 
-  async cut(base: LogPosition): Promise<void> {
+  async truncatePrefix(base: LogPosition): Promise<void> {
     this.calls.push(`cut ${base.index}`);
   }
 
@@ -147,7 +147,7 @@ test('whoever comes after the stop is not kept waiting', async () => {
   const { log, writer } = setUp();
   await writer.stop();
   await writer.recordConfiguration({ membership: {} as Membership, commit: 1 });
-  await writer.cut({ index: 1, term: 1 });
+  await writer.truncatePrefix({ index: 1, term: 1 });
   assert.deepEqual(log.calls, []);
 });
 

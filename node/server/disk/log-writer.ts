@@ -7,7 +7,7 @@ import type { DurableConfiguration, LogPosition, RaftLog } from '../../storage/t
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 
-type WritableLog = Pick<RaftLog, 'append' | 'cut'>;
+type WritableLog = Pick<RaftLog, 'append' | 'truncatePrefix'>;
 
 export type LogWriterEvents = {
   /** Everything in the batch of this token is durable: `replies` may leave. */
@@ -21,7 +21,7 @@ type Job =
   /** The hard state is the newest that the core had handed over by then: a snapshot is recorded with it. */
   | { readonly kind: 'Append'; readonly append: AppendToLog; readonly hardState: HardState }
   | { readonly kind: 'Configuration'; readonly configuration: DurableConfiguration; readonly done: () => void }
-  | { readonly kind: 'Cut'; readonly base: LogPosition; readonly done: () => void };
+  | { readonly kind: 'TruncatePrefix'; readonly base: LogPosition; readonly done: () => void };
 
 export class LogWriter {
   readonly #log: WritableLog;
@@ -55,8 +55,8 @@ export class LogWriter {
     return new Promise((done) => this.#push({ kind: 'Configuration', configuration, done }));
   }
 
-  cut(base: LogPosition): Promise<void> {
-    return new Promise((done) => this.#push({ kind: 'Cut', base, done }));
+  truncatePrefix(base: LogPosition): Promise<void> {
+    return new Promise((done) => this.#push({ kind: 'TruncatePrefix', base, done }));
   }
 
   /**
@@ -87,9 +87,9 @@ export class LogWriter {
   async #run(): Promise<void> {
     while (this.#queue.length > 0) {
       const first = this.#queue[0] as Job;
-      if (first.kind === 'Cut') {
+      if (first.kind === 'TruncatePrefix') {
         this.#queue.shift();
-        await this.#log.cut(first.base);
+        await this.#log.truncatePrefix(first.base);
         first.done();
       } else if (first.kind === 'Append' && first.append.snapshot !== null) {
         this.#queue.shift();
@@ -144,7 +144,7 @@ function takeBatch(queue: Job[]): Job[] {
   let end = 0;
   while (end < queue.length) {
     const job = queue[end] as Job;
-    if (job.kind === 'Cut' || (job.kind === 'Append' && job.append.snapshot !== null)) break;
+    if (job.kind === 'TruncatePrefix' || (job.kind === 'Append' && job.append.snapshot !== null)) break;
     end++;
   }
   return queue.splice(0, end);

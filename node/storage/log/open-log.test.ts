@@ -182,7 +182,7 @@ test('a failed sync is final: nothing is written after it', async () => {
   disk.syncError = null;
   const operations = disk.operations;
   await assert.rejects(log.append(batch), LogFailed);
-  await assert.rejects(log.cut({ index: 0, term: 0 }), LogFailed);
+  await assert.rejects(log.truncatePrefix({ index: 0, term: 0 }), LogFailed);
   assert.equal(disk.operations, operations);
 });
 
@@ -196,7 +196,7 @@ test('on a full disk the log goes on in its reserve, where a cut has room too, a
   };
   disk.freeBytes = 0;
   while (!disk.content(segmentPath(DIRECTORY, 2)).includes('QBAT')) await append();
-  await log.cut({ index, term: 9 });
+  await log.truncatePrefix({ index, term: 9 });
   await assert.rejects(async () => {
     for (let count = 0; count < 10; count++) await append();
   }, LogFailed);
@@ -228,9 +228,9 @@ test('sizeBytes shrinks with a cut', async () => {
   }
   const whole = log.sizeBytes;
   assert.ok(whole > 20 * 60_000);
-  await log.cut({ index: 15, term: 1 });
+  await log.truncatePrefix({ index: 15, term: 1 });
   assert.ok(log.sizeBytes > 5 * 60_000 && log.sizeBytes < 8 * 60_000, String(log.sizeBytes));
-  await log.cut({ index: 20, term: 1 });
+  await log.truncatePrefix({ index: 20, term: 1 });
   assert.equal(log.sizeBytes, 0);
   await log.close();
 });
@@ -244,7 +244,7 @@ test('segments below a cut are deleted', async () => {
     configuration: null,
     entries: [{ index: last + 1, term: 9, kind: 0, data: Buffer.alloc(600) }],
   });
-  await log.cut({ index: last + 1, term: 9 });
+  await log.truncatePrefix({ index: last + 1, term: 9 });
   await log.close();
   assert.ok(disk.files().length <= 3, String(disk.files()));
   assert.ok(!disk.files().includes(segmentPath(DIRECTORY, 1)));

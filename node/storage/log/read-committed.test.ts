@@ -27,7 +27,7 @@ class Archive {
     const before = this.log;
     this.log = afterStep(before, step);
     if (step.kind === 'Restart') this.beganAfter = this.log.base.index;
-    const { entries } = step.kind === 'Cut' ? before : this.log;
+    const { entries } = step.kind === 'TruncatePrefix' ? before : this.log;
     for (const entry of entries) if (entry.index <= this.committed) this.entries.set(entry.index, entry);
   }
 

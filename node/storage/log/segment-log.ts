@@ -65,7 +65,7 @@ export class SegmentLog implements RaftLog {
     return this.#enqueue(() => ({ kept: null, ...batch }));
   }
 
-  cut(base: LogPosition): Promise<void> {
+  truncatePrefix(base: LogPosition): Promise<void> {
     return this.#enqueue(({ lastIndex, hardState }) => ({
       kept: { base, lastIndex },
       // Cut entries were applied, so they are committed, even if the core's last hard state did not say so yet.

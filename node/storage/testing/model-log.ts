@@ -8,7 +8,7 @@ import type { LogBatch, LogPosition, RestoredLog } from '../types.ts';
 
 export type LogStep =
   | { readonly kind: 'Append'; readonly batch: LogBatch }
-  | { readonly kind: 'Cut'; readonly base: LogPosition }
+  | { readonly kind: 'TruncatePrefix'; readonly base: LogPosition }
   | { readonly kind: 'Restart'; readonly log: RestoredLog };
 
 export const FRESH_LOG: RestoredLog = {
@@ -24,7 +24,7 @@ export function lastIndexOf({ base, entries }: RestoredLog): number {
 
 export function afterStep(log: RestoredLog, step: LogStep): RestoredLog {
   if (step.kind === 'Restart') return step.log;
-  if (step.kind === 'Cut') {
+  if (step.kind === 'TruncatePrefix') {
     const { base } = step;
     const hardState = { ...log.hardState, commit: Math.max(log.hardState.commit, base.index) };
     return { ...log, base, hardState, entries: log.entries.filter(({ index }) => index > base.index) };
@@ -41,7 +41,7 @@ export function afterStep(log: RestoredLog, step: LogStep): RestoredLog {
 
 export function runStep(log: SegmentLog, step: LogStep): Promise<void> {
   if (step.kind === 'Append') return log.append(step.batch);
-  if (step.kind === 'Cut') return log.cut(step.base);
+  if (step.kind === 'TruncatePrefix') return log.truncatePrefix(step.base);
   return log.restart(step.log.base, step.log.hardState, step.log.configuration!);
 }
 
@@ -52,7 +52,7 @@ export function randomStep(log: RestoredLog, random: () => number): LogStep {
   const kind = below(10);
   if (kind === 0 && log.entries.length > 0) {
     const { index, term } = log.entries[below(log.entries.length)]!;
-    return { kind: 'Cut', base: { index, term } };
+    return { kind: 'TruncatePrefix', base: { index, term } };
   }
   const term = log.hardState.term + below(2);
   if (kind === 1) {

@@ -180,13 +180,13 @@ export class Clearings {
       // A range may have been deleted, filled again in a part, and deleted once more.
       while (this.includes(key)) {
         const at = this.#open.findIndex(({ keys }) => includes(keys, key));
-        await this.#cut(at, key, leastKeys);
+        await this.#split(at, key, leastKeys);
       }
     });
   }
 
   /** Takes the keys from `key` on out of a clearing. */
-  async #cut(at: number, key: Buffer, leastKeys: number): Promise<void> {
+  async #split(at: number, key: Buffer, leastKeys: number): Promise<void> {
     const clearing = this.#open[at]!;
     const { keys, first, next, nextSub, counts } = clearing;
     // Rows that an earlier clearing has left are none of this one.

@@ -87,7 +87,7 @@ async function filled(count: number, order: (n: number) => number): Promise<Stor
   return subject;
 }
 
-const SIZES = { cut: 16, full: 32, max: 64 };
+const SIZES = { split: 16, full: 32, max: 64 };
 
 /** Counts the rows that the engine is asked for. */
 function countRows({ engine }: StoreUnderTest): () => number {
@@ -166,7 +166,7 @@ test('ranges that are cleared together have no keys any more, and others keep th
       fc.array(fc.tuple(fc.integer({ min: 100, max: 399 }), fc.nat(200)), { maxLength: 4 }),
       (numbers, ranges) => {
         let there = numbers.map(String).sort();
-        const blocks = new KeyBlocks([{ from: '', count: there.length, last: null }], { cut: 4, full: 4, max: 8 });
+        const blocks = new KeyBlocks([{ from: '', count: there.length, last: null }], { split: 4, full: 4, max: 8 });
         const check = (): void => {
           for (const [start, length] of [[100, 300] as const, ...ranges]) {
             const keys = span(String(start), String(start + length));
@@ -179,10 +179,10 @@ test('ranges that are cleared together have no keys any more, and others keep th
           }
         };
         const cutOnce = (): void => {
-          const cut = blocks.beginCut();
+          const cut = blocks.beginSplit();
           const keys = there.filter((key) => cut !== null && key >= cut.from && (cut.to === null || key < cut.to));
           const read = keys.slice(0, 13).map((key) => Buffer.from(key));
-          if (cut !== null) blocks.endCut(cut, 1, read, Buffer.from(keys.at(-1)!));
+          if (cut !== null) blocks.endSplit(cut, 1, read, Buffer.from(keys.at(-1)!));
           check();
         };
         for (let n = 0; n < 30; n += 1) cutOnce();

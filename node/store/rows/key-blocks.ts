@@ -1,7 +1,7 @@
 /**
  * Keeps count of the keys that come and go, by blocks of some hundred consecutive keys, for the whole store: a few megabytes
  * for ten million keys. The counts are right at any time, whatever the blocks are. A store of which nothing is known begins
- * with a single block, and blocks that are too large are cut when somebody has read their keys (block-cutter.ts).
+ * with a single block, and blocks that are too large are cut when somebody has read their keys (block-splitter.ts).
  */
 import type { DraftEvent } from '../execute/draft.ts';
 import type { Keys } from '../types.ts';
@@ -11,7 +11,7 @@ import type { Removal } from './removal.ts';
 /** How many keys blocks have. */
 export type BlockSizes = {
   /** After a cut, so that most of their growth is still before them: each cut costs a look at all keys. */
-  readonly cut: number;
+  readonly split: number;
   /**
    * A block to whose end keys are added is left at this size, and another one begun: so nobody has to read it. What is much too
    * large is cut into blocks of this size.
@@ -21,12 +21,12 @@ export type BlockSizes = {
   readonly max: number;
 };
 
-const SIZES: BlockSizes = { cut: 128, full: 512, max: 2048 };
+const SIZES: BlockSizes = { split: 128, full: 512, max: 2048 };
 /** Longer texts are not kept, as keys may be as large as requests. Keys that have this much in common stay in one block. */
 const MAX_TEXT_BYTES = 1024;
 
 /** A block whose keys are being read, with those that come and go meanwhile. */
-export type Cut = {
+export type Split = {
   readonly from: string;
   /** Where the next block begins; null where there is none. */
   readonly to: string | null;
@@ -45,7 +45,7 @@ export class KeyBlocks {
   #changed = new Set<string>();
   /** The beginnings of blocks that are to be cut. */
   readonly #tooLarge = new Set<string>();
-  #cut: Cut | null = null;
+  #split: Split | null = null;
 
   /** @param blocks in order, at least one */
   constructor(blocks: readonly KeyBlock[], sizes: BlockSizes = SIZES) {
@@ -83,13 +83,13 @@ export class KeyBlocks {
       this.#keyCount -= this.#blocks[at]!.count;
       this.#set(at, 0, null);
     }
-    this.#cut = null;
+    this.#split = null;
   }
 
   /** Takes away keys that need not lie together, in the same moment as `clear`. */
   remove(removal: Removal): void {
     this.#subtract(removal);
-    this.#cut = null;
+    this.#split = null;
   }
 
   #subtract({ parts }: Removal): void {
@@ -123,15 +123,15 @@ export class KeyBlocks {
   }
 
   /** Begins to cut a block that is too large; null when there is none. One cut at a time. */
-  beginCut(): Cut | null {
+  beginSplit(): Split | null {
     for (const from of this.#tooLarge) {
       const at = blockAt(this.#blocks, from);
       const block = this.#blocks[at]!;
       if (block.from === from && block.count > this.#sizes.max) {
-        const { cut, full, max } = this.#sizes;
-        const size = Math.min(full, Math.max(cut, Math.floor((block.count * cut) / max)));
-        this.#cut = { from, to: this.#blocks[at + 1]?.from ?? null, size, changes: [] };
-        return this.#cut;
+        const { split, full, max } = this.#sizes;
+        const size = Math.min(full, Math.max(split, Math.floor((block.count * split) / max)));
+        this.#split = { from, to: this.#blocks[at + 1]?.from ?? null, size, changes: [] };
+        return this.#split;
       }
       this.#tooLarge.delete(from);
     }
@@ -142,14 +142,14 @@ export class KeyBlocks {
    * @param keys the first ones of the block, as they were at `revision`
    * @param lastKey the last one
    */
-  endCut(cut: Cut, revision: number, keys: readonly Buffer[], lastKey: Buffer): void {
+  endSplit(split: Split, revision: number, keys: readonly Buffer[], lastKey: Buffer): void {
     // The block may have got other bounds since, or lost keys that nobody has named. Then it is cut another time.
-    if (this.#cut !== cut) return;
-    this.#cut = null;
-    this.#tooLarge.delete(cut.from);
-    const pieces = piecesOf(cut.from, keys, cut.size);
+    if (this.#split !== split) return;
+    this.#split = null;
+    this.#tooLarge.delete(split.from);
+    const pieces = piecesOf(split.from, keys, split.size);
     let last = lastKey.toString('latin1');
-    for (const { keyText, revision: changedAt, difference } of cut.changes) {
+    for (const { keyText, revision: changedAt, difference } of split.changes) {
       if (changedAt <= revision) continue;
       pieces[blockAt(pieces, keyText)]!.count += difference;
       if (last < keyText) last = keyText;
@@ -157,7 +157,7 @@ export class KeyBlocks {
     // The last piece has all keys that were not read, too.
     const { from } = pieces.pop()!;
     if (pieces.length === 0) return;
-    const at = blockAt(this.#blocks, cut.from);
+    const at = blockAt(this.#blocks, split.from);
     const left = pieces.reduce((sum, piece) => sum - piece.count, this.#blocks[at]!.count);
     const rest = { from, count: Math.max(0, left), last: shortOrNull(last) };
     this.#replace(at, 1, [...pieces.map((piece) => ({ ...piece, last: null })), rest]);
@@ -173,7 +173,7 @@ export class KeyBlocks {
       this.#replace(at, 1, [{ from, count, last: null }, next]);
       return;
     }
-    if (this.#cut?.from === from) this.#cut.changes.push({ keyText, revision, difference });
+    if (this.#split?.from === from) this.#split.changes.push({ keyText, revision, difference });
     this.#set(at, count + difference, isAtEnd ? shortOrNull(keyText) : last);
   }
 
@@ -183,7 +183,7 @@ export class KeyBlocks {
     this.#writable()[at] = { from, count: Math.max(0, count), last };
     this.#changed.add(from);
     // Where keys cannot be parted it is tried again only when many have come.
-    if (count > this.#sizes.max && count % this.#sizes.cut === 0) this.#tooLarge.add(from);
+    if (count > this.#sizes.max && count % this.#sizes.split === 0) this.#tooLarge.add(from);
   }
 
   /** Puts other blocks in the place of some, with the same keys. */
@@ -192,7 +192,7 @@ export class KeyBlocks {
     for (const { from } of replaced) {
       this.#changed.add(from);
       this.#tooLarge.delete(from);
-      if (this.#cut?.from === from) this.#cut = null;
+      if (this.#split?.from === from) this.#split = null;
     }
     for (const { from } of blocks) this.#changed.add(from);
     this.#noteTooLarge(blocks);
@@ -207,7 +207,7 @@ export class KeyBlocks {
    * called between two batches: `clear` relies on blocks that were whole in its range when the keys at its ends were counted.
    */
   joinIfMany(): void {
-    const most = 2 * this.#sizes.cut;
+    const most = 2 * this.#sizes.split;
     if (this.#blocks.length <= 4 + (4 * this.#keyCount) / most) return;
     const blocks: KeyBlock[] = [];
     for (const block of this.#blocks) {
@@ -220,7 +220,7 @@ export class KeyBlocks {
     }
     this.#blocks = blocks;
     this.#counts = null;
-    this.#cut = null;
+    this.#split = null;
   }
 
   #writable(): KeyBlock[] {

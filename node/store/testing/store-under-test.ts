@@ -24,7 +24,7 @@ export async function foundedEngine(format: number = FORMAT): Promise<MemoryEngi
 /** Keys are counted by so small blocks that tests with a few keys have several. */
 export const STORE_OPTIONS: StoreOptions = {
   maxQueuedBytesPerWatch: 1 << 20,
-  blockSizes: { cut: 2, full: 3, max: 4 },
+  blockSizes: { split: 2, full: 3, max: 4 },
 };
 
 /** Gives commands the next indexes and applies them. */

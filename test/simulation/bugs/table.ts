@@ -103,7 +103,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'reads the cut index after the flush',
     finds: /entries between are lost/,
-    file: 'node/server/disk/log-cutter.ts',
+    file: 'node/server/disk/log-truncation.ts',
     find: 'const coveredIndex = appliedIndex();\n    await flush();',
     replace: 'await flush();\n    const coveredIndex = appliedIndex();',
     seeds: 200,
@@ -112,7 +112,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'cuts what is applied without a flush',
     finds: /entries between are lost/,
-    file: 'node/server/disk/log-cutter.ts',
+    file: 'node/server/disk/log-truncation.ts',
     find: '    await flush();\n',
     replace: '',
     seeds: 100,

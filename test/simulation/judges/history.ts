@@ -68,8 +68,8 @@ export class History {
   }
 
   /** The newest revision of this history that a log has too: entries after those that it was cut at. */
-  revisionSharedWith(cutAt: number, entries: readonly MirroredEntry[]): number {
-    let shared = cutAt;
+  revisionSharedWith(baseIndex: number, entries: readonly MirroredEntry[]): number {
+    let shared = baseIndex;
     for (const { index, digest } of entries) {
       if (this.#digestAt.get(index) !== digest) break;
       shared = index;

@@ -27,7 +27,7 @@ export type LogState = {
 export type ReceivedState = { readonly base: LogPosition; readonly membership: Membership };
 
 /** All that the survivor of a lost quorum has, with which the new cluster begins. */
-export type Heritage = { readonly cutAt: number; readonly entries: readonly MirroredEntry[] };
+export type Heritage = { readonly baseIndex: number; readonly entries: readonly MirroredEntry[] };
 
 export const EMPTY_LOG: LogState = {
   hardState: { term: 0, vote: 0, commit: 0 },
@@ -67,7 +67,7 @@ export class LogMirror {
     return added;
   }
 
-  cutting(base: LogPosition): void {
+  truncating(base: LogPosition): void {
     // Old entries may stay in their segment, so a cut promises nothing new: it only asks for less.
     const entries = this.state.entries.filter((entry) => entry.index > base.index);
     this.next = { ...this.state, base, entries };
@@ -87,7 +87,7 @@ export class LogMirror {
     this.isInstalling = true;
     const added = tail.map(mirrored);
     const kept = added.length === 0 ? this.state.entries : this.#before(added[0]!.index);
-    return { cutAt: this.state.base.index, entries: [...kept, ...added] };
+    return { baseIndex: this.state.base.index, entries: [...kept, ...added] };
   }
 
   done(): void {

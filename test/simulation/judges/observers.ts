@@ -105,8 +105,8 @@ export class Observers implements MachineObserver {
     if (grant.kind !== 'Survivor' || heritage?.clusterId !== grant.record.clusterId)
       return this.#world.fail(`${name} was of cluster ${before}, it is found ${JSON.stringify(grant)}`);
     const { clusterId } = grant.record;
-    const { cutAt, entries } = heritage;
-    const lastIndex = entries.at(-1)?.index ?? cutAt;
+    const { baseIndex, entries } = heritage;
+    const lastIndex = entries.at(-1)?.index ?? baseIndex;
     const { membership } = restored.configuration!;
     this.#world.check(
       restored.base.index === lastIndex && restored.entries.length === 0,
@@ -116,7 +116,7 @@ export class Observers implements MachineObserver {
       membership.members.length === 1 && `${membership.voters}` === `${grant.memberId}` && membership.leaving === null,
       () => `${name} is not alone in the cluster that it begins: ${JSON.stringify(membership)}`,
     );
-    this.oracle.recovered(before!, clusterId, cutAt, entries);
+    this.oracle.recovered(before!, clusterId, baseIndex, entries);
     this.#judge(clusterId, lastIndex);
     // The old mirror stays what it was when that cluster was given up.
     machine.mirror = new LogMirror();

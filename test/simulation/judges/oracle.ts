@@ -74,15 +74,15 @@ export class Oracle {
    *
    * @param cutAt the index that its log had been cut at
    */
-  recovered(from: string, clusterId: string, cutAt: number, entries: readonly MirroredEntry[]): void {
+  recovered(from: string, clusterId: string, baseIndex: number, entries: readonly MirroredEntry[]): void {
     const before = this.historyOf(from);
     const atMs = this.#world.nowMs;
     const kept = entries.map((entry): Step => ({ kind: 'Entry', entry, atMs }));
-    const index = entries.at(-1)?.index ?? cutAt;
+    const index = entries.at(-1)?.index ?? baseIndex;
     // Requests that failed may have failed because of something that is lost.
     this.#failed = new Set();
-    this.#begin(new History(clusterId, before.revisionSharedWith(cutAt, entries)), [
-      ...before.through(cutAt),
+    this.#begin(new History(clusterId, before.revisionSharedWith(baseIndex, entries)), [
+      ...before.through(baseIndex),
       ...kept,
       { kind: 'TakenOver', index },
     ]);

@@ -26,7 +26,7 @@ export function memberOptions(plan: Plan, name: string, address: string): Member
       watcherQueueBytes: 2_000,
       watchBatch: { events: 3, bytes: 1_000 },
       recentVersions: { keysPerGeneration: plan.recentVersions, valueBytes: 64 * 1024 },
-      blockSizes: { cut: 2, full: 3, max: 4 },
+      blockSizes: { split: 2, full: 3, max: 4 },
       maxHeldEvents: plan.maxHeldEvents,
       maxHeldAnswerBytes: 1_000_000,
       minFreeBytes: MIN_FREE_BYTES,

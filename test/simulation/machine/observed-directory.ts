@@ -32,9 +32,9 @@ export function observedDirectory(
       await directory.log.append(batch);
       mirror.done();
     },
-    cut: async (base) => {
-      mirror.cutting(base);
-      await directory.log.cut(base);
+    truncatePrefix: async (base) => {
+      mirror.truncating(base);
+      await directory.log.truncatePrefix(base);
       mirror.done();
     },
     read: (from, through) => directory.log.read(from, through),

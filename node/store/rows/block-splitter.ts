@@ -10,7 +10,7 @@ const STEP_BYTES = 1 << 20;
 
 const EMPTY = Buffer.alloc(0);
 
-export class BlockCutter {
+export class BlockSplitter {
   readonly #engine: Engine;
   readonly #unwritten: Pick<Unwritten, 'write'>;
   readonly #blocks: KeyBlocks;
@@ -23,21 +23,24 @@ export class BlockCutter {
 
   /** Reads up to `maxRows` keys, where a block is too large. True when there is more to do. Called one at a time. */
   async step(maxRows: number): Promise<boolean> {
-    const cut = this.#blocks.beginCut();
-    if (cut === null) return false;
+    const split = this.#blocks.beginSplit();
+    if (split === null) return false;
     // What was applied before this moment is read from the engine, and the cut knows what came after it.
     await this.#unwritten.write();
     const snapshot = this.#engine.snapshot();
     try {
       const { revision } = decodeApplied((await snapshot.get(appliedRowKey))!);
-      const range = { from: currentKeyOf(cut.from), to: cut.to === null ? currentTable().to : currentKeyOf(cut.to) };
+      const range = {
+        from: currentKeyOf(split.from),
+        to: split.to === null ? currentTable().to : currentKeyOf(split.to),
+      };
       // One key more shows where the last piece ends.
-      const pieces = Math.floor((maxRows - 1) / cut.size);
-      const limit = pieces === 0 ? maxRows : pieces * cut.size + 1;
+      const pieces = Math.floor((maxRows - 1) / split.size);
+      const limit = pieces === 0 ? maxRows : pieces * split.size + 1;
       const rows = await snapshot.scan(range, { limit, maxBytes: STEP_BYTES, keysOnly: true });
       const [last] = await snapshot.scan(range, { limit: 1, reverse: true, keysOnly: true });
       const keys = rows.map(({ key }) => keyOfCurrent(key));
-      this.#blocks.endCut(cut, revision, keys, last === undefined ? EMPTY : keyOfCurrent(last.key));
+      this.#blocks.endSplit(split, revision, keys, last === undefined ? EMPTY : keyOfCurrent(last.key));
     } finally {
       await snapshot.close();
     }

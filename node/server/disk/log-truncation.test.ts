@@ -2,20 +2,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Entry, EntryKind, type PeerProgress, type RaftCore } from '../../raft/types.ts';
 import type { LogPosition } from '../../storage/types.ts';
-import { LogCutter } from './log-cutter.ts';
+import { LogTruncator } from './log-truncation.ts';
 
 /** With what is counted beside the data, an entry weighs 1,000 bytes. */
 const DATA_BYTES = 872;
 
 /** A cutter of a log that is cut above 64,000 bytes and keeps 16,000, and where it was cut. */
-function cutterOf(restored = 0, applied = 0) {
+function truncatorOf(restored = 0, applied = 0) {
   const at = { firstIndex: 1, applied, covered: Number.POSITIVE_INFINITY, awaitedFrom: Number.POSITIVE_INFINITY };
   const leading = {
     storeBytes: 0,
     isSpaceLow: false,
     peers: [] as Pick<PeerProgress, 'id' | 'state' | 'match' | 'next'>[],
   };
-  const cuts: LogPosition[] = [];
+  const truncations: LogPosition[] = [];
   const flushes: number[] = [];
   const entryAt = (index: number): Entry => ({
     term: 3,
@@ -30,7 +30,7 @@ function cutterOf(restored = 0, applied = 0) {
       at.firstIndex = index + 1;
     },
   } as unknown as RaftCore;
-  const cutter = new LogCutter(
+  const truncator = new LogTruncator(
     {
       raft,
       maxLogBytes: 64_000,
@@ -41,7 +41,7 @@ function cutterOf(restored = 0, applied = 0) {
       storeBytes: async () => leading.storeBytes,
       isSpaceLow: () => leading.isSpaceLow,
       flush: async () => void flushes.push(at.applied),
-      cut: async (base) => void cuts.push(base),
+      truncatePrefix: async (base) => void truncations.push(base),
       fatal: (error) => assert.fail(String(error)),
     },
     Array.from({ length: restored }, (_, n) => entryAt(n + 1)),
@@ -49,41 +49,41 @@ function cutterOf(restored = 0, applied = 0) {
   const apply = async (entries: number, dataBytes = DATA_BYTES): Promise<void> => {
     for (let n = 0; n < entries; n += 1) {
       at.applied += 1;
-      cutter.noteApplied(at.applied, 1, dataBytes);
+      truncator.noteApplied(at.applied, 1, dataBytes);
       await new Promise(setImmediate);
     }
   };
   const tick = async (): Promise<void> => {
-    cutter.tick();
+    truncator.tick();
     await new Promise(setImmediate);
   };
-  return { at, leading, cuts, flushes, apply, tick };
+  return { at, leading, truncations, flushes, apply, tick };
 }
 
 test('a log that is too long is cut down to its tail, again and again', async () => {
-  const { cuts, apply } = cutterOf();
+  const { truncations, apply } = truncatorOf();
   await apply(64);
-  assert.deepEqual(cuts, []);
+  assert.deepEqual(truncations, []);
   await apply(1);
-  assert.deepEqual(cuts, [{ index: 49, term: 3 }]);
+  assert.deepEqual(truncations, [{ index: 49, term: 3 }]);
   await apply(48);
-  assert.equal(cuts.length, 1);
+  assert.equal(truncations.length, 1);
   await apply(1);
-  assert.deepEqual(cuts[1], { index: 98, term: 3 });
+  assert.deepEqual(truncations[1], { index: 98, term: 3 });
 });
 
 test('a cut waits until a follower has what it would take away', async () => {
-  const { at, cuts, flushes, apply } = cutterOf();
+  const { at, truncations, flushes, apply } = truncatorOf();
   at.awaitedFrom = 30;
   await apply(100);
   assert.deepEqual(flushes, []);
   at.awaitedFrom = 90;
   await apply(1);
-  assert.deepEqual(cuts, [{ index: 85, term: 3 }]);
+  assert.deepEqual(truncations, [{ index: 85, term: 3 }]);
 });
 
 test('a cut that was put off is made though no entry comes any more, and once', async () => {
-  const { at, cuts, flushes, apply, tick } = cutterOf();
+  const { at, truncations, flushes, apply, tick } = truncatorOf();
   at.awaitedFrom = 30;
   await apply(100);
   await tick();
@@ -92,65 +92,65 @@ test('a cut that was put off is made though no entry comes any more, and once', 
   await tick();
   await tick();
   assert.deepEqual(flushes, [100]);
-  assert.deepEqual(cuts, [{ index: 84, term: 3 }]);
+  assert.deepEqual(truncations, [{ index: 84, term: 3 }]);
 });
 
 test('it waits for no follower once the log has all the memory that it may have', async () => {
-  const { at, cuts, apply } = cutterOf();
+  const { at, truncations, apply } = truncatorOf();
   at.awaitedFrom = 30;
   await apply(200);
-  assert.deepEqual(cuts, []);
+  assert.deepEqual(truncations, []);
   await apply(1);
-  assert.deepEqual(cuts, [{ index: 185, term: 3 }]);
+  assert.deepEqual(truncations, [{ index: 185, term: 3 }]);
 });
 
 test('it waits for no snapshot when the disk is low', async () => {
-  const { at, leading, cuts, apply, tick } = cutterOf();
+  const { at, leading, truncations, apply, tick } = truncatorOf();
   at.awaitedFrom = 30;
   await apply(100);
   leading.isSpaceLow = true;
   await tick();
-  assert.deepEqual(cuts, [{ index: 84, term: 3 }]);
+  assert.deepEqual(truncations, [{ index: 84, term: 3 }]);
 });
 
 test('the log of a large store is kept for a follower that is away, until that lacks a quarter of the store', async () => {
-  const { leading, cuts, flushes, apply } = cutterOf();
+  const { leading, truncations, flushes, apply } = truncatorOf();
   leading.storeBytes = 400_000;
   leading.peers = [{ id: 2, state: 'Replicate', match: 30, next: 50 }];
   await apply(130);
   assert.deepEqual(flushes, []);
   await apply(1);
-  assert.deepEqual(cuts, [{ index: 115, term: 3 }]);
+  assert.deepEqual(truncations, [{ index: 115, term: 3 }]);
   await apply(49);
-  assert.equal(cuts.length, 2, 'it is not kept for one that needs a snapshot anyway');
+  assert.equal(truncations.length, 2, 'it is not kept for one that needs a snapshot anyway');
 });
 
 test('it is given up when the disk is low or the store has shrunk, though no entry comes any more', async () => {
   for (const change of [{ isSpaceLow: true }, { storeBytes: 100_000 }]) {
-    const { leading, cuts, apply, tick } = cutterOf();
+    const { leading, truncations, apply, tick } = truncatorOf();
     leading.storeBytes = 400_000;
     leading.peers = [{ id: 2, state: 'Replicate', match: 30, next: 50 }];
     await apply(100);
     await tick();
-    assert.deepEqual(cuts, []);
+    assert.deepEqual(truncations, []);
     Object.assign(leading, change);
     await tick();
-    assert.deepEqual(cuts, [{ index: 84, term: 3 }]);
+    assert.deepEqual(truncations, [{ index: 84, term: 3 }]);
   }
 });
 
 test('it is not kept beyond the memory that it may have, however large the store', async () => {
-  const { leading, cuts, apply } = cutterOf();
+  const { leading, truncations, apply } = truncatorOf();
   leading.storeBytes = 1e12;
   leading.peers = [{ id: 2, state: 'Probe', match: 0, next: 31 }];
   await apply(230);
-  assert.deepEqual(cuts, []);
+  assert.deepEqual(truncations, []);
   await apply(1);
-  assert.deepEqual(cuts, [{ index: 215, term: 3 }]);
+  assert.deepEqual(truncations, [{ index: 215, term: 3 }]);
 });
 
 test('a follower that always lags loses no entry, though another one is given up, and the log is cut no more often', async () => {
-  const { at, leading, cuts, apply } = cutterOf();
+  const { at, leading, truncations, apply } = truncatorOf();
   leading.storeBytes = 1e12;
   for (let entries = 0; entries < 1000; entries++) {
     const match = Math.max(0, at.applied - 40);
@@ -161,40 +161,40 @@ test('a follower that always lags loses no entry, though another one is given up
     await apply(1);
     assert.ok(at.firstIndex <= match + 1);
   }
-  assert.ok(cuts.length > 10 && cuts.length <= 1000 / 48, `${cuts.length} cuts`);
+  assert.ok(truncations.length > 10 && truncations.length <= 1000 / 48, `${truncations.length} cuts`);
 });
 
 test('it is not cut above what a flush covers', async () => {
-  const { at, cuts, apply } = cutterOf();
+  const { at, truncations, apply } = truncatorOf();
   at.covered = 20;
   await apply(65);
-  assert.deepEqual(cuts, [{ index: 20, term: 3 }]);
+  assert.deepEqual(truncations, [{ index: 20, term: 3 }]);
 });
 
 test('what the log held at start counts, and what is applied again counts once', async () => {
-  const { cuts, apply } = cutterOf(60, 40);
+  const { truncations, apply } = truncatorOf(60, 40);
   await apply(24);
-  assert.deepEqual(cuts, []);
+  assert.deepEqual(truncations, []);
   await apply(1);
-  assert.deepEqual(cuts, [{ index: 49, term: 3 }]);
+  assert.deepEqual(truncations, [{ index: 49, term: 3 }]);
 });
 
 test('a snapshot that took the place of the log’s beginning leaves less to cut', async () => {
-  const { at, cuts, apply } = cutterOf();
+  const { at, truncations, apply } = truncatorOf();
   await apply(60);
   at.firstIndex = 61;
   await apply(5);
-  assert.deepEqual(cuts, []);
+  assert.deepEqual(truncations, []);
   await apply(60);
-  assert.deepEqual(cuts, [{ index: 109, term: 3 }]);
+  assert.deepEqual(truncations, [{ index: 109, term: 3 }]);
 });
 
 test('nothing is flushed as long as an entry larger than the limit leaves nothing to cut', async () => {
-  const { cuts, flushes, apply } = cutterOf();
+  const { truncations, flushes, apply } = truncatorOf();
   await apply(1, 100_000);
   await apply(15);
   assert.deepEqual(flushes, []);
   await apply(1);
   assert.deepEqual(flushes, [17]);
-  assert.deepEqual(cuts, [{ index: 1, term: 3 }]);
+  assert.deepEqual(truncations, [{ index: 1, term: 3 }]);
 });

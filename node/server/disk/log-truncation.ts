@@ -8,7 +8,7 @@
 import type { Entry, RaftCore } from '../../raft/types.ts';
 import type { LogPosition } from '../../storage/types.ts';
 
-export type LogCutterDependencies = {
+export type LogTruncatorDependencies = {
   readonly raft: RaftCore;
   readonly maxLogBytes: number;
   readonly logTailBytes: number;
@@ -21,32 +21,32 @@ export type LogCutterDependencies = {
   /** Resolves when everything applied before the call is durable. */
   readonly flush: () => Promise<void>;
   /** Cuts the log at the position; the cut is durable when this resolves. */
-  readonly cut: (base: LogPosition) => Promise<void>;
+  readonly truncatePrefix: (base: LogPosition) => Promise<void>;
   readonly fatal: (error: unknown) => void;
 };
 
 /** What an entry costs beside its data, on disk and in memory: a log of many small entries must be cut too. */
 const ENTRY_OVERHEAD_BYTES = 128;
 /** At how many places, evenly far from each other, a log of the usual limit may be cut. */
-const PLACES = 64;
+const TRUNCATION_POINTS = 64;
 /** A follower that lacks more than this share of the store is better served by a snapshot: the log lies in memory. */
-const MOST_LACKED_SHARE = 1 / 4;
+const MAX_LAG_SHARE = 1 / 4;
 
 /** A place where the log may be cut: after `index`, through which `bytes` were applied. */
-type Place = { readonly index: number; readonly bytes: number };
+type TruncationPoint = { readonly index: number; readonly bytes: number };
 
-export class LogCutter {
-  readonly #with: LogCutterDependencies;
+export class LogTruncator {
+  readonly #with: LogTruncatorDependencies;
   /** The bytes of all entries that were applied, and of those that were cut since: the log has the difference. */
   #appliedBytes = 0;
-  #cutBytes = 0;
-  #places: readonly Place[] = [];
+  #truncatedBytes = 0;
+  #points: readonly TruncationPoint[] = [];
   /** The size of the store when it was last asked for, which it is while a follower lags. */
   #storeBytes = 0;
-  #isCutting = false;
+  #isTruncating = false;
 
   /** @param restored the entries that the log held at start */
-  constructor(dependencies: LogCutterDependencies, restored: readonly Entry[]) {
+  constructor(dependencies: LogTruncatorDependencies, restored: readonly Entry[]) {
     this.#with = dependencies;
     const appliedIndex = dependencies.appliedIndex();
     for (const { index, data } of restored) if (index <= appliedIndex) this.#count(index, 1, data.length);
@@ -55,46 +55,46 @@ export class LogCutter {
   /** Notes entries that were applied, the last one's index and the size of their data, and cuts a log that is too long. */
   noteApplied(lastIndex: number, entries: number, dataBytes: number): void {
     this.#count(lastIndex, entries, dataBytes);
-    if (this.#isCutDue && this.#placeThrough(lastIndex) !== undefined) this.#beginCut();
+    if (this.#isTruncationDue && this.#pointThrough(lastIndex) !== undefined) this.#beginTruncation();
   }
 
   /** Makes up for a cut that was put off. The next entry would do that too, but in a cluster at rest none comes. */
   tick(): void {
-    if (this.#isCutDue) this.#beginCut();
+    if (this.#isTruncationDue) this.#beginTruncation();
   }
 
   #count(lastIndex: number, entries: number, dataBytes: number): void {
     this.#appliedBytes += dataBytes + entries * ENTRY_OVERHEAD_BYTES;
-    const lastBytes = this.#places.at(-1)?.bytes ?? this.#cutBytes;
-    if (this.#appliedBytes - lastBytes < this.#with.maxLogBytes / PLACES) return;
-    this.#places = [...this.#places, { index: lastIndex, bytes: this.#appliedBytes }];
+    const lastBytes = this.#points.at(-1)?.bytes ?? this.#truncatedBytes;
+    if (this.#appliedBytes - lastBytes < this.#with.maxLogBytes / TRUNCATION_POINTS) return;
+    this.#points = [...this.#points, { index: lastIndex, bytes: this.#appliedBytes }];
   }
 
-  get #isCutDue(): boolean {
-    return this.#appliedBytes - this.#cutBytes > this.#with.maxLogBytes && !this.#isCutting;
+  get #isTruncationDue(): boolean {
+    return this.#appliedBytes - this.#truncatedBytes > this.#with.maxLogBytes && !this.#isTruncating;
   }
 
-  #beginCut(): void {
-    this.#isCutting = true;
-    this.#cut().then(() => {
-      this.#isCutting = false;
+  #beginTruncation(): void {
+    this.#isTruncating = true;
+    this.#truncatePrefix().then(() => {
+      this.#isTruncating = false;
     }, this.#with.fatal);
   }
 
-  async #cut(): Promise<void> {
-    const { raft, appliedIndex, storeBytes, flush, cut } = this.#with;
+  async #truncatePrefix(): Promise<void> {
+    const { raft, appliedIndex, storeBytes, flush, truncatePrefix } = this.#with;
     if (this.#positionsOfLaggards().length > 0) this.#storeBytes = await storeBytes();
     // A flush is dear, and after an entry larger than the limit there may be nothing to cut for a long time.
-    if (this.#placeThrough(appliedIndex()) === undefined) return;
+    if (this.#pointThrough(appliedIndex()) === undefined) return;
     // The index is read before the flush, which may not cover what is applied while it runs.
     const coveredIndex = appliedIndex();
     await flush();
     // A snapshot may have taken the place of the log's beginning.
     this.#forgetThrough(raft.status().firstIndex - 1);
-    const place = this.#placeThrough(coveredIndex);
-    if (place === undefined) return;
-    const { index, term } = raft.entriesFrom(place.index, 1)[0] as Entry;
-    await cut({ index, term });
+    const point = this.#pointThrough(coveredIndex);
+    if (point === undefined) return;
+    const { index, term } = raft.entriesFrom(point.index, 1)[0] as Entry;
+    await truncatePrefix({ index, term });
     raft.compact(index);
     this.#forgetThrough(index);
   }
@@ -103,17 +103,17 @@ export class LogCutter {
    * The last place up to `lastIndex` where a cut leaves the wanted tail; none while the log may wait for a follower. Limit and tail
    * count from the slowest follower that the log is kept for, so that one which always lags costs no more flushes than others.
    */
-  #placeThrough(lastIndex: number): Place | undefined {
+  #pointThrough(lastIndex: number): TruncationPoint | undefined {
     const { maxLogBytes, logTailBytes, maxAwaitedLogBytes, isAwaited, isSpaceLow } = this.#with;
     // A low disk refuses writes, so the log would never grow enough for a follower to be given up.
     const mostKeptBytes = isSpaceLow() ? 0 : maxAwaitedLogBytes;
-    const mostLackedBytes = Math.min(mostKeptBytes, MOST_LACKED_SHARE * this.#storeBytes);
+    const mostLackedBytes = Math.min(mostKeptBytes, MAX_LAG_SHARE * this.#storeBytes);
     const keptFor = this.#positionsOfLaggards().filter((bytes) => this.#appliedBytes - bytes <= mostLackedBytes);
     const endBytes = Math.min(this.#appliedBytes, ...keptFor);
-    if (endBytes - this.#cutBytes <= maxLogBytes) return undefined;
-    const place = this.#places.findLast(({ index, bytes }) => index <= lastIndex && endBytes - bytes >= logTailBytes);
-    const mayWait = this.#appliedBytes - this.#cutBytes <= mostKeptBytes;
-    return place !== undefined && mayWait && isAwaited(place.index) ? undefined : place;
+    if (endBytes - this.#truncatedBytes <= maxLogBytes) return undefined;
+    const point = this.#points.findLast(({ index, bytes }) => index <= lastIndex && endBytes - bytes >= logTailBytes);
+    const mayWait = this.#appliedBytes - this.#truncatedBytes <= mostKeptBytes;
+    return point !== undefined && mayWait && isAwaited(point.index) ? undefined : point;
   }
 
   /** How far each follower has come, in bytes, that the log can still serve and the tail could not. */
@@ -126,16 +126,16 @@ export class LogCutter {
         // it also keeps its log, once, for a member that has long been dead.
         .map(({ state, match, next }) => (state === 'Probe' ? next - 1 : match))
         .filter((index) => index >= firstIndex - 1)
-        .map((index) => this.#places.findLast((place) => place.index <= index)?.bytes ?? this.#cutBytes)
+        .map((index) => this.#points.findLast((point) => point.index <= index)?.bytes ?? this.#truncatedBytes)
         .filter((bytes) => this.#appliedBytes - bytes > this.#with.logTailBytes)
     );
   }
 
   #forgetThrough(index: number): void {
-    const kept = this.#places.findIndex((place) => place.index > index);
-    const gone = kept === -1 ? this.#places.length : kept;
+    const kept = this.#points.findIndex((point) => point.index > index);
+    const gone = kept === -1 ? this.#points.length : kept;
     if (gone === 0) return;
-    this.#cutBytes = this.#places[gone - 1]!.bytes;
-    this.#places = this.#places.slice(gone);
+    this.#truncatedBytes = this.#points[gone - 1]!.bytes;
+    this.#points = this.#points.slice(gone);
   }
 }
