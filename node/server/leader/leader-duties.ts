@@ -10,10 +10,10 @@ import type { Store } from '../../store/store.ts';
 import type { Command, CommittedEntry, Membership, Result } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
+import { AutoCompactor } from './auto-compaction.ts';
 import { CorruptionCheck } from './corruption-check.ts';
-import { HistoryKeeper } from './history-keeper.ts';
-import { LeaseKeeper } from './lease-keeper.ts';
-import { TimeKeeper } from './time-keeper.ts';
+import { LeaseManager } from './lease-manager.ts';
+import { RevisionTimeSampler } from './revision-time-sampler.ts';
 
 export type LeaderDutiesDependencies = {
   readonly store: Store;
@@ -30,10 +30,10 @@ export type LeaderDutiesDependencies = {
 
 export class LeaderDuties {
   readonly #with: LeaderDutiesDependencies;
-  #leases: LeaseKeeper;
-  readonly #history: HistoryKeeper;
+  #leases: LeaseManager;
+  readonly #history: AutoCompactor;
   readonly #corruption: CorruptionCheck;
-  readonly #time = new TimeKeeper();
+  readonly #time = new RevisionTimeSampler();
   #isProposing = false;
   /** When this leader last heard that the store has all that the followed one has done. */
   #sourceReachedMs: number;
@@ -43,10 +43,10 @@ export class LeaderDuties {
     this.#leases = this.#countLeases();
     this.#sourceReachedMs = dependencies.clock.nowMs();
     this.#corruption = new CorruptionCheck(dependencies);
-    this.#history = new HistoryKeeper(dependencies.historyRetentionMs);
+    this.#history = new AutoCompactor(dependencies.historyRetentionMs);
   }
 
-  get leases(): LeaseKeeper {
+  get leases(): LeaseManager {
     return this.#leases;
   }
 
@@ -133,9 +133,9 @@ export class LeaderDuties {
     }
   }
 
-  #countLeases(): LeaseKeeper {
+  #countLeases(): LeaseManager {
     const { store, clock, propose } = this.#with;
-    return new LeaseKeeper(store.leases(), clock, propose);
+    return new LeaseManager(store.leases(), clock, propose);
   }
 
   /** Proposes a command and ignores the outcome: if it is lost, the duty that wanted it proposes it again. */

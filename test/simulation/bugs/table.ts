@@ -348,7 +348,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'leads without counting the leases that were granted before',
     finds: /leases that nobody keeps alive expire/,
-    file: 'node/server/leader/lease-keeper.ts',
+    file: 'node/server/leader/lease-manager.ts',
     find: 'this.#leases.start(leases, clock.nowMs());',
     replace: 'this.#leases.start([], clock.nowMs());',
     seeds: 50,

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { Command, Lease, Result } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
-import { LeaseKeeper } from './lease-keeper.ts';
+import { LeaseManager } from './lease-manager.ts';
 
 const leases: readonly Lease[] = Array.from({ length: 2500 }, (_, index) => ({
   id: BigInt(index + 1),
@@ -14,11 +14,11 @@ const leases: readonly Lease[] = Array.from({ length: 2500 }, (_, index) => ({
 
 test('leases that are renewed in one turn after a change of leader share a few entries', async () => {
   const proposed: Command[] = [];
-  const keeper = new LeaseKeeper(leases, new ManualClock(), async (command) => {
+  const manager = new LeaseManager(leases, new ManualClock(), async (command) => {
     proposed.push(command);
     return { kind: 'Leases', revision: 1 } as unknown as Result;
   });
-  const renewed = await Promise.all(leases.map((lease) => keeper.renew(lease)));
+  const renewed = await Promise.all(leases.map((lease) => manager.renew(lease)));
   assert.ok(renewed.every(Boolean));
   const portions = proposed.map((command) => (command.kind === 'LeaseCheckpoint' ? command.leases : assert.fail()));
   assert.deepEqual(
@@ -26,57 +26,57 @@ test('leases that are renewed in one turn after a change of leader share a few e
     [1000, 1000, 500],
   );
   assert.ok(portions.flat().every(({ remainingSeconds }) => remainingSeconds === 60));
-  await Promise.all(leases.map((lease) => keeper.renew(lease)));
+  await Promise.all(leases.map((lease) => manager.renew(lease)));
   assert.equal(proposed.length, 3, 'the log has the whole time of each now');
 });
 
 test('a renewal is not answered when its entry was not taken', async () => {
-  const keeper = new LeaseKeeper(leases, new ManualClock(), () => Promise.reject(new Error('refused')));
-  await assert.rejects(keeper.renew(leases[0]!), /refused/);
+  const manager = new LeaseManager(leases, new ManualClock(), () => Promise.reject(new Error('refused')));
+  await assert.rejects(manager.renew(leases[0]!), /refused/);
 });
 
 /** A keeper whose leases are over, with the entries that it proposes. */
-function ending(): { keeper: LeaseKeeper; entries: { ids: bigint[]; reject: (error: Error) => void }[] } {
+function ending(): { manager: LeaseManager; entries: { ids: bigint[]; reject: (error: Error) => void }[] } {
   const clock = new ManualClock();
   const entries: { ids: bigint[]; reject: (error: Error) => void }[] = [];
-  const keeper = new LeaseKeeper(leases, clock, (command) => {
+  const manager = new LeaseManager(leases, clock, (command) => {
     const ids = command.kind === 'LeaseExpire' ? command.leases.map(({ id }) => id) : assert.fail();
     return new Promise((_, reject) => entries.push({ ids, reject }));
   });
   clock.advance(10_000);
-  return { keeper, entries };
+  return { manager, entries };
 }
 
 test('leases that end together are expired by one entry at a time, each once, however late its outcome is', async () => {
-  const { keeper, entries } = ending();
+  const { manager, entries } = ending();
   const expired: bigint[] = [];
   while (expired.length < leases.length) {
-    keeper.tick();
+    manager.tick();
     const { ids, reject } = entries.shift()!;
     reject(new RequestError('outcome_unknown', 'no answer from a quorum in time'));
     await new Promise(setImmediate);
-    keeper.tick();
+    manager.tick();
     assert.equal(entries.length, 0);
-    for (const id of ids) keeper.gone(id);
-    keeper.expirySettled();
+    for (const id of ids) manager.gone(id);
+    manager.expirySettled();
     expired.push(...ids);
   }
-  keeper.tick();
+  manager.tick();
   assert.equal(entries.length, 0);
   assert.equal(new Set(expired).size, leases.length);
 });
 
 test('leases are expired again when the entry was not taken, and when it changed nothing', async () => {
-  const { keeper, entries } = ending();
-  keeper.tick();
+  const { manager, entries } = ending();
+  manager.tick();
   entries[0]!.reject(new RequestError('overloaded', 'many writes wait'));
   await new Promise(setImmediate);
-  keeper.tick();
-  keeper.expirySettled();
+  manager.tick();
+  manager.expirySettled();
   for (let ticks = 0; ticks < 25; ticks += 1) {
-    keeper.tick();
-    for (const id of entries.at(-1)!.ids) keeper.gone(id);
-    keeper.expirySettled();
+    manager.tick();
+    for (const id of entries.at(-1)!.ids) manager.gone(id);
+    manager.expirySettled();
   }
   const expired = new Set(entries.slice(2).flatMap(({ ids }) => ids));
   assert.equal(expired.size, leases.length);

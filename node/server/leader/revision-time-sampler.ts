@@ -3,7 +3,7 @@
 /** How exactly the revision at a time of day is known. docs/reference/http-api.md promises it. */
 const INTERVAL_MS = 10_000;
 
-export class TimeKeeper {
+export class RevisionTimeSampler {
   #notedAtMs = Number.NEGATIVE_INFINITY;
   #notedRevision = 0;
 

@@ -3,7 +3,7 @@
 /** How often a retention period the revision is noted: this is how finely the age of history is known. */
 const SAMPLES_PER_RETENTION = 10;
 
-export class HistoryKeeper {
+export class AutoCompactor {
   readonly #retentionMs: number;
   #samples: { readonly atMs: number; readonly revision: number }[] = [];
 

@@ -12,7 +12,7 @@ import type { Command, Lease, LeaseId, Result } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
 import { RequestError } from '../request-error.ts';
 
-export class LeaseKeeper {
+export class LeaseManager {
   readonly #leases = new LeaseClock();
   readonly #clock: Clock;
   readonly #propose: (command: Command) => Promise<Result>;
