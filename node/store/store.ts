@@ -28,13 +28,13 @@ import { findRevisionAt, type RevisionAt } from './reads/revision-at.ts';
 import { SnapshotReads } from './reads/snapshot-reads.ts';
 import { AbsentRows } from './rows/absent-rows.ts';
 import { BlockSplitter } from './rows/block-splitter.ts';
-import { Clearings, clearingOf } from './rows/clearings.ts';
 import { Compaction, readCompactionProgress } from './rows/compaction.ts';
 import { History } from './rows/history.ts';
 import type { BlockSizes } from './rows/key-blocks.ts';
 import { type Applied, type Meta, readMeta } from './rows/meta.ts';
 import { notedTimes } from './rows/noted-times.ts';
 import { prefetch, prefetchCommand } from './rows/prefetch.ts';
+import { RangeTombstones, rangeTombstoneOf } from './rows/range-tombstones.ts';
 import { attachmentRange, attachmentTable, currentKey } from './rows/row-keys.ts';
 import { decodeCurrent, type Version } from './rows/row-values.ts';
 import { hashKeys } from './rows/state-hash.ts';
@@ -121,7 +121,7 @@ export class Store {
   readonly #memory: EngineMemory;
   readonly #storedBlocks: StoredBlocks;
   readonly #blockSplitter: BlockSplitter;
-  readonly #clearings: Clearings;
+  readonly #tombstones: RangeTombstones;
   readonly #hub: WatchHub;
   readonly #options: StoreOptions;
   #meta: Meta;
@@ -133,7 +133,7 @@ export class Store {
     leases: Map<LeaseId, Lease>,
     unwritten: Unwritten,
     storedBlocks: StoredBlocks,
-    clearings: Clearings,
+    tombstones: RangeTombstones,
     compaction: Compaction,
     options: StoreOptions,
   ) {
@@ -149,17 +149,17 @@ export class Store {
       this.#readLeaseKeys(id),
     );
     this.#storedBlocks = storedBlocks;
-    this.#clearings = clearings;
+    this.#tombstones = tombstones;
     this.#blockSplitter = new BlockSplitter(engine, unwritten, storedBlocks.blocks);
-    this.#snapshotReads = new SnapshotReads(engine, unwritten, storedBlocks, clearings);
+    this.#snapshotReads = new SnapshotReads(engine, unwritten, storedBlocks, tombstones);
     this.#pointReads = new PointReads(unwritten.reader, {
       readAlone: (range) => this.#rangeInSnapshot(range),
-      isGone: (key, modRevision, revision) => this.#clearings.isGone(key, modRevision, revision),
+      isGone: (key, modRevision, revision) => this.#tombstones.isGone(key, modRevision, revision),
       found: (key, version, index) => {
         if (index === this.appliedIndex) this.#memory.versions.set(key.toString('latin1'), version);
       },
     });
-    const history = new History(unwritten.reader, clearings);
+    const history = new History(unwritten.reader, tombstones);
     this.#hub = new WatchHub(history, meta.applied, {
       queuedBytes: options.maxQueuedBytesPerWatch,
       batch: options.watchBatch ?? WATCH_BATCH,
@@ -179,8 +179,8 @@ export class Store {
     const storedBlocks = await StoredBlocks.open(engine, meta.applied, options.blockSizes);
     const unwritten = new Unwritten(engine, writes, meta.applied, (applied) => storedBlocks.operations(applied));
     const compaction = new Compaction(engine, unwritten.reader, writes, await readCompactionProgress(engine));
-    const clearings = await Clearings.load(engine, unwritten);
-    return new Store(engine, meta, leases, unwritten, storedBlocks, clearings, compaction, options);
+    const tombstones = await RangeTombstones.load(engine, unwritten);
+    return new Store(engine, meta, leases, unwritten, storedBlocks, tombstones, compaction, options);
   }
 
   get appliedIndex(): number {
@@ -245,11 +245,16 @@ export class Store {
     try {
       this.#assertNext(offered);
       await this.#unwritten.makeRoom();
-      const entries = await this.#besideClearings(offered);
+      const entries = await this.#avoidRangeTombstones(offered);
       const { blocks } = this.#storedBlocks;
       blocks.joinIfMany();
       const writeAhead = (rows: readonly EngineOperation[]): Promise<void> => this.#unwritten.writeAhead(rows);
-      const stored = { reader: this.#unwritten.reader, blocks, clearedAt: this.#clearings.inSnapshot(), writeAhead };
+      const stored = {
+        reader: this.#unwritten.reader,
+        blocks,
+        tombstonedAt: this.#tombstones.inSnapshot(),
+        writeAhead,
+      };
       const draft = new Draft(stored, this.#meta, this.#leases, ANSWER_LIMITS, this.#maxHeldEvents);
       await prefetch(draft, entries, {
         version: (keyText, key) => this.#known(keyText, key),
@@ -275,13 +280,13 @@ export class Store {
       if (limits !== this.#meta.limits) this.usage.setLimits(limits, applied.timeMs);
       this.#meta = { applied, cluster, auth, corrupt, followed, noted, limits };
       blocks.change(draft.events);
-      const isLarge = draft.cleared.length > 0 || draft.deletedAhead !== null;
+      const isLarge = draft.tombstoned.length > 0 || draft.deletedAhead !== null;
       if (isLarge) operations.push(...this.#forget(draft, applied));
       this.#unwritten.add({ operations, versions, answers: draft.answers.added, applied });
       this.#memory.changed(draft, versions);
       this.usage.changed(draft, applied.timeMs);
       draft.leases.commitTo(this.#leases);
-      if (isLarge) this.#hub.publishCleared(draft.events, applied, draft.clearedRanges);
+      if (isLarge) this.#hub.publishTombstoned(draft.events, applied, draft.tombstonedRanges);
       else this.#hub.publish(draft.events, applied);
       // What comes next asks the engine for the keys that were deleted ahead, and must not find them there.
       if (draft.deletedAhead !== null) await this.#unwritten.write();
@@ -324,11 +329,12 @@ export class Store {
    * The entries before the first one that must wait for a clearing: it puts a key into a range whose rows are still being
    * removed. What the very first entry needs is removed here, so that there is always one to go on with.
    */
-  async #besideClearings(entries: readonly CommittedEntry[]): Promise<readonly CommittedEntry[]> {
-    if (this.#clearings.isEmpty) return entries;
+  async #avoidRangeTombstones(entries: readonly CommittedEntry[]): Promise<readonly CommittedEntry[]> {
+    if (this.#tombstones.isEmpty) return entries;
     const keysPerSplit = Math.min(KEYS_PER_SPLIT, this.#maxHeldEvents);
-    const isInTheWay = (key: Buffer): boolean => this.#clearings.includes(key);
-    for (const key of keysPutBy(entries[0]!)) if (isInTheWay(key)) await this.#clearings.makeWay(key, keysPerSplit);
+    const isInTheWay = (key: Buffer): boolean => this.#tombstones.includes(key);
+    for (const key of keysPutBy(entries[0]!))
+      if (isInTheWay(key)) await this.#tombstones.splitAround(key, keysPerSplit);
     const end = entries.findIndex((entry) => keysPutBy(entry).some(isInTheWay));
     return end === -1 ? entries : entries.slice(0, end);
   }
@@ -338,16 +344,16 @@ export class Store {
    *
    * @returns what belongs into the batch for it
    */
-  #forget({ cleared, deletedAhead }: Draft, { revision }: Applied): EngineOperation[] {
+  #forget({ tombstoned, deletedAhead }: Draft, { revision }: Applied): EngineOperation[] {
     const { blocks } = this.#storedBlocks;
-    const begun = cleared.map(({ keys, first, ends, authorship }) => {
-      const clearing = clearingOf(keys, first, blocks.counts, authorship);
+    const begun = tombstoned.map(({ keys, first, ends, authorship }) => {
+      const tombstone = rangeTombstoneOf(keys, first, blocks.counts, authorship);
       blocks.clear(keys, ends);
-      return clearing;
+      return tombstone;
     });
     if (deletedAhead !== null) blocks.remove(deletedAhead.removal);
     this.#memory.forget(revision);
-    return this.#clearings.begin(begun);
+    return this.#tombstones.begin(begun);
   }
 
   get #maxHeldEvents(): number {
@@ -419,7 +425,7 @@ export class Store {
    * looks at no more than `maxRows` events. True when there is more to do. One call at a time.
    */
   compactStep(maxRows: number): Promise<boolean> {
-    const revision = Math.min(this.compactedRevision, this.#clearings.completeRevision);
+    const revision = Math.min(this.compactedRevision, this.#tombstones.completeRevision);
     return this.#compaction.step(revision, maxRows, this.#hub.largeValueRevision);
   }
 
@@ -430,7 +436,7 @@ export class Store {
 
   /** Whether history has the events of all deletes, and the engine no rows of keys that are gone. */
   get isSettled(): boolean {
-    return this.#clearings.isEmpty;
+    return this.#tombstones.isEmpty;
   }
 
   /**
@@ -438,21 +444,21 @@ export class Store {
    * be called again and again, beside everything else: watches of these keys wait for it.
    */
   settleStep(maxKeys: number): Promise<boolean> {
-    return this.#clearings.step(Math.min(maxKeys, this.#maxHeldEvents));
+    return this.#tombstones.step(Math.min(maxKeys, this.#maxHeldEvents));
   }
 
   /** Resolves when all that was deleted before the call is settled. */
   settle(): Promise<void> {
-    return this.#clearings.settle();
+    return this.#tombstones.settle();
   }
 
   /** Some of the changes of a key, as far as history goes back. */
   async history(key: Buffer, page: HistoryPage): Promise<KeyHistory> {
     // Events of a large delete come later: that of this key is made now.
-    if (this.#clearings.includes(key))
-      await this.#clearings.makeWay(key, Math.min(KEYS_PER_SPLIT, this.#maxHeldEvents));
-    const found = await this.#snapshotReads.read(0, async (_source, applied, { reader, clearedAt }) =>
-      clearedAt(applied.revision).includes(key) ? null : readHistory(reader, key, page, applied),
+    if (this.#tombstones.includes(key))
+      await this.#tombstones.splitAround(key, Math.min(KEYS_PER_SPLIT, this.#maxHeldEvents));
+    const found = await this.#snapshotReads.read(0, async (_source, applied, { reader, tombstonedAt }) =>
+      tombstonedAt(applied.revision).includes(key) ? null : readHistory(reader, key, page, applied),
     );
     // The key was deleted with others meanwhile.
     return found ?? this.history(key, page);
@@ -492,9 +498,9 @@ export class Store {
    */
   async hash(revision: number): Promise<StateHash> {
     await this.settle();
-    const hash = await this.#snapshotReads.read(revision, async ({ reader }, applied, { clearedAt }) => {
+    const hash = await this.#snapshotReads.read(revision, async ({ reader }, applied, { tombstonedAt }) => {
       // Another range was deleted meanwhile.
-      if (!clearedAt(applied.revision).isEmpty) return null;
+      if (!tombstonedAt(applied.revision).isEmpty) return null;
       const hashedRevision = revision === 0 ? applied.revision : revision;
       return {
         revision: applied.revision,
@@ -513,7 +519,7 @@ export class Store {
     const rows = await this.#unwritten.reader.getMany(keys.map(currentKey));
     return keys.map((key, n) => {
       const row = rows[n] ?? null;
-      return row === null || this.#clearings.includes(key) ? null : decodeCurrent(key, row);
+      return row === null || this.#tombstones.includes(key) ? null : decodeCurrent(key, row);
     });
   }
 
@@ -548,7 +554,7 @@ export class Store {
 
   /** The newest version of a key as far as memory tells; undefined when the engine has to be asked. */
   #known(keyText: string, key: Buffer): Version | null | undefined {
-    if (this.#clearings.includes(key)) return null;
+    if (this.#tombstones.includes(key)) return null;
     const version = this.#memory.versions.get(keyText, key);
     return version === undefined ? this.#unwritten.find(keyText) : version;
   }

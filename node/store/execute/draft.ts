@@ -65,14 +65,14 @@ export type Stored = {
   readonly reader: EngineReader;
   /** Counts of the keys that are there. */
   readonly blocks: { readonly counts: BlockCounts | null };
-  /** Ranges that are cleared at a revision, though rows of their keys are still there: see clearings.ts. */
-  readonly clearedAt: (revision: number) => KeyRanges;
+  /** Ranges that are cleared at a revision, though rows of their keys are still there: see range-tombstones.ts. */
+  readonly tombstonedAt: (revision: number) => KeyRanges;
   /** Writes rows of a batch that is not applied yet (see written-ahead.ts); null where nothing is to be written. */
   readonly writeAhead: ((operations: readonly EngineOperation[]) => Promise<void>) | null;
 };
 
 /** A range that the batch has cleared. */
-export type ClearedRange = {
+export type TombstonedRange = {
   readonly keys: Keys;
   /** The place of its first event. */
   readonly first: Position;
@@ -99,7 +99,7 @@ export class Draft {
   authorship: Authorship | null = null;
   limits: readonly PrefixLimit[];
   /** All keys of these ranges are deleted, in the last revision of the batch, which has no events for them. */
-  readonly cleared: ClearedRange[] = [];
+  readonly tombstoned: TombstonedRange[] = [];
   /** What `deleteAhead` has done; null where it was not called. */
   deletedAhead: DeletedAhead | null = null;
   readonly #eventRows: EngineOperation[] = [];
@@ -124,7 +124,7 @@ export class Draft {
   ) {
     const { applied, auth, cluster, corrupt, followed, noted, limits: prefixLimits } = base;
     this.#stored = stored;
-    this.#gone = stored.clearedAt(applied.revision);
+    this.#gone = stored.tombstonedAt(applied.revision);
     this.#maxHeldEvents = maxHeldEvents;
     this.leases = new LeaseDraft(stored.reader, leases);
     this.answers = new Answers(applied, limits);
@@ -183,7 +183,7 @@ export class Draft {
 
   /** Whether the batch ends with the command that was carried out last. */
   get isFull(): boolean {
-    return this.cleared.length > 0 || this.deletedAhead !== null || this.events.length >= this.#maxHeldEvents;
+    return this.tombstoned.length > 0 || this.deletedAhead !== null || this.events.length >= this.#maxHeldEvents;
   }
 
   /** No range had more keys than this when the batch began. Tells it without a look at them. */
@@ -197,12 +197,12 @@ export class Draft {
   }
 
   /** Those of some keys, as latin1 text, that are not gone with a range whose rows are still there: an earlier one, or one of this batch. */
-  notCleared(keyTexts: string[]): string[] {
-    if (this.#gone.isEmpty && this.cleared.length === 0) return keyTexts;
-    const cleared = new KeyRanges(this.cleared.map(({ keys }) => keys));
+  notTombstoned(keyTexts: string[]): string[] {
+    if (this.#gone.isEmpty && this.tombstoned.length === 0) return keyTexts;
+    const tombstoned = new KeyRanges(this.tombstoned.map(({ keys }) => keys));
     return keyTexts.filter((keyText) => {
       const key = Buffer.from(keyText, 'latin1');
-      return !this.#gone.includes(key) && !cleared.includes(key);
+      return !this.#gone.includes(key) && !tombstoned.includes(key);
     });
   }
 
@@ -260,7 +260,7 @@ export class Draft {
   /** The newest version of a loaded key. */
   version(key: Buffer): Version | null {
     const { version } = this.#loaded(textOf(key));
-    return this.cleared.some(({ keys }) => includes(keys, key)) ? null : version;
+    return this.tombstoned.some(({ keys }) => includes(keys, key)) ? null : version;
   }
 
   /** @param past of the key, where the store that is followed tells it: this one may lack the versions before */
@@ -319,7 +319,7 @@ export class Draft {
       }
     }
     const first = { revision: this.revision + 1, sub: this.#sub };
-    this.cleared.push({ keys, first, ends, authorship: this.authorship });
+    this.tombstoned.push({ keys, first, ends, authorship: this.authorship });
     this.#sub += count;
     this.#keyCount -= count;
     return count;
@@ -378,14 +378,14 @@ export class Draft {
         revision,
         this.events.map(({ event }) => event),
       );
-      return withoutRanges(past, this.#stored.clearedAt(revision));
+      return withoutRanges(past, this.#stored.tombstonedAt(revision));
     }
     const changed = [...this.#keys.values()]
       .filter(({ isChanged }) => isChanged)
       .map(({ key, version, wasStored }) => ({ key, row: version, wasStored }))
       .sort((a, b) => a.key.compare(b.key));
     const current = new CurrentSource(this.reader, this.#keyCount, changed, this.#counts, this.#gone);
-    return withoutRanges(current, new KeyRanges(this.cleared.map(({ keys }) => keys)));
+    return withoutRanges(current, new KeyRanges(this.tombstoned.map(({ keys }) => keys)));
   }
 
   /**
@@ -398,8 +398,8 @@ export class Draft {
   }
 
   /** Where those keys lie that were deleted without an event among `events`. */
-  get clearedRanges(): Keys[] {
-    const ranges = this.cleared.map(({ keys }) => keys);
+  get tombstonedRanges(): Keys[] {
+    const ranges = this.tombstoned.map(({ keys }) => keys);
     const span = this.deletedAhead?.span ?? null;
     return span === null ? ranges : [...ranges, span];
   }

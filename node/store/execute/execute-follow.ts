@@ -108,7 +108,7 @@ async function deleteLarge(draft: Draft, { events }: Replay): Promise<void> {
   for (let start = 0; start < keyTexts.length; start += KEYS_PER_PIECE) {
     const piece = keyTexts.slice(start, start + KEYS_PER_PIECE);
     const rows = await draft.reader.getMany(buffersOf(piece).map(currentKey));
-    for (const keyText of draft.notCleared(piece.filter((_, n) => rows[n] !== null))) present.push(keyText);
+    for (const keyText of draft.notTombstoned(piece.filter((_, n) => rows[n] !== null))) present.push(keyText);
   }
   if (present.length > 0) await deleteMany(draft, present);
 }
@@ -116,6 +116,6 @@ async function deleteLarge(draft: Draft, { events }: Replay): Promise<void> {
 /** A key may still be attached where the source has granted the lease anew meanwhile. */
 async function endIfUnused(draft: Draft, id: LeaseId): Promise<void> {
   if (draft.leases.get(id) === null) return;
-  const attached = draft.notCleared(await draft.leases.keyTextsOf([id]));
+  const attached = draft.notTombstoned(await draft.leases.keyTextsOf([id]));
   if (attached.length === 0) draft.leases.remove(id);
 }

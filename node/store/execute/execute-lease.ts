@@ -43,7 +43,7 @@ export function executeLeaseCheckpoint(draft: Draft, { leases }: LeaseCheckpoint
 
 /** Removes leases with all keys attached to them, in one revision and in order of key. */
 async function drop(draft: Draft, ids: readonly LeaseId[]): Promise<LeasesResult> {
-  const keyTexts = draft.notCleared(await draft.leases.keyTextsOf(ids));
+  const keyTexts = draft.notTombstoned(await draft.leases.keyTextsOf(ids));
   if (keyTexts.length > draft.roomForEvents) await deleteMany(draft, keyTexts);
   else await deleteFew(draft, keyTexts, new Set(ids));
   for (const id of ids) draft.leases.remove(id);

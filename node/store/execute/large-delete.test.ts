@@ -299,8 +299,8 @@ test('watches of other keys do not wait until a range is cleared, however far ba
   await subject.apply(put('a', '2'));
   await subject.reopen(OPTIONS);
   const { store } = subject;
-  const cleared = store.watch({ ...span('k00002', null), startRevision: 2, returnPrevious: false });
-  const events = pull(cleared, { count: 2 });
+  const tombstoned = store.watch({ ...span('k00002', null), startRevision: 2, returnPrevious: false });
+  const events = pull(tombstoned, { count: 2 });
   const other = store.watch({ ...span('a', null), startRevision: 2, returnPrevious: false });
   const batches = await pull(other, { count: 2 });
   assert.deepEqual(

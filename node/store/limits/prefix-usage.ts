@@ -49,11 +49,11 @@ export class PrefixUsage {
   }
 
   /** Notes everything that is applied. To be called in the moment in which readers see it. */
-  changed({ events, clearedRanges }: Draft, timeMs: number): void {
+  changed({ events, tombstonedRanges }: Draft, timeMs: number): void {
     if (this.#prefixes.length === 0) return;
     for (const event of events) this.prefixOf(event.keyText)?.changed(event, timeMs);
-    for (const cleared of clearedRanges)
-      for (const prefix of this.#prefixes) if (overlap(prefix.range, cleared)) prefix.forget();
+    for (const tombstoned of tombstonedRanges)
+      for (const prefix of this.#prefixes) if (overlap(prefix.range, tombstoned)) prefix.forget();
   }
 
   /**

@@ -4,8 +4,8 @@
  */
 import type { Engine, KeyRange } from '../engine.ts';
 import type { Stored } from '../execute/draft.ts';
-import type { Clearings } from '../rows/clearings.ts';
 import { type Applied, appliedRowKey, decodeApplied } from '../rows/meta.ts';
+import type { RangeTombstones } from '../rows/range-tombstones.ts';
 import { RevisionSource } from '../rows/revision-source.ts';
 import { keyOfAttachment } from '../rows/row-keys.ts';
 import { CurrentSource, type RowSource } from '../rows/row-source.ts';
@@ -20,13 +20,18 @@ export class SnapshotReads {
   readonly #engine: Engine;
   readonly #unwritten: Pick<Unwritten, 'write'>;
   readonly #storedBlocks: StoredBlocks;
-  readonly #clearings: Clearings;
+  readonly #tombstones: RangeTombstones;
 
-  constructor(engine: Engine, unwritten: Pick<Unwritten, 'write'>, storedBlocks: StoredBlocks, clearings: Clearings) {
+  constructor(
+    engine: Engine,
+    unwritten: Pick<Unwritten, 'write'>,
+    storedBlocks: StoredBlocks,
+    tombstones: RangeTombstones,
+  ) {
     this.#engine = engine;
     this.#unwritten = unwritten;
     this.#storedBlocks = storedBlocks;
-    this.#clearings = clearings;
+    this.#tombstones = tombstones;
   }
 
   /**
@@ -40,19 +45,19 @@ export class SnapshotReads {
     await this.#unwritten.write();
     const snapshot = this.#engine.snapshot();
     const countsFor = this.#storedBlocks.inSnapshot();
-    const clearedAt = this.#clearings.inSnapshot();
+    const tombstonedAt = this.#tombstones.inSnapshot();
     try {
       const applied = decodeApplied((await snapshot.get(appliedRowKey))!);
       assertReadable(revision, applied);
       const counts = countsFor(applied);
       const isNewest = revision === 0 || revision === applied.revision;
       const source = isNewest
-        ? new CurrentSource(snapshot, applied.keyCount, [], counts, clearedAt(applied.revision))
-        : withoutRanges(new RevisionSource(snapshot, revision, []), clearedAt(revision));
+        ? new CurrentSource(snapshot, applied.keyCount, [], counts, tombstonedAt(applied.revision))
+        : withoutRanges(new RevisionSource(snapshot, revision, []), tombstonedAt(revision));
       return await read(source, applied, {
         reader: snapshot,
         blocks: { counts },
-        clearedAt,
+        tombstonedAt,
         writeAhead: null,
       });
     } finally {
@@ -62,11 +67,11 @@ export class SnapshotReads {
 
   /** Calls `visit` with the keys of these rows of attachments, some at a time. What `visit` throws ends it. */
   visitAttachedKeys(rows: KeyRange, visit: (keys: readonly Buffer[]) => void): Promise<void> {
-    return this.read(0, async (_source, applied, { reader, clearedAt }) => {
-      const cleared = clearedAt(applied.revision);
+    return this.read(0, async (_source, applied, { reader, tombstonedAt }) => {
+      const tombstoned = tombstonedAt(applied.revision);
       for await (const page of reader.pages(rows, { pageRows: ATTACHED_KEYS_PER_PAGE, keysOnly: true })) {
         const keys = page.map(({ key }) => keyOfAttachment(key));
-        visit(keys.filter((key) => !cleared.includes(key)));
+        visit(keys.filter((key) => !tombstoned.includes(key)));
       }
     });
   }

@@ -9,7 +9,7 @@ import { decodeEvent, type Position, type StoredEvent } from './row-values.ts';
 const SLICE_ROWS = 1000;
 const SLICE_BYTES = 1 << 20;
 
-/** Which events history does not have yet: those of large deletes come later, see clearings.ts. */
+/** Which events history does not have yet: those of large deletes come later, see range-tombstones.ts. */
 export type Completeness = {
   /** Whether it lacks events of these keys, at this revision or a later one. */
   lacks(keys: Keys, revision: number): boolean;

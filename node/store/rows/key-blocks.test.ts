@@ -191,7 +191,7 @@ test('ranges that are cleared together have no keys any more, and others keep th
           cutOnce();
           let left = there;
           const { counts } = blocks;
-          const cleared = ranges.slice(n, n + 2).map(([start, length]) => {
+          const tombstoned = ranges.slice(n, n + 2).map(([start, length]) => {
             const keys = span(String(start), String(start + length));
             const ends = new Removal(counts);
             for (const part of counts.within(keys).parts) {
@@ -201,7 +201,7 @@ test('ranges that are cleared together have no keys any more, and others keep th
             cutOnce();
             return { keys, ends };
           });
-          for (const { keys, ends } of cleared) blocks.clear(keys, ends);
+          for (const { keys, ends } of tombstoned) blocks.clear(keys, ends);
           there = left;
           check();
         }

@@ -51,7 +51,7 @@ export type Meta = {
 const VERSION = 1;
 /**
  * Of the row while a large delete is under way. Earlier releases, which refuse it, would take what ranges that are cleared have
- * left for keys (clearings.ts), and would not undo what was written ahead (written-ahead.ts).
+ * left for keys (range-tombstones.ts), and would not undo what was written ahead (written-ahead.ts).
  */
 const VERSION_WHILE_DELETING = 2;
 const APPLIED = metaKey('applied');

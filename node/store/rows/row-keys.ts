@@ -2,7 +2,7 @@
  * Keys of the rows in the engine. The first byte says which table:
  *
  *   a  lease attachments   a lease(8) key                     -> nothing
- *   b  ranges to clear     b revision(8) sub(4)               -> counts of their keys: see clearings.ts
+ *   b  ranges to clear     b revision(8) sub(4)               -> counts of their keys: see range-tombstones.ts
  *   c  counts of keys      c number(8)                        -> see stored-blocks.ts; each member has its own
  *   d  remembered answers  d generation(8) idempotency key    -> fingerprint, answer
  *   h  history             h revision(8) sub(4)               -> the whole event
@@ -10,7 +10,7 @@
  *   k  current             k key                              -> the newest version, small values inline
  *   l  leases              l lease(8)                         -> lease
  *   m  the store's own     m name                             -> see meta.ts
- *   r  ranges to clear     r revision(8) sub(4)               -> see clearings.ts
+ *   r  ranges to clear     r revision(8) sub(4)               -> see range-tombstones.ts
  *   t  times of day        t revision(8) entry's index(8)     -> see noted-times.ts
  *
  * A current read is one get, a range one scan, a watch's catch-up one scan of history. How the past is read is in
@@ -20,7 +20,7 @@ import type { KeyRange } from '../engine.ts';
 import type { Keys, LeaseId } from '../types.ts';
 
 const ATTACHMENT = 0x61;
-const CLEARED_COUNTS = 0x62;
+const TOMBSTONE_COUNTS = 0x62;
 const BLOCKS = 0x63;
 const ANSWER = 0x64;
 const HISTORY = 0x68;
@@ -28,7 +28,7 @@ const INDEX = 0x69;
 const CURRENT = 0x6b;
 const LEASE = 0x6c;
 const META = 0x6d;
-const CLEARING = 0x72;
+const RANGE_TOMBSTONE = 0x72;
 const TIME = 0x74;
 
 /** From here on no row is much larger than its key and a KiB: values of any size are in history and in answers. */
@@ -95,29 +95,29 @@ export function keyOfIndex(rowKey: Buffer): Buffer {
 }
 
 /** @param first the place of the first event of the range */
-export function clearingKey({ revision, sub }: { readonly revision: number; readonly sub: number }): Buffer {
+export function rangeTombstoneKey({ revision, sub }: { readonly revision: number; readonly sub: number }): Buffer {
   const row = historyKey(revision, sub);
-  row[0] = CLEARING;
+  row[0] = RANGE_TOMBSTONE;
   return row;
 }
 
-export function clearedCountsKey({ revision, sub }: { readonly revision: number; readonly sub: number }): Buffer {
+export function tombstoneCountsKey({ revision, sub }: { readonly revision: number; readonly sub: number }): Buffer {
   const row = historyKey(revision, sub);
-  row[0] = CLEARED_COUNTS;
+  row[0] = TOMBSTONE_COUNTS;
   return row;
 }
 
-export function clearedCountsTable(): KeyRange {
-  return wholeTable(CLEARED_COUNTS);
+export function tombstoneCountsTable(): KeyRange {
+  return wholeTable(TOMBSTONE_COUNTS);
 }
 
 /** Also of the row with the counts of the same range. */
-export function positionOfClearing(rowKey: Buffer): { revision: number; sub: number } {
+export function positionOfRangeTombstone(rowKey: Buffer): { revision: number; sub: number } {
   return positionOfHistory(rowKey);
 }
 
-export function clearingTable(): KeyRange {
-  return wholeTable(CLEARING);
+export function rangeTombstoneTable(): KeyRange {
+  return wholeTable(RANGE_TOMBSTONE);
 }
 
 export function leaseKey(id: LeaseId): Buffer {

@@ -39,8 +39,8 @@ type Gathered = {
 export class Unwritten {
   /** Reads rows, and sees everything that was applied before the call. */
   readonly reader: EngineReader;
-  /** Whether the engine has rows of keys that are gone, or is about to: see clearings.ts. */
-  isClearing = false;
+  /** Whether the engine has rows of keys that are gone, or is about to: see range-tombstones.ts. */
+  hasRangeTombstones = false;
   /** Whether the engine has rows of the next batch: see written-ahead.ts. */
   #isAhead = false;
   readonly #engine: Engine;
@@ -135,7 +135,7 @@ export class Unwritten {
 
   /** The store's own row, which earlier releases refuse while there are rows that they would misread. */
   putApplied(applied: Applied): EngineOperation {
-    return putApplied(applied, this.isClearing || this.#isAhead);
+    return putApplied(applied, this.hasRangeTombstones || this.#isAhead);
   }
 
   /**

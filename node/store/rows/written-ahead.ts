@@ -13,8 +13,8 @@ import { ByteWriter } from '../codec/byte-writer.ts';
 import type { Engine, EngineOperation } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
-import { readClearings } from './clearings.ts';
 import { appliedRowKey, decodeApplied, putApplied } from './meta.ts';
+import { readRangeTombstones } from './range-tombstones.ts';
 import { attachmentKey, historyKey, indexKey, metaKey } from './row-keys.ts';
 import { CurrentSource } from './row-source.ts';
 
@@ -52,8 +52,8 @@ export async function undoWrittenAhead(engine: Engine): Promise<void> {
   const revision = reader.varint();
   const keys = { key: reader.bytes(), rangeEnd: keyAfter(reader.rest()) };
   // Keys of these ranges had gone before, and attachments of them may have.
-  const cleared = new KeyRanges((await readClearings(engine)).map((clearing) => clearing.keys));
-  const current = new CurrentSource(engine, 0, [], null, cleared);
+  const tombstoned = new KeyRanges((await readRangeTombstones(engine)).map((tombstone) => tombstone.keys));
+  const current = new CurrentSource(engine, 0, [], null, tombstoned);
   for await (const page of current.pages(keys, { descending: false, pageRows: PAGE_ROWS })) {
     const operations: EngineOperation[] = [];
     for (const { key, lease } of page) {
@@ -64,6 +64,6 @@ export async function undoWrittenAhead(engine: Engine): Promise<void> {
   }
   const history = { from: historyKey(revision, 0), to: historyKey(revision + 1, 0) };
   const applied = decodeApplied((await engine.get(appliedRowKey))!);
-  const own = putApplied(applied, !cleared.isEmpty);
+  const own = putApplied(applied, !tombstoned.isEmpty);
   await engine.write([{ kind: 'DeleteRange', ...history }, forgetWrittenAhead, own]);
 }

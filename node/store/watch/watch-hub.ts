@@ -39,7 +39,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     (this.#isFar(watcher) ? this.#farReader : this.#nearReader).add(watcher);
   });
   /** The last revision that has deleted many keys. */
-  #clearedRevision = 0;
+  #tombstoneRevision = 0;
   /** Watches of which history lacks events: a reader that waited for these would hold up watches of other keys. */
   readonly #waiting = new WatchGroup(startOf(0));
   #isAwaitingHistory = false;
@@ -96,7 +96,11 @@ export class WatchHub implements WatchedStore, ReadStore {
    * Gives watches the events of a batch whose last revision has deleted many keys, too. The events of these are not among
    * `events` but in history, now or later, so who watches such keys takes all of the batch from there.
    */
-  publishCleared(events: readonly DraftEvent[], { revision, compactedRevision }: State, ranges: readonly Keys[]): void {
+  publishTombstoned(
+    events: readonly DraftEvent[],
+    { revision, compactedRevision }: State,
+    ranges: readonly Keys[],
+  ): void {
     for (const watcher of this.#all) {
       if (watcher.position.revision > revision || !ranges.some((keys) => overlap(keys, watcher.keys))) continue;
       this.#leaveReaders(watcher);
@@ -104,7 +108,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     }
     this.publish(events, { revision, compactedRevision });
     this.#recent = new RecentEvents(revision);
-    this.#clearedRevision = revision;
+    this.#tombstoneRevision = revision;
   }
 
   /** Goes on with the watches of `other`, whose store was replaced by a later state of the same log. */
@@ -133,7 +137,7 @@ export class WatchHub implements WatchedStore, ReadStore {
       return;
     }
     // After a large delete a few revisions may have millions of events.
-    if (this.#isFar(watcher) || position.revision <= this.#clearedRevision) this.#lookups.add(watcher);
+    if (this.#isFar(watcher) || position.revision <= this.#tombstoneRevision) this.#lookups.add(watcher);
     else this.#nearReader.add(watcher);
   }
 

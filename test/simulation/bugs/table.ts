@@ -366,7 +366,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'goes on with a large delete after a crash as if it had told nothing',
     finds: /a watch (left out|said)/,
-    file: 'node/store/rows/clearings.ts',
+    file: 'node/store/rows/range-tombstones.ts',
     find: 'nextSub: numbered % HAS_AUTHOR,',
     replace: 'nextSub: 0,',
     seeds: 200,
@@ -384,7 +384,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'numbers the events of a large delete in the order in which they are made',
     finds: /a watch (left out|said)/,
-    file: 'node/store/rows/clearings.ts',
+    file: 'node/store/rows/range-tombstones.ts',
     find: 'const sub = nextSub + keysBefore;',
     replace: 'const sub = nextSub;',
     seeds: 200,

@@ -205,7 +205,7 @@ function rowsOf(directory: DataDirectory | null): ModelRows | undefined {
   return (directory?.engine as { rows?: ModelRows } | null)?.rows;
 }
 
-/** Whether the engine has a part of what a large delete writes: the store's own row tells that, too (rows/clearings.ts). */
+/** Whether the engine has a part of what a large delete writes: the store's own row tells that, too (rows/range-tombstones.ts). */
 function isDeleting({ current }: ModelRows): boolean {
   const row = current.get(APPLIED);
   const isMarked = row !== undefined && !row.equals(putApplied(decodeApplied(row)).value);

@@ -5,8 +5,8 @@ import { runInNewContext } from 'node:vm';
 import { Exclusive } from '../exclusive.ts';
 import { foundedEngine, span } from '../testing/store-under-test.ts';
 import { BlockCounts } from './block-counts.ts';
-import { Clearings, clearingOf } from './clearings.ts';
 import { readMeta } from './meta.ts';
+import { RangeTombstones, rangeTombstoneOf } from './range-tombstones.ts';
 import { Unwritten } from './unwritten.ts';
 
 setFlagsFromString('--expose-gc');
@@ -15,10 +15,10 @@ const collectGarbage = runInNewContext('gc') as () => void;
 test('nothing holds the counts of a range that is cleared, which may be megabytes', async () => {
   const engine = await foundedEngine();
   const { applied } = await readMeta(engine);
-  const clearings = await Clearings.load(engine, new Unwritten(engine, new Exclusive(), applied));
-  const counts = new WeakRef(begin(clearings));
-  await clearings.settle();
-  assert.equal(clearings.isGone(Buffer.from('b'), 1, 2), true);
+  const tombstones = await RangeTombstones.load(engine, new Unwritten(engine, new Exclusive(), applied));
+  const counts = new WeakRef(begin(tombstones));
+  await tombstones.settle();
+  assert.equal(tombstones.isGone(Buffer.from('b'), 1, 2), true);
   for (let n = 0; n < 3; n += 1) {
     await new Promise(setImmediate);
     collectGarbage();
@@ -27,9 +27,9 @@ test('nothing holds the counts of a range that is cleared, which may be megabyte
 });
 
 /** Begins to clear a range, in a function of its own so that its end leaves no other reference. */
-function begin(clearings: Clearings): object {
+function begin(tombstones: RangeTombstones): object {
   const all = new BlockCounts([{ from: '', count: 0, last: null }]);
-  const clearing = clearingOf(span('a', 'c'), { revision: 2, sub: 0 }, all);
-  clearings.begin([clearing]);
-  return clearing.counts;
+  const tombstone = rangeTombstoneOf(span('a', 'c'), { revision: 2, sub: 0 }, all);
+  tombstones.begin([tombstone]);
+  return tombstone.counts;
 }

@@ -4,7 +4,7 @@
  * stay where they are, and are turned into history in small steps while everything else goes on.
  *
  * A row for each such range comes with the batch of its entry and goes with its last step, so a restart continues where this
- * ended. Before a key of the range is put again, the events around it are made out of turn, and two ranges are left: `makeWay`.
+ * ended. Before a key of the range is put again, the events around it are made out of turn, and two ranges are left: `splitAround`.
  * The events of a delete are numbered in order of key, so how many keys come before tells their places in history.
  */
 import { readAuthorship, writeAuthorship } from '../codec/authorship-codec.ts';
@@ -18,22 +18,22 @@ import type { Authorship, Keys } from '../types.ts';
 import { BlockCounts, encodeBlocks, readBlocks } from './block-counts.ts';
 import {
   attachmentKey,
-  clearedCountsKey,
-  clearedCountsTable,
-  clearingKey,
-  clearingTable,
   currentKey,
   currentRange,
   historyKey,
   indexKey,
   keyOfCurrent,
-  positionOfClearing,
+  positionOfRangeTombstone,
+  rangeTombstoneKey,
+  rangeTombstoneTable,
+  tombstoneCountsKey,
+  tombstoneCountsTable,
 } from './row-keys.ts';
 import { CurrentSource, type RowSource } from './row-source.ts';
 import { decodeCurrent, deleteEvent, encodeEvent, encodeIndex, type Position, type Version } from './row-values.ts';
 import type { Unwritten } from './unwritten.ts';
 
-export type Clearing = {
+export type RangeTombstone = {
   /** The range that was deleted, or what is left of it. */
   readonly keys: Keys;
   /** The place of its first event. */
@@ -43,12 +43,12 @@ export type Clearing = {
   /** The place of their first event within the revision. */
   readonly nextSub: number;
   /** How many keys there were before the delete. */
-  readonly counts: ClearedCounts;
+  readonly counts: TombstoneCounts;
   readonly authorship: Authorship | null;
 };
 
 /** The counts of all that is left of one range, in a row of their own: they are large, and never change. */
-type ClearedCounts = { readonly first: Position; readonly counts: BlockCounts };
+type TombstoneCounts = { readonly first: Position; readonly counts: BlockCounts };
 
 const PAGE_ROWS = 1000;
 const STEP_BYTES = 1 << 20;
@@ -56,30 +56,30 @@ const STEP_BYTES = 1 << 20;
 const MAX_REMEMBERED = 64;
 
 /** Ranges that were deleted at a revision. */
-type Cleared = { readonly revision: number; readonly keys: KeyRanges };
+type Tombstoned = { readonly revision: number; readonly keys: KeyRanges };
 
-export class Clearings {
+export class RangeTombstones {
   readonly #engine: Engine;
   readonly #unwritten: Unwritten;
   readonly #steps = new Exclusive();
   /** In the order of their events. */
-  #open: readonly Clearing[];
+  #open: readonly RangeTombstone[];
   #openKeys: KeyRanges;
   /** Without the counts of their keys, which may be megabytes. */
-  #remembered: readonly Cleared[];
+  #remembered: readonly Tombstoned[];
   #ended = Promise.withResolvers<void>();
 
-  private constructor(engine: Engine, unwritten: Unwritten, open: readonly Clearing[]) {
+  private constructor(engine: Engine, unwritten: Unwritten, open: readonly RangeTombstone[]) {
     this.#engine = engine;
     this.#unwritten = unwritten;
     this.#open = open;
     this.#openKeys = keysOf(open);
     this.#remembered = open.map(({ keys, first }) => ({ revision: first.revision, keys: new KeyRanges([keys]) }));
-    unwritten.isClearing = open.length > 0;
+    unwritten.hasRangeTombstones = open.length > 0;
   }
 
-  static async load(engine: Engine, unwritten: Unwritten): Promise<Clearings> {
-    return new Clearings(engine, unwritten, await readClearings(engine));
+  static async load(engine: Engine, unwritten: Unwritten): Promise<RangeTombstones> {
+    return new RangeTombstones(engine, unwritten, await readRangeTombstones(engine));
   }
 
   get isEmpty(): boolean {
@@ -125,7 +125,8 @@ export class Clearings {
    */
   isGone(key: Buffer, modRevision: number, revision: number): boolean {
     return this.#remembered.some(
-      (cleared) => modRevision < cleared.revision && cleared.revision <= revision && cleared.keys.includes(key),
+      (tombstoned) =>
+        modRevision < tombstoned.revision && tombstoned.revision <= revision && tombstoned.keys.includes(key),
     );
   }
 
@@ -135,36 +136,36 @@ export class Clearings {
    * @param begun all of one revision
    * @returns what belongs into the batch that deletes them
    */
-  begin(begun: readonly Clearing[]): EngineOperation[] {
+  begin(begun: readonly RangeTombstone[]): EngineOperation[] {
     const revision = begun[0]?.first.revision;
     if (revision === undefined) return [];
     this.#setOpen([...this.#open, ...begun]);
-    this.#unwritten.isClearing = true;
+    this.#unwritten.hasRangeTombstones = true;
     const { completeRevision } = this;
     const finished = this.#remembered.filter((one) => one.revision <= completeRevision);
     const unfinished = this.#remembered.filter((one) => one.revision > completeRevision);
     this.#remembered = [...finished.slice(-MAX_REMEMBERED), ...unfinished, { revision, keys: keysOf(begun) }];
-    return begun.flatMap((clearing) => [putClearing(clearing), putCounts(clearing.counts)]);
+    return begun.flatMap((tombstone) => [putRangeTombstone(tombstone), putCounts(tombstone.counts)]);
   }
 
   /** Makes up to `maxKeys` events. True when there is more to do. */
   step(maxKeys: number): Promise<boolean> {
     return this.#steps.run(async () => {
-      const [clearing] = this.#open;
-      if (clearing === undefined) return false;
+      const [tombstone] = this.#open;
+      if (tombstone === undefined) return false;
       // The row of the clearing must be there before its first step is.
       await this.#unwritten.write();
-      const { keys, next, nextSub } = clearing;
+      const { keys, next, nextSub } = tombstone;
       const range = currentRange({ key: next, rangeEnd: keys.rangeEnd });
       const rows = await this.#engine.scan(range, { limit: maxKeys, maxBytes: STEP_BYTES });
       const last = rows.at(-1);
       if (last === undefined) {
-        await this.#replace(clearing, [], [{ kind: 'DeleteRange', ...currentRange(keys) }]);
+        await this.#replace(tombstone, [], [{ kind: 'DeleteRange', ...currentRange(keys) }]);
         return !this.isEmpty;
       }
       const versions = rows.map(({ key, value }) => decodeCurrent(keyOfCurrent(key), value));
-      const continued = { ...clearing, next: keyAfter(keyOfCurrent(last.key)), nextSub: nextSub + rows.length };
-      await this.#replace(clearing, [continued], eventsOf(clearing, versions, nextSub));
+      const continued = { ...tombstone, next: keyAfter(keyOfCurrent(last.key)), nextSub: nextSub + rows.length };
+      await this.#replace(tombstone, [continued], eventsOf(tombstone, versions, nextSub));
       return true;
     });
   }
@@ -174,7 +175,7 @@ export class Clearings {
    *
    * @param leastKeys how many keys this is done for at least, since others are often put soon after
    */
-  makeWay(key: Buffer, leastKeys: number): Promise<void> {
+  splitAround(key: Buffer, leastKeys: number): Promise<void> {
     return this.#steps.run(async () => {
       await this.#unwritten.write();
       // A range may have been deleted, filled again in a part, and deleted once more.
@@ -187,14 +188,14 @@ export class Clearings {
 
   /** Takes the keys from `key` on out of a clearing. */
   async #split(at: number, key: Buffer, leastKeys: number): Promise<void> {
-    const clearing = this.#open[at]!;
-    const { keys, first, next, nextSub, counts } = clearing;
+    const tombstone = this.#open[at]!;
+    const { keys, first, next, nextSub, counts } = tombstone;
     // Rows that an earlier clearing has left are none of this one.
     const rows = new CurrentSource(this.#engine, 0, [], counts.counts, keysOf(this.#open.slice(0, at)));
     if (key.compare(next) < 0) {
-      const left = await leftOf(clearing, rows, next, nextSub);
+      const left = await leftOf(tombstone, rows, next, nextSub);
       const done = currentRange({ key: keys.key, rangeEnd: next });
-      await this.#replace(clearing, left, [{ kind: 'DeleteRange', ...done }]);
+      await this.#replace(tombstone, left, [{ kind: 'DeleteRange', ...done }]);
       return;
     }
     const keysBefore = key.equals(next) ? 0 : await rows.count({ key: next, rangeEnd: key });
@@ -202,12 +203,12 @@ export class Clearings {
     // With each cut it becomes more, so that there are never more ranges than about the square root of the keys.
     const pageRows = Math.max(leastKeys, this.#open.length);
     const versions = await firstPage(rows, { key, rangeEnd: keys.rangeEnd }, pageRows);
-    const before = sub > first.sub ? [{ ...clearing, keys: { key: keys.key, rangeEnd: key } }] : [];
+    const before = sub > first.sub ? [{ ...tombstone, keys: { key: keys.key, rangeEnd: key } }] : [];
     const last = versions.at(-1);
-    const after = last && (await leftOf(clearing, rows, keyAfter(last.key), sub + versions.length));
-    const operations = eventsOf(clearing, versions, sub);
+    const after = last && (await leftOf(tombstone, rows, keyAfter(last.key), sub + versions.length));
+    const operations = eventsOf(tombstone, versions, sub);
     for (const version of versions) operations.push({ kind: 'Delete', key: currentKey(version.key) });
-    await this.#replace(clearing, [...before, ...(after ?? [])], operations);
+    await this.#replace(tombstone, [...before, ...(after ?? [])], operations);
   }
 
   /** Resolves when the rows of all these ranges are gone. */
@@ -221,23 +222,27 @@ export class Clearings {
   }
 
   /** Writes what was done for a clearing, and goes on with what is left of it. */
-  async #replace(clearing: Clearing, left: readonly Clearing[], operations: EngineOperation[]): Promise<void> {
-    operations.push({ kind: 'Delete', key: clearingKey(clearing.first) }, ...left.map(putClearing));
+  async #replace(
+    tombstone: RangeTombstone,
+    left: readonly RangeTombstone[],
+    operations: EngineOperation[],
+  ): Promise<void> {
+    operations.push({ kind: 'Delete', key: rangeTombstoneKey(tombstone.first) }, ...left.map(putRangeTombstone));
     const areCountsNeeded =
-      left.length > 0 || this.#open.some((one) => one !== clearing && one.counts === clearing.counts);
-    if (!areCountsNeeded) operations.push({ kind: 'Delete', key: clearedCountsKey(clearing.counts.first) });
+      left.length > 0 || this.#open.some((one) => one !== tombstone && one.counts === tombstone.counts);
+    if (!areCountsNeeded) operations.push({ kind: 'Delete', key: tombstoneCountsKey(tombstone.counts.first) });
     await this.#unwritten.writeBeside((written) => {
-      this.#unwritten.isClearing = this.#open.length > 1 || left.length > 0;
+      this.#unwritten.hasRangeTombstones = this.#open.length > 1 || left.length > 0;
       return left.length > 0 ? operations : [...operations, this.#unwritten.putApplied(written)];
     });
     const { completeRevision } = this;
-    this.#setOpen(this.#open.flatMap((one) => (one === clearing ? left : [one])));
+    this.#setOpen(this.#open.flatMap((one) => (one === tombstone ? left : [one])));
     if (this.completeRevision === completeRevision) return;
     this.#ended.resolve();
     this.#ended = Promise.withResolvers();
   }
 
-  #setOpen(open: readonly Clearing[]): void {
+  #setOpen(open: readonly RangeTombstone[]): void {
     this.#open = open;
     this.#openKeys = keysOf(open);
   }
@@ -247,25 +252,30 @@ export class Clearings {
  * @param first the place of the first event
  * @param all counts of the keys that there were before
  */
-export function clearingOf(
+export function rangeTombstoneOf(
   keys: Keys,
   first: Position,
   all: BlockCounts,
   authorship: Authorship | null = null,
-): Clearing {
+): RangeTombstone {
   const counts = { first, counts: all.wholeBlocksIn(keys) };
   return { keys, first, next: keys.key, nextSub: first.sub, counts, authorship };
 }
 
-function keysOf(clearings: readonly Clearing[]): KeyRanges {
-  return new KeyRanges(clearings.map(({ keys }) => keys));
+function keysOf(tombstones: readonly RangeTombstone[]): KeyRanges {
+  return new KeyRanges(tombstones.map(({ keys }) => keys));
 }
 
 /** The keys from `next` on as a clearing of their own. None where there are no rows: it would take the place of the one after it. */
-async function leftOf(clearing: Clearing, rows: RowSource, next: Buffer, nextSub: number): Promise<Clearing[]> {
-  const keys = { key: next, rangeEnd: clearing.keys.rangeEnd };
+async function leftOf(
+  tombstone: RangeTombstone,
+  rows: RowSource,
+  next: Buffer,
+  nextSub: number,
+): Promise<RangeTombstone[]> {
+  const keys = { key: next, rangeEnd: tombstone.keys.rangeEnd };
   if ((await firstPage(rows, keys, 1)).length === 0) return [];
-  return [{ ...clearing, keys, first: { revision: clearing.first.revision, sub: nextSub }, next, nextSub }];
+  return [{ ...tombstone, keys, first: { revision: tombstone.first.revision, sub: nextSub }, next, nextSub }];
 }
 
 async function firstPage(rows: RowSource, keys: Keys, pageRows: number): Promise<readonly Version[]> {
@@ -274,7 +284,7 @@ async function firstPage(rows: RowSource, keys: Keys, pageRows: number): Promise
 }
 
 /** What becomes of keys that are deleted: their events, the first with this number. */
-function eventsOf({ first, authorship }: Clearing, versions: readonly Version[], sub: number): EngineOperation[] {
+function eventsOf({ first, authorship }: RangeTombstone, versions: readonly Version[], sub: number): EngineOperation[] {
   const { revision } = first;
   const operations: EngineOperation[] = [];
   for (const [n, version] of versions.entries()) {
@@ -292,45 +302,45 @@ function eventsOf({ first, authorship }: Clearing, versions: readonly Version[],
 /** Beside the number of an event, which has 32 bits. */
 const HAS_AUTHOR = 2 ** 32;
 
-function putClearing({ keys, first, next, nextSub, authorship }: Clearing): EngineOperation {
+function putRangeTombstone({ keys, first, next, nextSub, authorship }: RangeTombstone): EngineOperation {
   const writer = new ByteWriter(32 + keys.key.length + next.length + (keys.rangeEnd?.length ?? 0));
   writer.varint(nextSub + (authorship === null ? 0 : HAS_AUTHOR));
   if (authorship !== null) writeAuthorship(writer, authorship);
   writer.bytes(next);
   writer.bytes(keys.key);
   writer.raw(keys.rangeEnd!);
-  return { kind: 'Put', key: clearingKey(first), value: writer.finish() };
+  return { kind: 'Put', key: rangeTombstoneKey(first), value: writer.finish() };
 }
 
-function putCounts({ first, counts }: ClearedCounts): EngineOperation {
+function putCounts({ first, counts }: TombstoneCounts): EngineOperation {
   const blocks = new Map(counts.blocks.map(({ from, count }) => [from, count]));
-  return { kind: 'Put', key: clearedCountsKey(first), value: encodeBlocks(blocks) };
+  return { kind: 'Put', key: tombstoneCountsKey(first), value: encodeBlocks(blocks) };
 }
 
-export async function readClearings(reader: EngineReader): Promise<readonly Clearing[]> {
-  const all: ClearedCounts[] = [];
-  for await (const rows of reader.pages(clearedCountsTable(), { pageRows: PAGE_ROWS, pageBytes: STEP_BYTES })) {
+export async function readRangeTombstones(reader: EngineReader): Promise<readonly RangeTombstone[]> {
+  const all: TombstoneCounts[] = [];
+  for await (const rows of reader.pages(tombstoneCountsTable(), { pageRows: PAGE_ROWS, pageBytes: STEP_BYTES })) {
     for (const { key, value } of rows) {
       const blocks = new Map<string, number>();
       readBlocks(value, blocks);
       const counts = new BlockCounts([...blocks].map(([from, count]) => ({ from, count, last: null })));
-      all.push({ first: positionOfClearing(key), counts });
+      all.push({ first: positionOfRangeTombstone(key), counts });
     }
   }
-  const clearings: Clearing[] = [];
-  for await (const rows of reader.pages(clearingTable(), { pageRows: PAGE_ROWS, pageBytes: STEP_BYTES })) {
+  const tombstones: RangeTombstone[] = [];
+  for await (const rows of reader.pages(rangeTombstoneTable(), { pageRows: PAGE_ROWS, pageBytes: STEP_BYTES })) {
     for (const { key, value } of rows) {
       const fields = new ByteReader(value);
       const numbered = fields.varint();
       const authorship = numbered < HAS_AUTHOR ? null : readAuthorship(fields);
       const next = fields.bytes();
       const keys = { key: fields.bytes(), rangeEnd: fields.rest() };
-      const first = positionOfClearing(key);
+      const first = positionOfRangeTombstone(key);
       const counts = all.findLast((one) => !isAfter(one.first, first))!;
-      clearings.push({ keys, first, next, nextSub: numbered % HAS_AUTHOR, counts, authorship });
+      tombstones.push({ keys, first, next, nextSub: numbered % HAS_AUTHOR, counts, authorship });
     }
   }
-  return clearings;
+  return tombstones;
 }
 
 function isAfter(one: Position, other: Position): boolean {
