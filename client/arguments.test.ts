@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { startTestApi } from '../node/api/testing/start-test-api.ts';
+import { formCluster } from './bootstrap.ts';
 import { Client, createClient } from './client.ts';
 import { campaign } from './election.ts';
-import { formCluster } from './forming.ts';
-import { joinCluster } from './joining.ts';
+import { joinCluster } from './join.ts';
 import { acquireLock, lockHolder } from './lock.ts';
 import { compare, operation } from './transaction.ts';
 

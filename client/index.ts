@@ -1,13 +1,14 @@
 /** `quorate/client`: everything that a program needs to use a cluster. It needs nothing but `fetch`. */
+
+export { type FormOptions, type Founder, formCluster, foundingRecord } from './bootstrap.ts';
 export type { Bytes } from './bytes.ts';
 export type { CallOptions } from './caller.ts';
 export { Client, createClient, type EndpointStatus } from './client.ts';
 export { campaign } from './election.ts';
 export { CompactedError, QuorateError, type QuorateErrorCode } from './errors.ts';
 export type { FollowOptions } from './follow.ts';
-export { type FormOptions, type Founder, formCluster, foundingRecord } from './forming.ts';
 export type { HistoryOptions, KeyChange } from './history.ts';
-export { type JoinOptions, type JoinProgress, joinCluster } from './joining.ts';
+export { type JoinOptions, type JoinProgress, joinCluster } from './join.ts';
 export { KeyValue } from './key-value.ts';
 export type { HeldLease } from './lease.ts';
 export { acquireLock, type Lock, type LockOptions, lockHolder, tryLock, withLock } from './lock.ts';

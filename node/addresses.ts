@@ -1,5 +1,5 @@
 /** Resolves the settings that may hold templates, for the machine that the member runs on. */
-import type { Config, Formation } from './config/config.ts';
+import type { BootstrapMode, Config } from './config/config.ts';
 import { ConfigError } from './config/parse-config.ts';
 import { aboutSetting, type SettingName } from './config/settings.ts';
 import { type HostPort, parseAddress } from './transport/address.ts';
@@ -12,7 +12,7 @@ export type Addresses = {
   readonly listenHealth: HostPort | null;
   readonly advertiseClientUrl: string;
   readonly advertisePeer: string;
-  readonly formation: Formation;
+  readonly formation: BootstrapMode;
 };
 
 /** @throws ConfigError when a template names what this machine does not have */
@@ -32,7 +32,7 @@ export function resolveAddresses(config: Config, machine: Machine): Addresses {
     listenHealth: listenHealth === null ? null : listenAddress(resolved('listenHealth', listenHealth), machine),
     advertiseClientUrl: resolved('advertiseClientUrl', config.advertiseClientUrl),
     advertisePeer: resolved('advertisePeer', config.advertisePeer),
-    formation: resolveFormation(config.formation, resolved),
+    formation: resolveBootstrapMode(config.formation, resolved),
   };
 }
 
@@ -48,7 +48,7 @@ function listenAddress(text: string, { interfaces }: Machine): HostPort {
   return { host: host === '::' && !hasIPv6 ? '0.0.0.0' : host, port };
 }
 
-function resolveFormation(formation: Formation, resolved: Resolve): Formation {
+function resolveBootstrapMode(formation: BootstrapMode, resolved: Resolve): BootstrapMode {
   switch (formation.kind) {
     case 'Wait':
       return formation;

@@ -192,9 +192,9 @@ async function startMember(parts: MemberParts): Promise<LocalMember> {
   const { log } = logger;
   const member = await LocalMember.start({
     options: memberOptions(config, addresses, VERSION.quorate),
-    foundingSnapshot: async (source, signal) => {
-      const { foundingSnapshot } = await import('./forming/founding-snapshot.ts');
-      return foundingSnapshot({ source, downloadTo: join(directory, 'restore.snapshot'), signal, log });
+    initialSnapshot: async (source, signal) => {
+      const { initialSnapshot } = await import('./bootstrap/initial-snapshot.ts');
+      return initialSnapshot({ source, downloadTo: join(directory, 'restore.snapshot'), signal, log });
     },
     openDirectory: () => openDirectory(directory, config.logArchiveBytes),
     createNetwork: () => createNetwork(config, addresses, peerTls, log),
@@ -280,10 +280,10 @@ async function form(
 ): Promise<void> {
   try {
     // The module is loaded only when it is needed: the client and its fetch are a fifth of a member's memory at rest.
-    const { formOrJoin } = await import('./forming/formation.ts');
+    const { bootstrapOrJoin } = await import('./bootstrap/auto-bootstrap.ts');
     const fetch =
       clientTls === null ? undefined : (await import('../client/tls.ts')).tlsFetch(() => clientCredentials(clientTls));
-    await formOrJoin({
+    await bootstrapOrJoin({
       formation: addresses.formation,
       self: addresses.advertiseClientUrl,
       token:

@@ -1,7 +1,7 @@
 /** `quorate member` */
 import type { Command } from 'commander';
 import { QuorateError } from '../../client/errors.ts';
-import type { JoinProgress } from '../../client/joining.ts';
+import type { JoinProgress } from '../../client/join.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { memberId, nameOf } from '../members.ts';
 import { Progress, printJson, printLines } from '../output.ts';
@@ -70,7 +70,7 @@ async function list(options: ConnectionOptions): Promise<void> {
 }
 
 async function add(url: string, options: AddOptions): Promise<void> {
-  const { joinCluster } = await import('../../client/joining.ts');
+  const { joinCluster } = await import('../../client/join.ts');
   const client = await connect(options);
   const newcomer = client.at(url);
   const { name } = await newcomer.status().catch((error: unknown) => {

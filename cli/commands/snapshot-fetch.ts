@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { chmod, copyFile } from 'node:fs/promises';
 import http from 'node:http';
 import { fileURLToPath } from 'node:url';
-import { downloadSnapshot } from '../../node/forming/download-snapshot.ts';
+import { downloadSnapshot } from '../../node/bootstrap/download-snapshot.ts';
 import { makeWhole } from '../all-or-nothing.ts';
 import { UserError } from '../user-error.ts';
 

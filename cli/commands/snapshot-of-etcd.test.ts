@@ -3,7 +3,7 @@ import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import { verifySnapshot } from '../../node/forming/restore-snapshot.ts';
+import { verifySnapshot } from '../../node/bootstrap/restore-snapshot.ts';
 import { temporaryDirectory } from '../../test/cli/testing/temporary-directory.ts';
 import { makeOwn } from './snapshot-of-etcd.ts';
 

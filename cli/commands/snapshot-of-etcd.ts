@@ -2,9 +2,9 @@
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ifDiskIsFull } from '../../backup/full-disk.ts';
+import type { SnapshotSummary } from '../../node/bootstrap/restore-snapshot.ts';
 import { isOfEtcd, withEtcdSnapshot } from '../../node/etcd/snapshot-file/etcd-snapshot.ts';
 import type { MovedIn } from '../../node/etcd/snapshot-file/from-etcd.ts';
-import type { SnapshotSummary } from '../../node/forming/restore-snapshot.ts';
 import { withTemporary } from '../all-or-nothing.ts';
 import { formatBytes } from '../table.ts';
 import { UserError } from '../user-error.ts';

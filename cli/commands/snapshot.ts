@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { type Command, Option } from 'commander';
 import type { SnapshotOptions } from '../../client/index.ts';
-import type { SnapshotSummary } from '../../node/forming/restore-snapshot.ts';
+import type { SnapshotSummary } from '../../node/bootstrap/restore-snapshot.ts';
 import { syncFile } from '../../node/storage/sync-file.ts';
 import { makeWhole, withTemporary } from '../all-or-nothing.ts';
 import { addConnectionOptions, type ConnectionOptions, connect, readToken } from '../connection.ts';
@@ -147,7 +147,7 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
       withOwnSnapshot(given, unfinished, options.goOn ?? false, async (backup) => {
         progress.show(`checking ${file}`);
         const { header } = await verified(backup);
-        const { restoreSnapshot } = await import('../../node/forming/restore-snapshot.ts');
+        const { restoreSnapshot } = await import('../../node/bootstrap/restore-snapshot.ts');
         const directories = members.map((member) => ({ ...member, directory: join(unfinished, member.name) }));
         const id = await restoreSnapshot(resolve(backup), directories, ({ name }) => progress.show(`restored ${name}`));
         if (isForUp) await writeFile(join(unfinished, 'cluster.json'), recordOf(plan));
@@ -197,7 +197,7 @@ async function status(file: string, options: { json?: true }): Promise<void> {
 }
 
 async function verified(file: string): Promise<SnapshotSummary> {
-  const { verifySnapshot } = await import('../../node/forming/restore-snapshot.ts');
+  const { verifySnapshot } = await import('../../node/bootstrap/restore-snapshot.ts');
   try {
     return await verifySnapshot(file);
   } catch (error) {

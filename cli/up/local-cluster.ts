@@ -1,7 +1,8 @@
 /** The members of `quorate up` together: starts them, forms the cluster once, watches and stops them. */
+
+import { formCluster } from '../../client/bootstrap.ts';
 import { type Client, createClient } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { formCluster } from '../../client/forming.ts';
 import { waitMs } from '../../client/wait.ts';
 import { defaultEndpoints } from '../connection.ts';
 import { viewMembers } from '../members-view.ts';

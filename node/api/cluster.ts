@@ -19,7 +19,7 @@ import { readBodyAs } from './body.ts';
 import { invalid } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import { requestOptions, requestParameters } from './request-options.ts';
-import { foundingToJson, membershipToJson, statusToJson } from './status-json.ts';
+import { bootstrapToJson, membershipToJson, statusToJson } from './status-json.ts';
 
 const noParameters: ReadonlySet<string> = new Set();
 const commonParameters: ReadonlySet<string> = new Set(requestParameters);
@@ -93,16 +93,16 @@ export async function bootstrap(exchange: Exchange): Promise<void> {
   const body = await readBodyAs(exchange, bodies.bootstrap);
   const record = await exchange.member.bootstrap({
     clusterId: body.cluster_id,
-    founders: body.founders.map((founder) => ({
-      id: founder.id,
-      name: founder.name,
-      peerAddress: founder.peer_address,
-      incarnation: founder.incarnation,
+    founders: body.founders.map((initialMember) => ({
+      id: initialMember.id,
+      name: initialMember.name,
+      peerAddress: initialMember.peer_address,
+      incarnation: initialMember.incarnation,
     })),
     snapshotPath: body.snapshot_path ?? null,
     ...(body.snapshot_sha256 === undefined ? {} : { snapshotSha256: body.snapshot_sha256 }),
   });
-  exchange.json(200, foundingToJson(record));
+  exchange.json(200, bootstrapToJson(record));
 }
 
 export async function join(exchange: Exchange): Promise<void> {

@@ -7,7 +7,7 @@ import type {
   ShownMember,
   ShownMembership,
 } from '../server/member-status.ts';
-import type { FoundingRecord } from '../storage/types.ts';
+import type { BootstrapRecord } from '../storage/types.ts';
 
 export function statusToJson(status: MemberStatus): ApiStatus {
   const json: ApiStatus = {
@@ -21,7 +21,7 @@ export function statusToJson(status: MemberStatus): ApiStatus {
     uptime_seconds: Math.floor(status.uptimeSeconds),
   };
   if (status.clusterId !== null) json.cluster_id = status.clusterId;
-  if (status.founding !== null) json.founding = foundingToJson(status.founding);
+  if (status.founding !== null) json.founding = bootstrapToJson(status.founding);
   return Object.assign(json, status.state === 'Parked' ? parkedToJson(status) : runningToJson(status));
 }
 
@@ -91,7 +91,7 @@ function memberToJson({ id, name, peerAddress, incarnation, isVoter, clientUrl }
   return json;
 }
 
-export function foundingToJson({ clusterId, founders, snapshotPath, snapshotSha256 }: FoundingRecord): ApiBootstrap {
+export function bootstrapToJson({ clusterId, founders, snapshotPath, snapshotSha256 }: BootstrapRecord): ApiBootstrap {
   const json: ApiBootstrap = {
     cluster_id: clusterId,
     founders: founders.map(({ id, name, peerAddress, incarnation }) => ({

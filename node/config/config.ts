@@ -4,7 +4,7 @@ import { aboutSetting, type SettingName, type Settings, settings } from './setti
 import type { NamedUrl } from './values.ts';
 
 /** How an empty data folder comes to a cluster. URLs are client URLs, and may hold templates. */
-export type Formation =
+export type BootstrapMode =
   /** The member is parked until someone calls bootstrap or join. */
   | { readonly kind: 'Wait' }
   | { readonly kind: 'InitialCluster'; readonly members: readonly NamedUrl[] }
@@ -39,7 +39,7 @@ export type Config = {
 } & {
   readonly advertiseClientUrl: string;
   readonly advertisePeer: string;
-  readonly formation: Formation;
+  readonly formation: BootstrapMode;
   readonly peerTls: PeerTls | null;
   readonly clientTls: ClientTls | null;
 };
@@ -117,7 +117,7 @@ function assemble(all: Settings): Config {
     ...rest,
     advertiseClientUrl: all.advertiseClientUrl ?? `${clientTlsCert === null ? 'http' : 'https'}://${all.listenClient}`,
     advertisePeer: all.advertisePeer ?? all.listenPeer,
-    formation: formationOf(all),
+    formation: bootstrapModeOf(all),
     peerTls:
       peerTlsCert === null || peerTlsKey === null || peerTlsCa === null
         ? null
@@ -134,7 +134,7 @@ function assemble(all: Settings): Config {
   });
 }
 
-function formationOf({ initialCluster, bootstrapExpect, join, replace }: Settings): Formation {
+function bootstrapModeOf({ initialCluster, bootstrapExpect, join, replace }: Settings): BootstrapMode {
   if (initialCluster !== null) return { kind: 'InitialCluster', members: initialCluster };
   if (bootstrapExpect !== null) return { kind: 'Expect', count: bootstrapExpect, urls: join ?? [] };
   if (join !== null) return { kind: 'Join', urls: join, replace };

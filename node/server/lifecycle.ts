@@ -5,7 +5,7 @@
 import type { ParkedReason } from '../../client/types.ts';
 import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
 import { DataDamaged, GrantConflict, NewerFormat, SnapshotDamaged } from '../storage/errors.ts';
-import type { DataDirectory, FoundingRecord, Identity, JoinRecord, RecoveryRecord } from '../storage/types.ts';
+import type { BootstrapRecord, DataDirectory, Identity, JoinRecord, RecoveryRecord } from '../storage/types.ts';
 import { UnknownEntry } from '../store/errors.ts';
 import { Exclusive } from '../store/exclusive.ts';
 import type { Network } from '../transport/types.ts';
@@ -14,13 +14,13 @@ import { FormatTooNew } from './format-guard.ts';
 import { assertMayRecover } from './may-recover.ts';
 import type { Observer } from './observer.ts';
 import type { MemberOptions } from './options.ts';
-import { assertValidFounders, assertValidPeerAddress } from './peers/addressing.ts';
+import { assertValidInitialMembers, assertValidPeerAddress } from './peers/addressing.ts';
 import type { LeaderCallHandlers } from './peers/calls.ts';
 import { RefusedByPeers } from './peers/refused-by-peers.ts';
 import { type Phase, parked, parkedError } from './phase.ts';
 import { Replica } from './replica.ts';
 import { RequestError } from './request-error.ts';
-import { type FetchSnapshot, FoundingUnderWay } from './snapshots/founding-under-way.ts';
+import { type FetchSnapshot, SnapshotBootstrap } from './snapshots/snapshot-bootstrap.ts';
 import { withoutSecrets } from './snapshots/snapshot-source-name.ts';
 import type { MemberEvent } from './types.ts';
 
@@ -30,7 +30,7 @@ export type LifecycleDependencies = {
    * Fetches the snapshot that a founding record names. Without this function the record's path is read as it is, and
    * the snapshot is not checked.
    */
-  readonly foundingSnapshot?: FetchSnapshot;
+  readonly initialSnapshot?: FetchSnapshot;
   /** Opens the folder as it is on disk now; called anew after each grant. */
   readonly openDirectory: () => Promise<DataDirectory>;
   readonly createNetwork: () => Network;
@@ -52,7 +52,7 @@ export type LifecycleHooks = {
 export class Lifecycle {
   readonly #with: LifecycleDependencies;
   readonly #hooks: LifecycleHooks;
-  readonly #fromSnapshot: FoundingUnderWay | null;
+  readonly #fromSnapshot: SnapshotBootstrap | null;
   readonly #refusedByPeers: RefusedByPeers;
   readonly #listeners = new Set<(event: MemberEvent) => void>();
   /** Lets one change of state happen at a time: a grant and a stop must not cross. */
@@ -63,14 +63,14 @@ export class Lifecycle {
   #identity: Identity | null = null;
 
   constructor(dependencies: LifecycleDependencies, hooks: LifecycleHooks) {
-    const { clock, options, foundingSnapshot } = dependencies;
+    const { clock, options, initialSnapshot } = dependencies;
     this.#with = dependencies;
     this.#hooks = hooks;
     this.#fromSnapshot =
-      foundingSnapshot === undefined
+      initialSnapshot === undefined
         ? null
-        : new FoundingUnderWay({
-            fetch: foundingSnapshot,
+        : new SnapshotBootstrap({
+            fetch: initialSnapshot,
             found: (record, snapshotFile) => this.#found(record, snapshotFile),
             show: (message) => this.#showWaiting(message),
           });
@@ -122,8 +122,8 @@ export class Lifecycle {
     }
   }
 
-  async bootstrap(given: FoundingRecord): Promise<FoundingRecord> {
-    assertValidFounders(given.founders);
+  async bootstrap(given: BootstrapRecord): Promise<BootstrapRecord> {
+    assertValidInitialMembers(given.founders);
     const { snapshotPath: source } = given;
     if (source === null || this.#fromSnapshot === null) return this.#found(given, source);
     const { grant } = this.#grantable().identity;
@@ -133,7 +133,7 @@ export class Lifecycle {
       return this.#found(snapshotSha256 === undefined ? shown : { snapshotSha256, ...shown }, null);
     }
     this.#expectNoData('founding record');
-    this.#founderIn(given);
+    this.#initialMemberIn(given);
     return this.#fromSnapshot.take(given, source);
   }
 
@@ -218,20 +218,20 @@ export class Lifecycle {
     this.#hooks.changed();
   }
 
-  #found(record: FoundingRecord, snapshotFile: string | null): Promise<FoundingRecord> {
+  #found(record: BootstrapRecord, snapshotFile: string | null): Promise<BootstrapRecord> {
     return this.#transitions.run(async () => {
       const directory = this.#grantable();
       if (directory.identity.grant.kind !== 'Founder') this.#expectNoData('founding record');
-      const { id } = this.#founderIn(record);
-      await this.#grant(() => directory.acceptFounding(record, id, snapshotFile));
+      const { id } = this.#initialMemberIn(record);
+      await this.#grant(() => directory.acceptBootstrap(record, id, snapshotFile));
       return record;
     });
   }
 
   /** The founder in the record that is this member. */
-  #founderIn(record: FoundingRecord): FoundingRecord['founders'][number] {
+  #initialMemberIn(record: BootstrapRecord): BootstrapRecord['founders'][number] {
     const { incarnation } = this.#grantable().identity;
-    const self = record.founders.find((founder) => founder.incarnation === incarnation);
+    const self = record.founders.find((initialMember) => initialMember.incarnation === incarnation);
     if (self !== undefined) return self;
     throw new RequestError(
       'grant_conflict',

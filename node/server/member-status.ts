@@ -1,7 +1,7 @@
 /** The status of a member, made of what it knows without asking anyone, and the membership as callers see it. */
 import type { ParkedReason } from '../../client/types.ts';
 import type { PeerProgress, Role } from '../raft/types.ts';
-import type { FoundingRecord } from '../storage/types.ts';
+import type { BootstrapRecord } from '../storage/types.ts';
 import { isVoter } from '../store/execute/membership.ts';
 import type { MemberRecord, Membership } from '../store/types.ts';
 
@@ -21,7 +21,7 @@ type OwnStatus = {
   /** The cluster that the member belongs to, or has agreed to found. */
   readonly clusterId: string | null;
   /** The record that the cluster was founded with. */
-  readonly founding: FoundingRecord | null;
+  readonly founding: BootstrapRecord | null;
 };
 
 export type ParkedStatus = OwnStatus & {

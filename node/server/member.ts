@@ -4,7 +4,7 @@
  * state to the next is in lifecycle.ts.
  */
 import type { ApiReadiness } from '../../client/types.ts';
-import type { FoundingRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
+import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
 import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
 import { mayAnswerMuch } from '../store/commands.ts';
 import { isVoter } from '../store/execute/membership.ts';
@@ -339,7 +339,7 @@ export class LocalMember implements Member {
     return { clusterId: replica.clusterId, membership: shown };
   }
 
-  bootstrap(given: FoundingRecord): Promise<FoundingRecord> {
+  bootstrap(given: BootstrapRecord): Promise<BootstrapRecord> {
     return this.#lifecycle.bootstrap(given);
   }
 

@@ -4,9 +4,9 @@ import { type Entry, EntryKind } from '../raft/types.ts';
 import { encodeProposal } from '../store/codec/codec.ts';
 import { Store } from '../store/store.ts';
 import {
+  bootstrappedEngine,
   del,
-  FOUNDERS,
-  foundedEngine,
+  INITIAL_MEMBERS,
   put,
   range,
   STORE_OPTIONS,
@@ -21,7 +21,7 @@ function logged(index: number, command: Command): Entry {
 }
 
 test('a survivor applies its whole log, also where the answers in it are larger than one batch may hold', async () => {
-  const engine = await foundedEngine();
+  const engine = await bootstrappedEngine();
   const readAll: Command = { kind: 'Txn', compares: [], success: [range('k', 'l')], failure: [] };
   const values = Array.from({ length: 9 }, (_, n) => put(`k${n}`, 'x'.repeat(1 << 20)));
   const commands = [...values, readAll, readAll, put('last', '1')];
@@ -45,6 +45,6 @@ test('a state tells the header of its snapshot, but not amid a large delete', as
   await store.settle();
   await store.writeOut();
   const { format, clusterId, revision } = store;
-  const expected = { format, clusterId, index: 32, term: 1, membership: FOUNDERS, revision };
+  const expected = { format, clusterId, index: 32, term: 1, membership: INITIAL_MEMBERS, revision };
   assert.deepEqual(await snapshotHeaderOf(engine), expected);
 });

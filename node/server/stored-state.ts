@@ -1,11 +1,11 @@
 /** What a data folder asks about the state that it keeps: storage holds the rows, the store knows what they mean. */
 import { type Entry, EntryKind } from '../raft/types.ts';
 import type { StateOrigin } from '../storage/data-directory.ts';
-import type { FoundingRecord, LogPosition, SnapshotHeader } from '../storage/types.ts';
+import type { BootstrapRecord, LogPosition, SnapshotHeader } from '../storage/types.ts';
 import { decodeProposal } from '../store/codec/codec.ts';
 import type { Engine, EngineReader } from '../store/engine.ts';
 import { FORMAT } from '../store/formats.ts';
-import { foundingRows, recoveryOperations, restoredRows } from '../store/initial-state.ts';
+import { bootstrapRows, recoveryOperations, restoredRows } from '../store/initial-state.ts';
 import { isAmidDelete, readMeta } from '../store/rows/meta.ts';
 import { Store } from '../store/store.ts';
 import type { Membership } from '../store/types.ts';
@@ -21,10 +21,10 @@ export async function initializeState(engine: Engine, origin: StateOrigin): Prom
     return;
   }
   const { record } = origin;
-  const membership = foundingMembership(record);
+  const membership = initialMembership(record);
   const { clusterId } = record;
   if (record.snapshotPath !== null) await engine.write(await restoredRows(engine, { clusterId, membership }));
-  else await engine.write(foundingRows({ clusterId, membership, format: FORMAT }));
+  else await engine.write(bootstrapRows({ clusterId, membership, format: FORMAT }));
 }
 
 export async function describeState(reader: EngineReader): Promise<LogPosition & { readonly membership: Membership }> {
@@ -62,7 +62,7 @@ async function applyTail(engine: Engine, tail: readonly Entry[]): Promise<void> 
   store.close();
 }
 
-function foundingMembership({ founders }: FoundingRecord): Membership {
+function initialMembership({ founders }: BootstrapRecord): Membership {
   const members = [...founders].sort((a, b) => a.id - b.id);
   const ids = members.map(({ id }) => id);
   return { configIndex: 1, lastMemberId: Math.max(...ids), members, voters: ids, leaving: null };

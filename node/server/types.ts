@@ -3,7 +3,7 @@
  * two doors to this one room.
  */
 import type { ApiMemberState, ApiReadiness, ParkedReason } from '../../client/types.ts';
-import type { FoundingRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
+import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
 import type { AuthState } from '../store/auth/state.ts';
 import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';
 import type { RevisionAt } from '../store/reads/revision-at.ts';
@@ -79,7 +79,7 @@ export type MemberEvent =
   | { readonly kind: 'MembershipChanged'; readonly membership: Membership };
 
 /** The snapshot that a founder begins with, in a file of this machine. */
-export type FoundingSnapshot = {
+export type InitialSnapshot = {
   readonly path: string;
   readonly sha256: string;
   /** To be called when the file is no longer needed. */
@@ -153,7 +153,7 @@ export interface Member {
   visitLeaseKeys(visit: (keys: readonly Buffer[]) => void, options: RequestOptions): Promise<void>;
 
   cluster(options: RequestOptions): Promise<{ readonly clusterId: string; readonly membership: ShownMembership }>;
-  bootstrap(record: FoundingRecord): Promise<FoundingRecord>;
+  bootstrap(record: BootstrapRecord): Promise<BootstrapRecord>;
   join(record: JoinRecord): Promise<void>;
   recover(record: RecoveryRecord): Promise<void>;
   changeMembership(

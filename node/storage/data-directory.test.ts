@@ -10,8 +10,8 @@ import { DataDamaged, GrantConflict, SnapshotDamaged } from './errors.ts';
 import type { StateDescription } from './incoming-snapshot.ts';
 import { openRecordEngine, recordEngineFiles } from './testing/record-engine.ts';
 import type {
+  BootstrapRecord,
   DataDirectory,
-  FoundingRecord,
   Identity,
   JoinRecord,
   RestoredLog,
@@ -24,7 +24,7 @@ const INCARNATION = '0123456789abcdef0123456789abcdef';
 const CLUSTER = '00000000000000aa';
 const SURVIVALS: readonly Survival[] = ['None', 'All', 'Prefix', 'Some'];
 
-const FOUNDING: FoundingRecord = {
+const BOOTSTRAP: BootstrapRecord = {
   clusterId: CLUSTER,
   founders: [{ id: 1, name: 'a', peerAddress: 'a:1', incarnation: INCARNATION }],
   snapshotPath: null,
@@ -50,7 +50,7 @@ async function describeState(reader: EngineReader): Promise<StateDescription> {
 }
 
 async function initializeState(engine: Engine, origin: StateOrigin): Promise<void> {
-  if (origin.kind === 'Founding') return writeState(engine, 1, 1, 1);
+  if (origin.kind === 'Bootstrap') return writeState(engine, 1, 1, 1);
   const { index, term } = await describeState(engine);
   return writeState(engine, index, term, index);
 }
@@ -81,7 +81,7 @@ function headerAt(index: number, term: number, clusterId = CLUSTER): SnapshotHea
 async function leaderSnapshot(index: number, term: number): Promise<SnapshotToSend> {
   const { disk } = new FaultyDisk(Math.random).boot();
   const directory = await openDataDirectory(optionsOn(disk));
-  await directory.acceptFounding(FOUNDING, 1);
+  await directory.acceptBootstrap(BOOTSTRAP, 1);
   await writeState(directory.engine!, index, term, index);
   if (index % 2 === 1) return (await directory.openSnapshotOfFiles(async () => headerAt(index, term)))!;
   return directory.openSnapshot(directory.engine!.snapshot(), headerAt(index, term));
@@ -132,10 +132,10 @@ function randomStep(model: Model, random: () => number): Step {
   if (grant.kind === 'None') {
     if (below(2) === 0) {
       const after: Model = {
-        identity: { ...identity, grant: { kind: 'Founder', record: FOUNDING, memberId: 1 } },
+        identity: { ...identity, grant: { kind: 'Founder', record: BOOTSTRAP, memberId: 1 } },
         ...restarted(1, 1, { term: 1, vote: 0, commit: 1 }),
       };
-      return { after, act: (directory) => directory.acceptFounding(FOUNDING, 1) };
+      return { after, act: (directory) => directory.acceptBootstrap(BOOTSTRAP, 1) };
     }
     const after: Model = { ...model, identity: { ...identity, grant: { kind: 'Joiner', record: JOIN } } };
     return { after, act: (directory) => directory.acceptJoin(JOIN) };
@@ -274,10 +274,11 @@ test('what a process did before it died counts only once it is durable: a later 
   for (let operations = 1; operations <= 60; operations++) {
     const disk = new FaultyDisk(seededRandom(operations));
     const { disk: mounted, died } = disk.boot(operations);
-    const begin = async (): Promise<void> => (await openDataDirectory(optionsOn(mounted))).acceptFounding(FOUNDING, 1);
+    const begin = async (): Promise<void> =>
+      (await openDataDirectory(optionsOn(mounted))).acceptBootstrap(BOOTSTRAP, 1);
     await Promise.race([begin(), died]);
     const directory = await open(disk);
-    await directory.acceptFounding(FOUNDING, 1);
+    await directory.acceptBootstrap(BOOTSTRAP, 1);
     await directory.log.append({ hardState: null, configuration: null, entries: [entry] });
     disk.losePower('None');
     const again = await open(disk);
@@ -298,11 +299,14 @@ test('an incarnation is drawn once', async () => {
 test('each grant is taken once, again when equal, and excludes the others', async () => {
   const directory = await open(new FaultyDisk(Math.random));
   await assert.rejects(directory.acceptRecovery({ clusterId: CLUSTER, nonce: 'n' }, 1, []), GrantConflict);
-  await assert.rejects(directory.acceptFounding(FOUNDING, 2), /not among the founders/);
-  const foreign = { ...FOUNDING, founders: [{ ...FOUNDING.founders[0]!, incarnation: 'f'.repeat(32) }] };
-  await assert.rejects(directory.acceptFounding(foreign, 1), /has incarnation f+/);
-  await Promise.all([directory.acceptFounding(FOUNDING, 1), directory.acceptFounding(structuredClone(FOUNDING), 1)]);
-  await assert.rejects(directory.acceptFounding({ ...FOUNDING, clusterId: '00000000000000bb' }, 1), GrantConflict);
+  await assert.rejects(directory.acceptBootstrap(BOOTSTRAP, 2), /not among the founders/);
+  const foreign = { ...BOOTSTRAP, founders: [{ ...BOOTSTRAP.founders[0]!, incarnation: 'f'.repeat(32) }] };
+  await assert.rejects(directory.acceptBootstrap(foreign, 1), /has incarnation f+/);
+  await Promise.all([
+    directory.acceptBootstrap(BOOTSTRAP, 1),
+    directory.acceptBootstrap(structuredClone(BOOTSTRAP), 1),
+  ]);
+  await assert.rejects(directory.acceptBootstrap({ ...BOOTSTRAP, clusterId: '00000000000000bb' }, 1), GrantConflict);
   await assert.rejects(directory.acceptJoin(JOIN), GrantConflict);
   await assert.rejects(directory.acceptRecovery({ clusterId: CLUSTER, nonce: 'n' }, 1, []), /needs a new id/);
   const recovery = { clusterId: '00000000000000cc', nonce: 'n' };
@@ -393,7 +397,7 @@ test('what no crash leaves is refused', async () => {
   const prepared = async (): Promise<FaultyDisk> => {
     const disk = new FaultyDisk(Math.random);
     const directory = await open(disk);
-    await directory.acceptFounding(FOUNDING, 1);
+    await directory.acceptBootstrap(BOOTSTRAP, 1);
     for (let index = 2; index <= 30; index++) {
       await directory.log.append({
         hardState: null,
@@ -442,7 +446,7 @@ test('what no crash leaves is refused', async () => {
 test('a state that is older than the log begins is refused', async () => {
   const disk = new FaultyDisk(Math.random);
   const directory = await open(disk);
-  await directory.acceptFounding(FOUNDING, 1);
+  await directory.acceptBootstrap(BOOTSTRAP, 1);
   await directory.log.append({
     hardState: null,
     configuration: null,
@@ -462,10 +466,10 @@ test('a founder can begin with the rows of a backup', async () => {
   const file = await mounted.open('/data/backup', 'create');
   await file.write(chunks, 0);
   const directory = await openDataDirectory(optionsOn(mounted));
-  await directory.acceptFounding({ ...FOUNDING, snapshotPath: '/data/backup' }, 1);
+  await directory.acceptBootstrap({ ...BOOTSTRAP, snapshotPath: '/data/backup' }, 1);
   assert.deepEqual(directory.restored.base, { index: 1, term: 1 });
   const row = await directory.engine!.get(Buffer.from('x'));
   assert.equal(row?.toString(), 'state at 1', 'rows of the backup, then those of the founding');
-  await assert.rejects(directory.acceptFounding(FOUNDING, 1), GrantConflict);
+  await assert.rejects(directory.acceptBootstrap(BOOTSTRAP, 1), GrantConflict);
   await directory.close();
 });

@@ -22,7 +22,7 @@ import {
 } from './directory-record.ts';
 import type { Disk } from './disk.ts';
 import { DataDamaged, NewerFormat, SnapshotDamaged } from './errors.ts';
-import { clusterIdOf, grantFounding, grantJoin, grantRecovery } from './grants.ts';
+import { clusterIdOf, grantBootstrap, grantJoin, grantRecovery } from './grants.ts';
 import { type ArrivingState, receiveRows, StagedSnapshot, type StateDescription } from './incoming-snapshot.ts';
 import { type OpenedLog, openLog } from './log/open-log.ts';
 import type { SegmentLog } from './log/segment-log.ts';
@@ -32,9 +32,9 @@ import { checkApplied, planStart } from './start-plan.ts';
 import { type StagedState, StateDirectories, stateDirectoriesAmong } from './state-directories.ts';
 import { type RowPages, rowsOfSnapshotFile } from './state-rows.ts';
 import type {
+  BootstrapRecord,
   DataDirectory,
   EngineFiles,
-  FoundingRecord,
   Identity,
   IncomingSnapshot,
   JoinRecord,
@@ -52,7 +52,7 @@ import type {
  * of the survivor.
  */
 export type StateOrigin =
-  | { readonly kind: 'Founding'; readonly record: FoundingRecord; readonly memberId: number }
+  | { readonly kind: 'Bootstrap'; readonly record: BootstrapRecord; readonly memberId: number }
   | {
       readonly kind: 'Recovery';
       readonly record: RecoveryRecord;
@@ -138,7 +138,7 @@ async function openRecorded(
 
 const LOG_DIRECTORY = 'log';
 const NOWHERE: LogPosition = { index: 0, term: 0 };
-const FOUNDING_POSITION: LogPosition = { index: 1, term: 1 };
+const BOOTSTRAP_POSITION: LogPosition = { index: 1, term: 1 };
 
 /** A new folder's own name, and its parents', must last as long as what is promised in it. */
 async function syncParents(disk: Disk, directory: string): Promise<void> {
@@ -221,20 +221,20 @@ class OpenDataDirectory implements DataDirectory {
     if (contradiction !== null) throw new DataDamaged(path, 0, contradiction);
   }
 
-  acceptFounding(
-    record: FoundingRecord,
+  acceptBootstrap(
+    record: BootstrapRecord,
     memberId: number,
     snapshotFile: string | null = record.snapshotPath,
   ): Promise<void> {
     return this.#changes.run(async () => {
-      const grant = grantFounding(this.identity, record, memberId);
+      const grant = grantBootstrap(this.identity, record, memberId);
       if (grant === this.identity.grant) return;
-      const origin: StateOrigin = { kind: 'Founding', record, memberId };
+      const origin: StateOrigin = { kind: 'Bootstrap', record, memberId };
       const rows = snapshotFile === null ? [] : rowsOfSnapshotFile(this.#options.disk, snapshotFile);
       await this.#beginWith(grant, origin, rows, {
-        term: FOUNDING_POSITION.term,
+        term: BOOTSTRAP_POSITION.term,
         vote: 0,
-        commit: FOUNDING_POSITION.index,
+        commit: BOOTSTRAP_POSITION.index,
       });
     });
   }

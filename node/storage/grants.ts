@@ -1,7 +1,7 @@
 /** Decides which founding, join and recovery records a folder takes: each is idempotent, and excludes every other. */
 import { isDeepStrictEqual } from 'node:util';
 import { GrantConflict } from './errors.ts';
-import type { ClusterId, FoundingRecord, Identity, JoinRecord, RecoveryRecord } from './types.ts';
+import type { BootstrapRecord, ClusterId, Identity, JoinRecord, RecoveryRecord } from './types.ts';
 
 type Grant = Identity['grant'];
 
@@ -15,13 +15,13 @@ export function clusterIdOf(grant: Grant): ClusterId | null {
  *
  * @throws GrantConflict
  */
-export function grantFounding(identity: Identity, record: FoundingRecord, memberId: number): Grant {
+export function grantBootstrap(identity: Identity, record: BootstrapRecord, memberId: number): Grant {
   const wanted: Grant = { kind: 'Founder', record, memberId };
   if (isDeepStrictEqual(identity.grant, wanted)) return identity.grant;
   mustBeFree(identity, `the founding record of cluster ${record.clusterId}`);
-  const founder = record.founders.find(({ id }) => id === memberId);
-  if (founder === undefined) throw new GrantConflict(`member ${memberId} is not among the founders`);
-  mustBeOurs(identity, founder.incarnation, memberId);
+  const initialMember = record.founders.find(({ id }) => id === memberId);
+  if (initialMember === undefined) throw new GrantConflict(`member ${memberId} is not among the founders`);
+  mustBeOurs(identity, initialMember.incarnation, memberId);
   return wanted;
 }
 

@@ -61,7 +61,7 @@ async function emptyPlace(t: TestContext, disk: Disk): Promise<Place> {
 async function leaderPlace(t: TestContext, disk: Disk = ROOMY): Promise<Place & { readonly engine: Engine }> {
   const { path, directory } = await emptyPlace(t, disk);
   const founders = [{ id: 1, name: 'a', peerAddress: 'a:1', incarnation: INCARNATION }];
-  await directory.acceptFounding({ clusterId: CLUSTER, founders, snapshotPath: null }, 1);
+  await directory.acceptBootstrap({ clusterId: CLUSTER, founders, snapshotPath: null }, 1);
   const engine = directory.engine!;
   for (let index = 2; index <= 30; index++) {
     await apply(engine, index, 70_000);

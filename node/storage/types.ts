@@ -11,7 +11,7 @@ export type Incarnation = string;
 /** 16 hexadecimal digits, never all zero. */
 export type ClusterId = string;
 
-export type Founder = {
+export type InitialMember = {
   readonly id: number;
   readonly name: string;
   readonly peerAddress: string;
@@ -19,9 +19,9 @@ export type Founder = {
 };
 
 /** How a cluster begins. A folder accepts at most one in its life. */
-export type FoundingRecord = {
+export type BootstrapRecord = {
   readonly clusterId: ClusterId;
-  readonly founders: readonly Founder[];
+  readonly founders: readonly InitialMember[];
   /** A snapshot file that every founder starts from, or null for an empty store. */
   readonly snapshotPath: string | null;
   /** The SHA-256 of the snapshot's file, in hexadecimal: the first founder to accept adds it, and the others must find the same. */
@@ -47,7 +47,7 @@ export type Identity = {
   readonly incarnation: Incarnation;
   readonly grant:
     | { readonly kind: 'None' }
-    | { readonly kind: 'Founder'; readonly record: FoundingRecord; readonly memberId: number }
+    | { readonly kind: 'Founder'; readonly record: BootstrapRecord; readonly memberId: number }
     | { readonly kind: 'Joiner'; readonly record: JoinRecord }
     | { readonly kind: 'Survivor'; readonly record: RecoveryRecord; readonly memberId: number };
   /** Whether the member was removed from its cluster: it then stays out under this incarnation. */
@@ -188,7 +188,7 @@ export interface DataDirectory {
    * Founds a cluster: makes the initial state, with applied index 1, term 1 and the founders as voters. It is durable
    * when this resolves. An equal record is accepted again, another is refused with `GrantConflict`.
    */
-  acceptFounding(record: FoundingRecord, memberId: number, snapshotFile?: string | null): Promise<void>;
+  acceptBootstrap(record: BootstrapRecord, memberId: number, snapshotFile?: string | null): Promise<void>;
   acceptJoin(record: JoinRecord): Promise<void>;
   /**
    * Makes this member the only voter under the new cluster id and raises the revision. A record with the same nonce is

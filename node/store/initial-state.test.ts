@@ -3,9 +3,9 @@ import test from 'node:test';
 import { REVISION_GAP, recoveryOperations, restoredRows } from './initial-state.ts';
 import { Store } from './store.ts';
 import {
+  bootstrappedEngine,
   del,
-  FOUNDERS,
-  foundedEngine,
+  INITIAL_MEMBERS,
   pull,
   put,
   range,
@@ -64,7 +64,7 @@ test('a survivor is the only voter of a new cluster, its revisions far above any
   assert.deepEqual(store.membership, {
     configIndex: appliedIndex + 1,
     lastMemberId: 3,
-    members: [FOUNDERS.members[1]],
+    members: [INITIAL_MEMBERS.members[1]],
     voters: [2],
     leaving: null,
   });
@@ -79,7 +79,7 @@ test('a survivor must be a member', async () => {
 test('a snapshot restored begins a new cluster with the same keys and leases', async () => {
   const subject = await usedStore();
   const { revision } = subject.store;
-  const membership = { ...FOUNDERS, members: FOUNDERS.members.slice(0, 1), voters: [1], lastMemberId: 1 };
+  const membership = { ...INITIAL_MEMBERS, members: INITIAL_MEMBERS.members.slice(0, 1), voters: [1], lastMemberId: 1 };
   await subject.engine.write(await restoredRows(subject.engine, { clusterId: 'c3', membership }));
   await subject.reopen();
   const { store } = subject;
@@ -89,9 +89,9 @@ test('a snapshot restored begins a new cluster with the same keys and leases', a
 });
 
 test('founders of two versions come to the same revision', async () => {
-  const engine = await foundedEngine(3);
+  const engine = await bootstrappedEngine(3);
   const { revision } = await Store.open(engine, STORE_OPTIONS);
-  await engine.write(await restoredRows(engine, { clusterId: 'c3', membership: FOUNDERS }));
+  await engine.write(await restoredRows(engine, { clusterId: 'c3', membership: INITIAL_MEMBERS }));
   const restored = await Store.open(engine, STORE_OPTIONS);
   assert.equal(restored.revision, revision + 1_000_000, 'which is what version 0.1.0 adds');
 });

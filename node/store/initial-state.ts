@@ -32,7 +32,7 @@ const GAP_BEFORE_FORMAT_4 = 1_000_000;
  */
 const GOES_ON = metaKey('goes-on');
 
-const FOUNDED: Applied = {
+const BOOTSTRAPPED: Applied = {
   index: 1,
   term: 1,
   revision: 1,
@@ -53,9 +53,9 @@ export function goingOn(): EngineOperation {
 }
 
 /** The state of a new cluster before its first entry: what every founder writes into its empty engine. */
-export function foundingRows(cluster: Cluster): EngineOperation[] {
+export function bootstrapRows(cluster: Cluster): EngineOperation[] {
   invariant(cluster.membership.configIndex === 1, 'the founding membership is that of index 1');
-  return [putApplied(FOUNDED), putCluster(cluster)];
+  return [putApplied(BOOTSTRAPPED), putCluster(cluster)];
 }
 
 /**

@@ -12,8 +12,8 @@ import type { MemoryEngine } from './testing/memory-engine.ts';
 import { Model } from './testing/model.ts';
 import {
   applyAll,
+  bootstrappedEngine,
   entry,
-  foundedEngine,
   pullFrom,
   rowsInCommon,
   STORE_OPTIONS,
@@ -144,7 +144,7 @@ test('however entries are split into batches and written, lost and applied again
       const entries = proposals.map(({ command, idempotency }, n) =>
         entry(n + 2, command, { idempotency, timeMs: timesMs[n]! }),
       );
-      const [one, other] = [await foundedEngine(), await foundedEngine()];
+      const [one, other] = [await bootstrappedEngine(), await bootstrappedEngine()];
       assert.deepEqual(
         await applyIn(one, entries, split, crashed, { ...STORE_OPTIONS, maxHeldEvents }),
         await applyIn(other, entries, [1]),

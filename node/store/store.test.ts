@@ -4,13 +4,22 @@ import { ByteWriter } from './codec/byte-writer.ts';
 import { DamagedRecord } from './errors.ts';
 import { Store } from './store.ts';
 import { MemoryEngine } from './testing/memory-engine.ts';
-import { del, entry, FOUNDERS, put, range, STORE_OPTIONS, StoreUnderTest, span } from './testing/store-under-test.ts';
+import {
+  del,
+  entry,
+  INITIAL_MEMBERS,
+  put,
+  range,
+  STORE_OPTIONS,
+  StoreUnderTest,
+  span,
+} from './testing/store-under-test.ts';
 
 test('the empty store has revision 1, and a first put makes it 2', async () => {
   const { store, ...subject } = await StoreUnderTest.found();
   assert.equal(store.revision, 1);
   assert.deepEqual([store.appliedIndex, store.appliedTerm, store.clusterId, store.format], [1, 1, 'c1', 4]);
-  assert.deepEqual(store.membership, FOUNDERS);
+  assert.deepEqual(store.membership, INITIAL_MEMBERS);
   const [result] = await store.apply([entry(2, put('a', '1'))]);
   assert.deepEqual(result, { kind: 'Put', revision: 2, previous: null });
   assert.equal(subject.engine.openSnapshots, 0);
@@ -30,11 +39,11 @@ test('entries must follow each other', async () => {
 test('an engine without a state, or with a damaged one, does not open', async () => {
   const engine = new MemoryEngine();
   await assert.rejects(Store.open(engine, STORE_OPTIONS), DamagedRecord);
-  const { engine: founded } = await StoreUnderTest.found();
+  const { engine: bootstrapped } = await StoreUnderTest.found();
   const writer = new ByteWriter(1);
   writer.u8(9);
-  await founded.write([{ kind: 'Put', key: founded.rows[0]!.key, value: writer.finish() }]);
-  await assert.rejects(Store.open(founded, STORE_OPTIONS), DamagedRecord);
+  await bootstrapped.write([{ kind: 'Put', key: bootstrapped.rows[0]!.key, value: writer.finish() }]);
+  await assert.rejects(Store.open(bootstrapped, STORE_OPTIONS), DamagedRecord);
 });
 
 test('what is applied is read, watched and counted before the engine has it', async () => {

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';
 import { test } from 'node:test';
+import { formCluster, foundingRecord } from '../../client/bootstrap.ts';
 import { type Client, createClient } from '../../client/client.ts';
-import { formCluster, foundingRecord } from '../../client/forming.ts';
 import type { ApiStatus } from '../../client/types.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { type Program, run, start } from './testing/program.ts';

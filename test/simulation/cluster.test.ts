@@ -11,14 +11,14 @@ test('forming ends, though a founder loses its disk just after it has accepted t
   synchronously(() => {
     const world = new World('lost answer');
     const cluster = new Cluster(world, quietPlan({ founders: 3, machines: 3 }));
-    const [founder] = cluster.machines as [Cluster['machines'][number]];
+    const [initialMember] = cluster.machines as [Cluster['machines'][number]];
     let hasFormed = false;
     void cluster.form().then(() => {
       hasFormed = true;
     });
-    assert.ok(cluster.run(PATIENCE_MS, () => founder.lastMemberId !== null));
-    founder.wipe();
-    founder.start();
+    assert.ok(cluster.run(PATIENCE_MS, () => initialMember.lastMemberId !== null));
+    initialMember.wipe();
+    initialMember.start();
     assert.ok(
       cluster.run(2 * PATIENCE_MS, () => hasFormed),
       world.failure ?? 'it is asked for ever',

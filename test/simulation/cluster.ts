@@ -44,11 +44,11 @@ export class Cluster {
       (_, at) => new Machine(world, plan, this.network, this.observers, `${prefix}m${at + 1}`),
     );
     this.clusterId = this.random.fork('cluster').hex(16);
-    this.observers.founded(this.clusterId, steps);
+    this.observers.bootstrapped(this.clusterId, steps);
   }
 
   async begin(): Promise<void> {
-    const founders = this.machines.slice(0, this.plan.founderCount);
+    const founders = this.machines.slice(0, this.plan.initialMemberCount);
     for (const machine of this.machines) machine.start();
     while (founders.some(({ member }) => member === null)) await sleep(this.world, 5);
   }
@@ -68,7 +68,7 @@ export class Cluster {
    * @param snapshotPath the path of a backup on the disk of each
    */
   async form(snapshotPath: string | null = null): Promise<void> {
-    const founders = this.machines.slice(0, this.plan.founderCount);
+    const founders = this.machines.slice(0, this.plan.initialMemberCount);
     await this.begin();
     const record = {
       clusterId: this.clusterId,

@@ -78,5 +78,5 @@ function planOf(world: World): Plan {
     membership: null,
     diskFull: null,
   };
-  return { ...plan, founderCount: 3, machineCount: 3, ordeal: 'None', durationMs: 6_000, faults };
+  return { ...plan, initialMemberCount: 3, machineCount: 3, ordeal: 'None', durationMs: 6_000, faults };
 }

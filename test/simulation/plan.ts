@@ -46,7 +46,7 @@ export const REQUEST_KINDS = [
 export type RequestKind = (typeof REQUEST_KINDS)[number];
 
 export type Plan = {
-  readonly founderCount: number;
+  readonly initialMemberCount: number;
   readonly machineCount: number;
   readonly clientCount: number;
   readonly watcherCount: number;
@@ -111,8 +111,8 @@ export function drawPlan(random: Random): Plan {
   const plan = drawMixture(random);
   const ordeal = random.pick(ORDEALS);
   if (ordeal !== 'QuorumLoss' && ordeal !== 'BareMajority') return { ...plan, ordeal };
-  const founderCount = ordeal === 'QuorumLoss' ? Math.max(2, plan.founderCount) : random.pick([2, 4, 4, 5]);
-  return { ...plan, ordeal, founderCount, machineCount: Math.max(founderCount, plan.machineCount) };
+  const initialMemberCount = ordeal === 'QuorumLoss' ? Math.max(2, plan.initialMemberCount) : random.pick([2, 4, 4, 5]);
+  return { ...plan, ordeal, initialMemberCount, machineCount: Math.max(initialMemberCount, plan.machineCount) };
 }
 
 function drawMixture(random: Random): Omit<Plan, 'ordeal'> {
@@ -121,7 +121,7 @@ function drawMixture(random: Random): Omit<Plan, 'ordeal'> {
   const isContested = emphasis === 'Contested';
   const isDeposed = emphasis === 'Deposed';
   const areFaultsFew = isLossy || isDeposed;
-  const founderCount = random.pick(emphasis === 'None' ? [1, 2, 3, 3, 3, 3, 4, 5, 5] : [3, 3, 4, 5, 5]);
+  const initialMemberCount = random.pick(emphasis === 'None' ? [1, 2, 3, 3, 3, 3, 4, 5, 5] : [3, 3, 4, 5, 5]);
   const electionTimeoutMs = random.pick(
     { None: [150, 300, 1000], Lossy: [150, 300, 1000], Contested: [150], Deposed: [300, 1000] }[emphasis],
   );
@@ -130,8 +130,8 @@ function drawMixture(random: Random): Omit<Plan, 'ordeal'> {
     random.chance(areFaultsFew ? probability / 10 : probability) ? random.between(leastMs, mostMs) : null;
   const engineStalls = random.fork('engineStall');
   return {
-    founderCount,
-    machineCount: Math.min(7, founderCount + random.pick([0, 1, 2])),
+    initialMemberCount,
+    machineCount: Math.min(7, initialMemberCount + random.pick([0, 1, 2])),
     clientCount: random.integer(2, 5),
     watcherCount: random.integer(0, 2),
     durationMs: random.pick([2_000, 4_000, 8_000]),

@@ -104,7 +104,7 @@ export function quietPlan(size: ScenarioSize): Plan {
   const plan = drawPlan(new World('quiet').random);
   return {
     ...plan,
-    founderCount: founders,
+    initialMemberCount: founders,
     machineCount: machines,
     electionTimeoutMs: ELECTION_TIMEOUT_MS,
     heartbeatIntervalMs: ELECTION_TIMEOUT_MS / 10,

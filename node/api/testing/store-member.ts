@@ -16,7 +16,7 @@ import type { Member, MemberEvent, MemberPosition, WriteOptions } from '../../se
 import { PrefixGuard, type PrefixStatus } from '../../server/writes/prefix-guard.ts';
 import type { AuthState } from '../../store/auth/state.ts';
 import { decodeProposal, encodeProposal } from '../../store/codec/codec.ts';
-import { foundingRows } from '../../store/initial-state.ts';
+import { bootstrapRows } from '../../store/initial-state.ts';
 import { Store, type StoreOptions } from '../../store/store.ts';
 import { MemoryEngine } from '../../store/testing/memory-engine.ts';
 import type { Command, Lease, LeaseId, Membership, Result } from '../../store/types.ts';
@@ -74,7 +74,7 @@ export class StoreMember implements Member {
 
   static async open(options: Partial<StoreOptions> = {}): Promise<StoreMember> {
     const engine = new MemoryEngine();
-    await engine.write(foundingRows({ clusterId, format: 3, membership: founding }));
+    await engine.write(bootstrapRows({ clusterId, format: 3, membership: founding }));
     return new StoreMember(await Store.open(engine, { maxQueuedBytesPerWatch: 1 << 20, ...options }), engine);
   }
 

@@ -10,7 +10,7 @@ import { systemDisk } from '../../storage/system-disk.ts';
 import { REVISION_GAP, restoredRows } from '../../store/initial-state.ts';
 import { Store } from '../../store/store.ts';
 import { MemoryEngine } from '../../store/testing/memory-engine.ts';
-import { FOUNDERS, pull, range, STORE_OPTIONS } from '../../store/testing/store-under-test.ts';
+import { INITIAL_MEMBERS, pull, range, STORE_OPTIONS } from '../../store/testing/store-under-test.ts';
 import { isPassword } from '../services/auth/password.ts';
 import { isOfEtcd } from './etcd-snapshot.ts';
 import { convertEtcdSnapshot, type MovedIn } from './from-etcd.ts';
@@ -46,7 +46,7 @@ async function restored(file: string): Promise<Store> {
   for await (const rows of rowsOfSnapshotFile(systemDisk, file)) {
     await engine.write(rows.map((row) => ({ kind: 'Put', ...row })));
   }
-  await engine.write(await restoredRows(engine, { clusterId: 'c2', membership: FOUNDERS }));
+  await engine.write(await restoredRows(engine, { clusterId: 'c2', membership: INITIAL_MEMBERS }));
   return Store.open(engine, STORE_OPTIONS);
 }
 

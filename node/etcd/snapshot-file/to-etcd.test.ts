@@ -11,7 +11,7 @@ import { REVISION_GAP, restoredRows } from '../../store/initial-state.ts';
 import { Store } from '../../store/store.ts';
 import { keyCommands } from '../../store/testing/arbitraries.ts';
 import { MemoryEngine } from '../../store/testing/memory-engine.ts';
-import { FOUNDERS, put, range, STORE_OPTIONS, StoreUnderTest } from '../../store/testing/store-under-test.ts';
+import { INITIAL_MEMBERS, put, range, STORE_OPTIONS, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { KeyValue } from '../../store/types.ts';
 import { decodeNumber } from './etcd-number.ts';
 import { withEtcdSnapshot } from './etcd-snapshot.ts';
@@ -28,7 +28,7 @@ async function thereAndBack(engine: MemoryEngine, directory: string): Promise<St
   for await (const rows of rowsOfSnapshotFile(systemDisk, own)) {
     await restored.write(rows.map((row) => ({ kind: 'Put', ...row })));
   }
-  await restored.write(await restoredRows(restored, { clusterId: 'c2', membership: FOUNDERS }));
+  await restored.write(await restoredRows(restored, { clusterId: 'c2', membership: INITIAL_MEMBERS }));
   return Store.open(restored, STORE_OPTIONS);
 }
 
@@ -99,7 +99,7 @@ test('the last event has the revision that a restored cluster was raised to, and
   const subject = await StoreUnderTest.found();
   await subject.apply(put('a', '1'));
   await subject.store.writeOut();
-  await subject.engine.write(await restoredRows(subject.engine, { clusterId: 'c2', membership: FOUNDERS }));
+  await subject.engine.write(await restoredRows(subject.engine, { clusterId: 'c2', membership: INITIAL_MEMBERS }));
   const back = await thereAndBack(subject.engine, directory);
   const revisions = await withEtcdSnapshot(join(directory, 'etcd'), async ({ buckets }) => {
     const found: number[] = [];

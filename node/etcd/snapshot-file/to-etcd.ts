@@ -19,7 +19,7 @@ import { roleEntries, settingEntries, userEntries } from './etcd-users.ts';
 const PAGE = { pageRows: 1000, pageBytes: 1 << 20 };
 
 /** An etcd without any event has it, too. */
-const FOUNDED_REVISION = 1;
+const INITIAL_REVISION = 1;
 
 /**
  * The file in pieces, of which the first ones may be empty.
@@ -58,7 +58,7 @@ async function bucketsOf(rows: EngineReader): Promise<readonly Bucket[]> {
 
 async function* eventEntries(rows: EngineReader, revision: number): AsyncGenerator<readonly Entry[]> {
   const writer = new ProtoWriter();
-  let last = FOUNDED_REVISION;
+  let last = INITIAL_REVISION;
   for await (const page of rows.pages({ from: historyKey(0, 0), to: SMALL_ROWS_FROM }, PAGE)) {
     yield page.map(({ key, value }) => encodeEtcdEvent(writer, decodeEvent(positionOfHistory(key), value)));
     last = positionOfHistory(page.at(-1)!.key).revision;

@@ -67,7 +67,7 @@ export class Cluster {
       configuration,
       configurationIndex: BASE_INDEX,
     };
-    for (const id of [...options.voters, ...(options.learners ?? [])]) this.add(id, foundersDisk(this.#initial));
+    for (const id of [...options.voters, ...(options.learners ?? [])]) this.add(id, initialMemberDisk(this.#initial));
   }
 
   /** A member with an empty log that knows no configuration yet, unless given a disk. */
@@ -240,7 +240,7 @@ export function entryOf(term: number, index: number, text = `${term}/${index}`):
   return { term, index, kind: EntryKind.Normal, data: new TextEncoder().encode(text) };
 }
 
-function foundersDisk(state: State): Disk {
+function initialMemberDisk(state: State): Disk {
   return {
     hardState: { term: BASE_TERM, vote: 0, commit: BASE_INDEX },
     base: { index: BASE_INDEX, term: BASE_TERM },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertValidFounders, assertValidName, assertValidPeerAddress } from './addressing.ts';
+import { assertValidInitialMembers, assertValidName, assertValidPeerAddress } from './addressing.ts';
 
 const invalid = (message: RegExp) => ({ code: 'invalid_request', message });
 
@@ -20,8 +20,11 @@ test('a peer address has a host and a port', () => {
 test('founders differ in everything', () => {
   const one = { id: 1, name: 'a', peerAddress: 'a:1', incarnation: '1' };
   const two = { id: 2, name: 'b', peerAddress: 'b:1', incarnation: '2' };
-  assertValidFounders([one, two]);
+  assertValidInitialMembers([one, two]);
   for (const field of ['id', 'name', 'peerAddress', 'incarnation'] as const)
-    assert.throws(() => assertValidFounders([one, { ...two, [field]: one[field] }]), invalid(/^two founders have the/));
-  assert.throws(() => assertValidFounders([one, { ...two, name: 'b c' }]), invalid(/no name/));
+    assert.throws(
+      () => assertValidInitialMembers([one, { ...two, [field]: one[field] }]),
+      invalid(/^two founders have the/),
+    );
+  assert.throws(() => assertValidInitialMembers([one, { ...two, name: 'b c' }]), invalid(/no name/));
 });

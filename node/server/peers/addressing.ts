@@ -30,7 +30,7 @@ export function assertValidPeerAddress(peerAddress: string): void {
  *
  * @throws RequestError `invalid_request`
  */
-export function assertValidFounders(
+export function assertValidInitialMembers(
   founders: readonly (Addressed & { readonly id: number; readonly incarnation: string })[],
 ): void {
   for (const { name, peerAddress } of founders) {
@@ -38,7 +38,7 @@ export function assertValidFounders(
     assertValidPeerAddress(peerAddress);
   }
   for (const field of ['id', 'name', 'peerAddress', 'incarnation'] as const) {
-    const values = founders.map((founder) => founder[field]);
+    const values = founders.map((initialMember) => initialMember[field]);
     const twice = values.find((value, at) => values.indexOf(value) !== at);
     if (twice !== undefined) throw invalid(`two founders have the ${WORDS[field]} ${twice}`);
   }

@@ -1,5 +1,5 @@
 /** Makes the data folders of a new cluster from a snapshot, before any of its members runs. */
-import type { ClusterId, DataDirectory, FoundingRecord } from '../../storage/types.ts';
+import type { BootstrapRecord, ClusterId, DataDirectory } from '../../storage/types.ts';
 
 export type NewMember = { readonly name: string; readonly peerAddress: string };
 
@@ -19,7 +19,7 @@ export async function restoreDirectories<M extends NewMember>(
   members: readonly { readonly member: M; readonly directory: DataDirectory }[],
   onRestored: (member: M) => void,
 ): Promise<void> {
-  const record: FoundingRecord = {
+  const record: BootstrapRecord = {
     clusterId,
     founders: members.map(({ member, directory }, index) => ({
       id: index + 1,
@@ -30,7 +30,7 @@ export async function restoreDirectories<M extends NewMember>(
     snapshotPath: file,
   };
   for (const [index, { member, directory }] of members.entries()) {
-    await directory.acceptFounding(record, index + 1);
+    await directory.acceptBootstrap(record, index + 1);
     onRestored(member);
   }
 }

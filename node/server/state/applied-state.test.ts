@@ -6,7 +6,7 @@ import type { DataDirectory, DurableConfiguration, RaftLog } from '../../storage
 import { encodeProposal } from '../../store/codec/codec.ts';
 import type { Engine } from '../../store/engine.ts';
 import { Store } from '../../store/store.ts';
-import { applyAll, del, entry, foundedEngine, put, STORE_OPTIONS } from '../../store/testing/store-under-test.ts';
+import { applyAll, bootstrappedEngine, del, entry, put, STORE_OPTIONS } from '../../store/testing/store-under-test.ts';
 import { LogWriter } from '../disk/log-writer.ts';
 import { type Observer, silentObserver } from '../observer.ts';
 import type { StagedSnapshot } from '../snapshots/incoming-snapshots.ts';
@@ -15,11 +15,11 @@ import { AppliedState } from './applied-state.ts';
 const NO_HARD_STATE = { term: 0, vote: 0, commit: 0 };
 const OPTIONS = { ...STORE_OPTIONS, maxHeldEvents: 10 };
 
-async function founded(
+async function bootstrapped(
   observed: Partial<Observer> = {},
   recordConfiguration: (configuration: DurableConfiguration) => Promise<void> = async () => {},
 ) {
-  const engine = await foundedEngine();
+  const engine = await bootstrappedEngine();
   const store = await Store.open(engine, OPTIONS);
   const clock = new ManualClock();
   const state = new AppliedState(
@@ -47,7 +47,7 @@ async function founded(
 
 /** The engine of a snapshot that was taken at this index. */
 async function stateAt(index: number): Promise<Engine> {
-  const engine = await foundedEngine();
+  const engine = await bootstrappedEngine();
   const store = await Store.open(engine, STORE_OPTIONS);
   for (let next = store.appliedIndex + 1; next <= index; next++) await store.apply([entry(next, put('k', `${next}`))]);
   await store.writeOut();
@@ -68,7 +68,7 @@ function logged(index: number, sizeBytes: number): Entry {
 
 test('an engine that takes long for a write is timed once, however often it is asked for meanwhile', async () => {
   const took: number[] = [];
-  const { engine, store, clock, state } = await founded({ wroteOut: (seconds) => void took.push(seconds) });
+  const { engine, store, clock, state } = await bootstrapped({ wroteOut: (seconds) => void took.push(seconds) });
   const stalled = Promise.withResolvers<void>();
   engine.beforeWrite = () => stalled.promise;
   await store.apply([entry(2, put('a', '1'))]);
@@ -83,7 +83,7 @@ test('an engine that takes long for a write is timed once, however often it is a
 });
 
 test('history is erased only once that of a large delete is, too', async () => {
-  const { engine, store, state } = await founded();
+  const { engine, store, state } = await bootstrapped();
   const keys = Array.from({ length: 30 }, (_, n) => put(`k${n}`, 'x'));
   const commands = [...keys, del('k', 'l'), put('a', '1'), { kind: 'Compact' as const, revision: 33 }];
   await applyAll(
@@ -104,7 +104,7 @@ function ticksUntilStalled(state: AppliedState, most: number): number {
 }
 
 test('it is stalled once nothing was applied for so long because the engine takes nothing, and no longer once it does', async () => {
-  const { engine, store, state } = await founded();
+  const { engine, store, state } = await bootstrapped();
   const stalled = Promise.withResolvers<void>();
   engine.beforeWrite = () => stalled.promise;
   const apply = async (index: number, sizeBytes: number): Promise<void> => {
@@ -130,7 +130,7 @@ test('it is stalled once nothing was applied for so long because the engine take
 });
 
 test('a large write may take longer than a small one', async () => {
-  const { engine, store, state } = await founded();
+  const { engine, store, state } = await bootstrapped();
   const stalled = Promise.withResolvers<void>();
   engine.beforeWrite = () => stalled.promise;
   const size = 9 << 20;
@@ -146,7 +146,7 @@ test('a large write may take longer than a small one', async () => {
 });
 
 test('a snapshot is installed though a change of membership was being applied when it was accepted', async () => {
-  const { state } = await founded({}, (configuration) => writer.recordConfiguration(configuration));
+  const { state } = await bootstrapped({}, (configuration) => writer.recordConfiguration(configuration));
   const staged = { index: 9, installed: () => {} } as unknown as StagedSnapshot;
   const log = { append: async () => {} } as unknown as RaftLog;
   const writer = new LogWriter(log, NO_HARD_STATE, new ManualClock(), silentObserver, {

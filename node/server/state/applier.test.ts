@@ -5,14 +5,14 @@ import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { EntryKind } from '../../raft/types.ts';
 import { encodeProposal } from '../../store/codec/codec.ts';
 import { Store } from '../../store/store.ts';
-import { foundedEngine, put, range, STORE_OPTIONS, StoreUnderTest } from '../../store/testing/store-under-test.ts';
+import { bootstrappedEngine, put, range, STORE_OPTIONS, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { Txn } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';
 import { Applier } from './applier.ts';
 
 test('after an entry that cannot be applied nothing runs any more, and nobody waits', async () => {
   const failures: unknown[] = [];
-  const store = await Store.open(await foundedEngine(), STORE_OPTIONS);
+  const store = await Store.open(await bootstrappedEngine(), STORE_OPTIONS);
   const applier = new Applier(store, new ManualClock(), silentObserver, {
     entriesApplied: () => assert.fail('nothing was applied'),
     configurationApplied: async () => {},

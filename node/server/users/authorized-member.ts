@@ -8,7 +8,7 @@
  * applied by then.
  */
 import type { ApiReadiness } from '../../../client/types.ts';
-import type { FoundingRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../../storage/types.ts';
+import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../../storage/types.ts';
 import { isRoot, type Need, type Needs, needsOf, permits } from '../../store/auth/permits.ts';
 import { type AuthState, ROOT } from '../../store/auth/state.ts';
 import type { HistoryPage, KeyHistory } from '../../store/reads/key-history.ts';
@@ -231,7 +231,7 @@ export class AuthorizedMember implements Member {
   }
 
   /** Needs no rights: only a member that belongs to no cluster takes a founding record, and that one has no users. */
-  bootstrap(record: FoundingRecord): Promise<FoundingRecord> {
+  bootstrap(record: BootstrapRecord): Promise<BootstrapRecord> {
     return this.#inner.bootstrap(record);
   }
 

@@ -4,7 +4,7 @@ import fc from '../../../test/fast-check.ts';
 import { DamagedRecord } from '../errors.ts';
 import { keyProposals } from '../testing/arbitraries.ts';
 import { Model } from '../testing/model.ts';
-import { entry, FOUNDERS } from '../testing/store-under-test.ts';
+import { entry, INITIAL_MEMBERS } from '../testing/store-under-test.ts';
 import type { Result } from '../types.ts';
 import { decodeResult, encodeResult } from './result-codec.ts';
 
@@ -24,7 +24,7 @@ test('an answer is decoded as it was encoded, and not at all when cut short', ()
     }),
     { numRuns: 60 },
   );
-  assertRoundTrip({ kind: 'Membership', membership: { ...FOUNDERS, leaving: [1, 2] }, id: 4 });
+  assertRoundTrip({ kind: 'Membership', membership: { ...INITIAL_MEMBERS, leaving: [1, 2] }, id: 4 });
   assertRoundTrip({ kind: 'Format', format: 2 });
   assertRoundTrip({ kind: 'Corrupt', members: [0, 3] });
 });

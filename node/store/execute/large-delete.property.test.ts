@@ -5,10 +5,10 @@ import { Store } from '../store.ts';
 import type { MemoryEngine } from '../testing/memory-engine.ts';
 import {
   applyAll,
+  bootstrappedEngine,
   copyOf,
   del,
   entry,
-  foundedEngine,
   put,
   rowsInCommon,
   STORE_OPTIONS,
@@ -60,7 +60,7 @@ test('wherever the process ends between two writes of large deletes, the log lea
       async (drawn, split, crashes, maxHeldEvents) => {
         const entries = [...FIRST, ...drawn].map((command, n) => entry(n + 2, command));
         const options = { ...STORE_OPTIONS, maxHeldEvents };
-        let engine = await foundedEngine();
+        let engine = await bootstrappedEngine();
         for (const writes of crashes) {
           endAfter(engine, writes);
           await Store.open(engine, options)
@@ -70,7 +70,7 @@ test('wherever the process ends between two writes of large deletes, the log lea
         }
         await applyIn(await Store.open(engine, options), entries, split);
 
-        const plain = await foundedEngine();
+        const plain = await bootstrappedEngine();
         const store = await Store.open(plain, STORE_OPTIONS);
         await applyAll(store, entries);
         await store.writeOut();

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { membershipChanges, memberships } from '../testing/arbitraries.ts';
-import { FOUNDERS } from '../testing/store-under-test.ts';
+import { INITIAL_MEMBERS } from '../testing/store-under-test.ts';
 import type { Membership, MembershipChange } from '../types.ts';
 import { applyMembershipChange, configurationOf, leaveJoint } from './membership.ts';
 
@@ -21,7 +21,7 @@ function refusal(membership: Membership, change: MembershipChange): string {
 }
 
 test('a new member is a learner under an id that was never used', () => {
-  const { membership: without } = changed(changed(FOUNDERS, newcomer).membership, { kind: 'Remove', id: 4 });
+  const { membership: without } = changed(changed(INITIAL_MEMBERS, newcomer).membership, { kind: 'Remove', id: 4 });
   const { membership, id } = changed(without, newcomer);
   assert.equal(id, 5);
   assert.deepEqual(configurationOf(membership), { voters: [1, 2, 3], leaving: null, learners: [5] });
@@ -29,17 +29,17 @@ test('a new member is a learner under an id that was never used', () => {
 
 test('a name, an address or an incarnation that is held is refused', () => {
   for (const held of [{ name: 'n2' }, { peerAddress: 'n2:1' }, { incarnation: 'i2' }]) {
-    assert.equal(refusal(FOUNDERS, { ...newcomer, ...held }), 'member_exists');
+    assert.equal(refusal(INITIAL_MEMBERS, { ...newcomer, ...held }), 'member_exists');
   }
 });
 
 test('a change made for another membership is void', () => {
-  const result = applyMembershipChange(FOUNDERS, newcomer, 7, 9);
+  const result = applyMembershipChange(INITIAL_MEMBERS, newcomer, 7, 9);
   assert.equal('kind' in result && result.code, 'config_index_mismatch');
 });
 
 test('a learner is promoted, a voter is not, a stranger is not found', () => {
-  const { membership } = changed(FOUNDERS, newcomer);
+  const { membership } = changed(INITIAL_MEMBERS, newcomer);
   assert.deepEqual(changed(membership, { kind: 'Promote', id: 4 }).membership.voters, [1, 2, 3, 4]);
   assert.equal(refusal(membership, { kind: 'Promote', id: 1 }), 'not_a_learner');
   assert.equal(refusal(membership, { kind: 'Promote', id: 9 }), 'member_not_found');
@@ -48,13 +48,16 @@ test('a learner is promoted, a voter is not, a stranger is not found', () => {
 });
 
 test('the last voter stays', () => {
-  const alone = changed(changed(FOUNDERS, { kind: 'Remove', id: 1 }).membership, { kind: 'Remove', id: 2 }).membership;
+  const alone = changed(changed(INITIAL_MEMBERS, { kind: 'Remove', id: 1 }).membership, {
+    kind: 'Remove',
+    id: 2,
+  }).membership;
   assert.equal(refusal(alone, { kind: 'Remove', id: 3 }), 'last_voter');
   assert.equal(refusal(alone, { kind: 'ReplaceVoters', voters: [] }), 'last_voter');
 });
 
 test('a replacement of one voter by another is joint, and the one left out goes when it ends', () => {
-  const { membership } = changed(FOUNDERS, newcomer);
+  const { membership } = changed(INITIAL_MEMBERS, newcomer);
   const joint = changed(membership, { kind: 'ReplaceVoters', voters: [4, 2, 1] }).membership;
   assert.deepEqual(configurationOf(joint), { voters: [1, 2, 4], leaving: [1, 2, 3], learners: [] });
   assert.equal(refusal(joint, { kind: 'Remove', id: 4 }), 'configuration_joint');
@@ -68,7 +71,7 @@ test('a replacement of one voter by another is joint, and the one left out goes 
 });
 
 test('a replacement that differs by one voter is simple', () => {
-  const fewer = changed(FOUNDERS, { kind: 'ReplaceVoters', voters: [1, 3] }).membership;
+  const fewer = changed(INITIAL_MEMBERS, { kind: 'ReplaceVoters', voters: [1, 3] }).membership;
   assert.deepEqual(fewer.leaving, null);
   assert.deepEqual(
     fewer.members.map(({ id }) => id),
@@ -124,7 +127,7 @@ function symmetricDifference(a: readonly number[], b: readonly number[]): number
 const unclaimed: MembershipChange = { kind: 'AddUnclaimed', peerAddress: 'n4:1' };
 
 test('a place that nobody has claimed goes to whoever is added from its address', () => {
-  const { membership: waiting, id } = changed(FOUNDERS, unclaimed);
+  const { membership: waiting, id } = changed(INITIAL_MEMBERS, unclaimed);
   assert.equal(id, 4);
   assert.deepEqual(waiting.members.at(-1), { id: 4, name: '', peerAddress: 'n4:1', incarnation: '' });
   assert.equal(changed(waiting, { ...newcomer, peerAddress: 'n5:1' }).id, 5);
@@ -137,15 +140,15 @@ test('a place that nobody has claimed goes to whoever is added from its address'
 });
 
 test('a place that nobody has claimed gets no vote, and can be removed', () => {
-  const { membership: waiting } = changed(FOUNDERS, unclaimed);
+  const { membership: waiting } = changed(INITIAL_MEMBERS, unclaimed);
   assert.equal(refusal(waiting, unclaimed), 'member_exists');
   assert.equal(refusal(waiting, { kind: 'Promote', id: 4 }), 'invalid_request');
   assert.equal(refusal(waiting, { kind: 'ReplaceVoters', voters: [1, 2, 3, 4] }), 'invalid_request');
-  assert.deepEqual(changed(waiting, { kind: 'Remove', id: 4 }).membership.members, FOUNDERS.members);
+  assert.deepEqual(changed(waiting, { kind: 'Remove', id: 4 }).membership.members, INITIAL_MEMBERS.members);
 });
 
 test('a member gets another address, unless it is held', () => {
-  const { membership } = changed(FOUNDERS, { kind: 'UpdateAddress', id: 2, peerAddress: 'moved:1' });
+  const { membership } = changed(INITIAL_MEMBERS, { kind: 'UpdateAddress', id: 2, peerAddress: 'moved:1' });
   assert.equal(membership.members[1]?.peerAddress, 'moved:1');
   assert.equal(changed(membership, { kind: 'UpdateAddress', id: 2, peerAddress: 'moved:1' }).id, 2);
   assert.equal(refusal(membership, { kind: 'UpdateAddress', id: 3, peerAddress: 'moved:1' }), 'member_exists');

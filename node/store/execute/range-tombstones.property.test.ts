@@ -4,10 +4,10 @@ import fc from '../../../test/fast-check.ts';
 import { Store } from '../store.ts';
 import {
   applyAll,
+  bootstrappedEngine,
   copyOf,
   del,
   entry,
-  foundedEngine,
   pull,
   put,
   range,
@@ -70,9 +70,9 @@ test('whatever is left of large deletes, nobody sees a difference to deletes who
       fc.constantFrom(1, 2, 5, 9),
       async (steps, maxHeldEvents) => {
         const options = { ...STORE_OPTIONS, maxHeldEvents };
-        let engine = await foundedEngine();
+        let engine = await bootstrappedEngine();
         let store = await Store.open(engine, options);
-        const plainEngine = await foundedEngine();
+        const plainEngine = await bootstrappedEngine();
         const plain = await Store.open(plainEngine, STORE_OPTIONS);
         const log: CommittedEntry[] = [];
         const apply = async (some: readonly Command[]): Promise<void> => {

@@ -6,7 +6,7 @@ import { restoredRows } from '../initial-state.ts';
 import { historyKey } from '../rows/row-keys.ts';
 import { Store } from '../store.ts';
 import { replayOf } from '../testing/replays.ts';
-import { del, FOUNDERS, put, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
+import { del, INITIAL_MEMBERS, put, STORE_OPTIONS, StoreUnderTest } from '../testing/store-under-test.ts';
 
 const KEY = Buffer.from('a');
 const WALL_MS = 1_766_000_000_000;
@@ -38,7 +38,7 @@ test('after a restore each key still tells who has written it, and when', async 
   await subject.apply(put('a', '2'), { user: 'deploy', timeMs: 2000 });
   assert.deepEqual(await blamed(subject.store), ['3 deploy 2000', '2 ann 1000']);
   await subject.store.writeOut();
-  await subject.engine.write(await restoredRows(subject.engine, { clusterId: 'c2', membership: FOUNDERS }));
+  await subject.engine.write(await restoredRows(subject.engine, { clusterId: 'c2', membership: INITIAL_MEMBERS }));
   const restored = await Store.open(subject.engine, STORE_OPTIONS);
   assert.deepEqual(await blamed(restored), ['3 deploy 2000']);
 });

@@ -7,7 +7,7 @@ import { Store, type StoreOptions } from '../store.ts';
 import { anyKeys, keyCommands, rangesAt, watches } from '../testing/arbitraries.ts';
 import { MemoryEngine } from '../testing/memory-engine.ts';
 import { Model } from '../testing/model.ts';
-import { applyAll, entry, foundedEngine, pull, put, STORE_OPTIONS } from '../testing/store-under-test.ts';
+import { applyAll, bootstrappedEngine, entry, pull, put, STORE_OPTIONS } from '../testing/store-under-test.ts';
 import type { Command, Range, RangeResult, Txn, WatchBatch, WatchOptions } from '../types.ts';
 import { rangeOf } from './range-of.ts';
 
@@ -65,7 +65,7 @@ async function openSlowly(
     await scheduler.schedule(Promise.resolve());
     return act();
   });
-  const rows = (await foundedEngine()).rows.map(({ key, value }) => ({ kind: 'Put' as const, key, value }));
+  const rows = (await bootstrappedEngine()).rows.map(({ key, value }) => ({ kind: 'Put' as const, key, value }));
   await scheduler.waitFor(engine.write(rows));
   return { engine, store: await scheduler.waitFor(Store.open(engine, options)) };
 }
@@ -185,7 +185,7 @@ test('reads of the past, watches, hashes and compaction beside writes see all th
       const { engine } = opened;
       let { store } = opened;
       /** A second store, which takes one entry after the other and is asked when nothing else is under way. */
-      const plain = await Store.open(await foundedEngine(), STORE_OPTIONS);
+      const plain = await Store.open(await bootstrappedEngine(), STORE_OPTIONS);
       const plainHashes = new Map([[plain.revision, (await plain.hash(0)).hash]]);
       const model = new Model();
       const write = async ({ batches }: PastRound): Promise<void> => {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { recoveryOperations, restoredRows } from '../initial-state.ts';
-import { del, FOUNDERS, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
+import { del, INITIAL_MEMBERS, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
 import type { Command, Result } from '../types.ts';
 import { currentKey, historyKey } from './row-keys.ts';
 
@@ -90,7 +90,7 @@ test('founders of a restored cluster begin unmarked, a survivor keeps its own ma
   await subject.engine.write(await recoveryOperations(subject.engine, { clusterId: 'c2', survivorId: 2 }));
   await subject.reopen();
   assert.deepEqual(subject.store.corrupt, [2]);
-  await subject.engine.write(await restoredRows(subject.engine, { clusterId: 'c3', membership: FOUNDERS }));
+  await subject.engine.write(await restoredRows(subject.engine, { clusterId: 'c3', membership: INITIAL_MEMBERS }));
   await subject.reopen();
   assert.deepEqual(subject.store.corrupt, []);
 });

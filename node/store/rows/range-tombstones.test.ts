@@ -3,7 +3,7 @@ import test from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { Exclusive } from '../exclusive.ts';
-import { foundedEngine, span } from '../testing/store-under-test.ts';
+import { bootstrappedEngine, span } from '../testing/store-under-test.ts';
 import { BlockCounts } from './block-counts.ts';
 import { readMeta } from './meta.ts';
 import { RangeTombstones, rangeTombstoneOf } from './range-tombstones.ts';
@@ -13,7 +13,7 @@ setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 
 test('nothing holds the counts of a range that is cleared, which may be megabytes', async () => {
-  const engine = await foundedEngine();
+  const engine = await bootstrappedEngine();
   const { applied } = await readMeta(engine);
   const tombstones = await RangeTombstones.load(engine, new Unwritten(engine, new Exclusive(), applied));
   const counts = new WeakRef(begin(tombstones));

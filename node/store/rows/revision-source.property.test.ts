@@ -7,7 +7,7 @@ import { Store } from '../store.ts';
 import { rangesAt } from '../testing/arbitraries.ts';
 import type { MemoryEngine } from '../testing/memory-engine.ts';
 import { Model } from '../testing/model.ts';
-import { del, entry, foundedEngine, put, STORE_OPTIONS } from '../testing/store-under-test.ts';
+import { bootstrappedEngine, del, entry, put, STORE_OPTIONS } from '../testing/store-under-test.ts';
 import type { Command, Keys, RangeResult } from '../types.ts';
 import { SPARSE_INDEX_FORMAT } from './indexed-events.ts';
 import { eventsOfKeys } from './key-events.ts';
@@ -69,7 +69,7 @@ test('every read of the past answers as a naive store, however much of history t
   const pages = fc.integer({ min: 1, max: 6 });
   await fc.assert(
     fc.asyncProperty(steps, fc.nat(60), fc.boolean(), ranges, pages, async (plan, risesAt, isReleased, reads, rows) => {
-      const engine = await foundedEngine(SPARSE_INDEX_FORMAT - 1);
+      const engine = await bootstrappedEngine(SPARSE_INDEX_FORMAT - 1);
       const store = await Store.open(engine, STORE_OPTIONS);
       const model = new Model();
       const apply = async (command: Command): Promise<void> => {

@@ -1,13 +1,13 @@
 /** A founded store over an engine in memory, and entries for it. */
 import type { Row } from '../engine.ts';
 import { FORMAT } from '../formats.ts';
-import { foundingRows } from '../initial-state.ts';
+import { bootstrapRows } from '../initial-state.ts';
 import { rangeOf } from '../reads/range-of.ts';
 import { Store, type StoreOptions } from '../store.ts';
 import type { Command, CommittedEntry, Membership, Proposal, Range, Result, Watch, WatchBatch } from '../types.ts';
 import { MemoryEngine } from './memory-engine.ts';
 
-export const FOUNDERS: Membership = {
+export const INITIAL_MEMBERS: Membership = {
   configIndex: 1,
   lastMemberId: 3,
   members: [1, 2, 3].map((id) => ({ id, name: `n${id}`, peerAddress: `n${id}:1`, incarnation: `i${id}` })),
@@ -15,9 +15,9 @@ export const FOUNDERS: Membership = {
   leaving: null,
 };
 
-export async function foundedEngine(format: number = FORMAT): Promise<MemoryEngine> {
+export async function bootstrappedEngine(format: number = FORMAT): Promise<MemoryEngine> {
   const engine = new MemoryEngine();
-  await engine.write(foundingRows({ clusterId: 'c1', format, membership: FOUNDERS }));
+  await engine.write(bootstrapRows({ clusterId: 'c1', format, membership: INITIAL_MEMBERS }));
   return engine;
 }
 
@@ -38,7 +38,7 @@ export class StoreUnderTest {
   }
 
   static async found(options: StoreOptions = STORE_OPTIONS, format: number = FORMAT): Promise<StoreUnderTest> {
-    const engine = await foundedEngine(format);
+    const engine = await bootstrappedEngine(format);
     return new StoreUnderTest(engine, await Store.open(engine, options));
   }
 

@@ -64,7 +64,7 @@ export class Admin {
     if (learners.length > 0 && this.#random.chance(0.8))
       return this.#change(view, { kind: 'Promote', id: this.#random.pick(learners).id });
     const spare = this.#cluster.machines.filter((machine) => isEmpty(machine.member) && machine.incarnation !== null);
-    const isShort = view.members.length < this.#cluster.plan.founderCount;
+    const isShort = view.members.length < this.#cluster.plan.initialMemberCount;
     if (spare.length > 0 && (isShort || (this.#isRestless() && this.#random.chance(0.5))))
       return this.#add(view, this.#random.pick(spare));
     if (this.#isRestless()) await this.#shuffle(view);

@@ -24,20 +24,20 @@ export function restoredCluster(from: Cluster, { header, bytes }: NonNullable<Ba
     () => `the backup says ${JSON.stringify(header)}, revision ${history.revisionAt(header.index)} is right`,
   );
   const random = world.random.fork('restored');
-  const founderCount = random.pick([1, 2, 3]);
-  const machineCount = founderCount + random.pick([0, 1]);
+  const initialMemberCount = random.pick([1, 2, 3]);
+  const machineCount = initialMemberCount + random.pick([0, 1]);
   const durationMs = random.pick([300, 1_500]);
   const steps = [...history.through(header.index), { kind: 'TakenOver', index: 1 } as const];
   const cluster = new Cluster(
     world,
-    { ...plan, founderCount, machineCount, durationMs, ordeal: 'None' },
+    { ...plan, initialMemberCount, machineCount, durationMs, ordeal: 'None' },
     { prefix: 'r', steps },
   );
-  const founders = cluster.machines.slice(0, founderCount);
+  const founders = cluster.machines.slice(0, initialMemberCount);
   toTheEnd(cluster, () => Promise.all(cluster.machines.map((machine) => copyTo(machine, bytes))));
   const isByCommand = random.chance(0.5);
   world.count(isByCommand ? 'restored by command' : 'restored by founding');
-  if (isByCommand) toTheEnd(cluster, () => foundOffline(cluster, founders));
+  if (isByCommand) toTheEnd(cluster, () => bootstrapOffline(cluster, founders));
   const form = async (): Promise<void> => {
     await (isByCommand ? cluster.begin() : cluster.form(SNAPSHOT_PATH));
     for (const machine of founders) void judgeContent(cluster, machine);
@@ -49,7 +49,7 @@ export function restoredCluster(from: Cluster, { header, bytes }: NonNullable<Ba
  * Makes the folders as the command does: one process opens all of them, before any member runs. Its word counts once it
  * has ended.
  */
-async function foundOffline(cluster: Cluster, founders: readonly Machine[]): Promise<void> {
+async function bootstrapOffline(cluster: Cluster, founders: readonly Machine[]): Promise<void> {
   const { scheduler, random } = cluster.world;
   const life = new Life(scheduler);
   const opened = [];

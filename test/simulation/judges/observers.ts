@@ -40,8 +40,8 @@ export class Observers implements MachineObserver {
   }
 
   /** @param steps the steps that all founders begin with */
-  founded(clusterId: string, steps: readonly Step[]): void {
-    this.oracle.founded(clusterId, steps);
+  bootstrapped(clusterId: string, steps: readonly Step[]): void {
+    this.oracle.bootstrapped(clusterId, steps);
     this.#judge(clusterId, 1);
   }
 

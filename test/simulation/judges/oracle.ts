@@ -63,7 +63,7 @@ export class Oracle {
   }
 
   /** @param steps the steps that its founders began with */
-  founded(clusterId: string, steps: readonly Step[]): void {
+  bootstrapped(clusterId: string, steps: readonly Step[]): void {
     this.#begin(new History(clusterId), steps);
     this.#knownRevision = this.model.revision;
   }

@@ -58,7 +58,7 @@ export function observedDirectory(
       return directory.engine;
     },
     log,
-    acceptFounding: (record, memberId, file) => directory.acceptFounding(record, memberId, file),
+    acceptBootstrap: (record, memberId, file) => directory.acceptBootstrap(record, memberId, file),
     acceptJoin: (record) => directory.acceptJoin(record),
     acceptRecovery: (record, memberId, tail) => {
       watcher.recovering(record, tail);

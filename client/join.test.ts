@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { createClient } from './client.ts';
-import { joinCluster, nextJoinStep } from './joining.ts';
+import { joinCluster, nextJoinStep } from './join.ts';
 import { FakeMember, failure, json } from './testing/fake-member.ts';
 import type { ApiCluster, ApiMember, ApiStatus } from './types.ts';
 

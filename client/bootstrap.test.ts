@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { formCluster, foundingRecord, type InitialMemberView, nextBootstrapStep } from './bootstrap.ts';
 import { createClient } from './client.ts';
-import { type FounderView, formCluster, foundingRecord, nextFormingStep } from './forming.ts';
 import { FakeMember, json } from './testing/fake-member.ts';
 import type { ApiBootstrap, ApiStatus } from './types.ts';
 
@@ -24,7 +24,7 @@ function founded(name: string, founding: ApiBootstrap): ApiStatus {
   return { ...status, state: 'Joining', cluster_id: founding.cluster_id, founding };
 }
 
-function views(...statuses: (ApiStatus | null)[]): FounderView[] {
+function views(...statuses: (ApiStatus | null)[]): InitialMemberView[] {
   return statuses.map((status, at) => ({ endpoint: `http://m${at + 1}`, name: `m${at + 1}`, status }));
 }
 
@@ -41,7 +41,7 @@ test('empty founders get one record, the same in whatever order they are listed'
       [3, 'm3'],
     ],
   );
-  assert.deepEqual(await nextFormingStep(views(a, b, c)), {
+  assert.deepEqual(await nextBootstrapStep(views(a, b, c)), {
     kind: 'Send',
     record,
     to: ['http://m1', 'http://m2', 'http://m3'],
@@ -51,7 +51,7 @@ test('empty founders get one record, the same in whatever order they are listed'
 });
 
 test('one founder away is waited for, however many of the others are there', async () => {
-  assert.deepEqual(await nextFormingStep(views(empty('m1'), empty('m2'), null)), {
+  assert.deepEqual(await nextBootstrapStep(views(empty('m1'), empty('m2'), null)), {
     kind: 'Wait',
     message: "waiting for 'm3' at http://m3",
   });
@@ -67,10 +67,10 @@ test('a forming that broke off goes on with exactly the record that some have ac
       incarnation: `incarnation of ${name}`,
     })),
   };
-  const step = await nextFormingStep(views(empty('m1'), founded('m2', accepted), empty('m3')));
+  const step = await nextBootstrapStep(views(empty('m1'), founded('m2', accepted), empty('m3')));
   assert.deepEqual(step, { kind: 'Send', record: accepted, to: ['http://m1', 'http://m3'] });
   const all = views(founded('m1', accepted), founded('m2', accepted), founded('m3', accepted));
-  assert.deepEqual(await nextFormingStep(all), { kind: 'Formed', clusterId: 'ffffffffffffffff' });
+  assert.deepEqual(await nextBootstrapStep(all), { kind: 'Formed', clusterId: 'ffffffffffffffff' });
 });
 
 test('a founder whose data was wiped is refused, with what to do about its old place', async () => {
@@ -79,21 +79,23 @@ test('a founder whose data was wiped is refused, with what to do about its old p
     ...founded('m1', record),
     members: record.founders.map((founder) => ({ ...founder, role: 'Voter' as const })),
   };
-  const step = await nextFormingStep(views(withMembers, founded('m2', record), { ...empty('m3'), incarnation: 'new' }));
+  const step = await nextBootstrapStep(
+    views(withMembers, founded('m2', record), { ...empty('m3'), incarnation: 'new' }),
+  );
   assert.ok(step.kind === 'Refuse');
   assert.match(step.message, /remove 3 first, or start it with --join and --replace 3/);
 });
 
 test('a founder that starts or stops is waited for', async () => {
   for (const reason of ['Starting', 'Stopped'] as const) {
-    const step = await nextFormingStep(views(empty('m1'), { ...empty('m2'), reason }));
+    const step = await nextBootstrapStep(views(empty('m1'), { ...empty('m2'), reason }));
     assert.deepEqual(step, { kind: 'Wait', message: "waiting for 'm2' at http://m2 (it starts or stops)" });
   }
 });
 
 test('a member of a cluster that was not founded by a record makes the others stay out', async () => {
   const joined: ApiStatus = { ...empty('m1'), state: 'Member', cluster_id: 'aaaaaaaaaaaaaaaa' };
-  const step = await nextFormingStep(views(joined, empty('m2')));
+  const step = await nextBootstrapStep(views(joined, empty('m2')));
   assert.ok(step.kind === 'Refuse');
   assert.match(step.message, /'m2' .* is empty .* start it with --join/);
 });
@@ -121,7 +123,7 @@ for (const [why, statuses, message] of [
   ],
 ] as [string, ApiStatus[], RegExp][]) {
   test(`founders do not become a cluster: ${why}`, async () => {
-    const step = await nextFormingStep(views(...statuses));
+    const step = await nextBootstrapStep(views(...statuses));
     assert.ok(step.kind === 'Refuse');
     assert.match(step.message, message);
   });

@@ -9,11 +9,11 @@ import { isOfEtcd } from '../etcd/snapshot-file/etcd-snapshot.ts';
 import { convertEtcdSnapshot } from '../etcd/snapshot-file/from-etcd.ts';
 import type { Observer } from '../server/observer.ts';
 import { RequestError } from '../server/request-error.ts';
-import type { FoundingSnapshot } from '../server/types.ts';
+import type { InitialSnapshot } from '../server/types.ts';
 import { isDiskFull, SnapshotDamaged } from '../storage/errors.ts';
 import { downloadSnapshot } from './download-snapshot.ts';
 
-export type FoundingSnapshotOptions = {
+export type InitialSnapshotOptions = {
   /** An absolute path or a URL. */
   readonly source: string;
   /** Where a download goes; what an earlier one has left there is replaced. */
@@ -28,7 +28,7 @@ export type FoundingSnapshotOptions = {
  * @throws RequestError `invalid_request` when the snapshot is missing, damaged or may not be read, `not_ready` when it may
  * come later
  */
-export async function foundingSnapshot(options: FoundingSnapshotOptions): Promise<FoundingSnapshot> {
+export async function initialSnapshot(options: InitialSnapshotOptions): Promise<InitialSnapshot> {
   const brought = await bring(options);
   const converted = `${options.downloadTo}-of-etcd`;
   const scratchDirectory = `${converted}-scratch`;
@@ -65,7 +65,7 @@ export function refusalOf(error: unknown): unknown {
   return new RequestError('no_space', `${message}. Enlarge the disk, and found the cluster again`);
 }
 
-async function bring(options: FoundingSnapshotOptions): Promise<Omit<FoundingSnapshot, 'sha256'>> {
+async function bring(options: InitialSnapshotOptions): Promise<Omit<InitialSnapshot, 'sha256'>> {
   const { source, downloadTo } = options;
   const isUrl = /^https?:\/\//.test(source);
   if (!isUrl) return { path: source, release: async () => undefined };

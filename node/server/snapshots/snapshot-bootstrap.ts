@@ -3,28 +3,28 @@
  * large snapshot takes longer than a call, so whoever asks again waits for the same outcome.
  */
 import { isDeepStrictEqual } from 'node:util';
-import type { FoundingRecord } from '../../storage/types.ts';
+import type { BootstrapRecord } from '../../storage/types.ts';
 import { RequestError } from '../request-error.ts';
-import type { FoundingSnapshot } from '../types.ts';
+import type { InitialSnapshot } from '../types.ts';
 import { withoutSecrets } from './snapshot-source-name.ts';
 
 /** Fetches a snapshot into a file of this machine. */
-export type FetchSnapshot = (source: string, signal: AbortSignal) => Promise<FoundingSnapshot>;
+export type FetchSnapshot = (source: string, signal: AbortSignal) => Promise<InitialSnapshot>;
 
-export type FoundingDependencies = {
+export type BootstrapDependencies = {
   readonly fetch: FetchSnapshot;
   /** Founds the cluster with the content of a file. */
-  readonly found: (record: FoundingRecord, snapshotFile: string) => Promise<FoundingRecord>;
+  readonly found: (record: BootstrapRecord, snapshotFile: string) => Promise<BootstrapRecord>;
   /** Shows whoever waits what is being done, or why it was not. */
   readonly show: (message: string) => void;
 };
 
-export class FoundingUnderWay {
-  readonly #with: FoundingDependencies;
-  #underWay: { readonly given: FoundingRecord; readonly outcome: Promise<FoundingRecord> } | null = null;
+export class SnapshotBootstrap {
+  readonly #with: BootstrapDependencies;
+  #underWay: { readonly given: BootstrapRecord; readonly outcome: Promise<BootstrapRecord> } | null = null;
   readonly #stopping = new AbortController();
 
-  constructor(dependencies: FoundingDependencies) {
+  constructor(dependencies: BootstrapDependencies) {
     this.#with = dependencies;
   }
 
@@ -33,7 +33,7 @@ export class FoundingUnderWay {
    * checksum.
    * @param source where the snapshot comes from, as `given` has it
    */
-  take(given: FoundingRecord, source: string): Promise<FoundingRecord> {
+  take(given: BootstrapRecord, source: string): Promise<BootstrapRecord> {
     if (this.#underWay === null) {
       const outcome = this.#take(given, source).finally(() => {
         this.#underWay = null;
@@ -51,7 +51,7 @@ export class FoundingUnderWay {
     this.#stopping.abort();
   }
 
-  async #take(given: FoundingRecord, source: string): Promise<FoundingRecord> {
+  async #take(given: BootstrapRecord, source: string): Promise<BootstrapRecord> {
     const { fetch, found, show } = this.#with;
     const snapshotPath = withoutSecrets(source);
     show(`reads the snapshot to begin with, ${snapshotPath}`);

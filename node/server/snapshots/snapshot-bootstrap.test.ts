@@ -1,19 +1,19 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { FoundingRecord } from '../../storage/types.ts';
-import type { FoundingSnapshot } from '../types.ts';
-import { FoundingUnderWay } from './founding-under-way.ts';
+import type { BootstrapRecord } from '../../storage/types.ts';
+import type { InitialSnapshot } from '../types.ts';
+import { SnapshotBootstrap } from './snapshot-bootstrap.ts';
 
 const source = 'https://user:secret@backups.example/one.snapshot?signature=secret';
-const given: FoundingRecord = { clusterId: 'c', founders: [], snapshotPath: source };
+const given: BootstrapRecord = { clusterId: 'c', founders: [], snapshotPath: source };
 const taken = { ...given, snapshotPath: 'https://backups.example/one.snapshot', snapshotSha256: 'abc' };
 
 function start() {
-  const fetched: { readonly signal: AbortSignal; readonly fetching: PromiseWithResolvers<FoundingSnapshot> }[] = [];
+  const fetched: { readonly signal: AbortSignal; readonly fetching: PromiseWithResolvers<InitialSnapshot> }[] = [];
   const did: string[] = [];
-  const founding = new FoundingUnderWay({
+  const founding = new SnapshotBootstrap({
     fetch: (_source, signal) => {
-      const fetching = Promise.withResolvers<FoundingSnapshot>();
+      const fetching = Promise.withResolvers<InitialSnapshot>();
       fetched.push({ signal, fetching });
       return fetching.promise;
     },

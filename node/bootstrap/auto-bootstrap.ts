@@ -2,16 +2,17 @@
  * Brings a member with an empty folder to its cluster when its own settings say how. The member makes the same calls
  * that the command line and the operator use, over its own client port.
  */
+
+import { formCluster } from '../../client/bootstrap.ts';
 import { createClient } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { formCluster } from '../../client/forming.ts';
-import { type JoinProgress, joinCluster } from '../../client/joining.ts';
-import type { Formation } from '../config/config.ts';
+import { type JoinProgress, joinCluster } from '../../client/join.ts';
+import type { BootstrapMode } from '../config/config.ts';
 import { ConfigError } from '../config/parse-config.ts';
 import type { Observer } from '../server/observer.ts';
 
-export type FormationOptions = {
-  readonly formation: Formation;
+export type AutoBootstrapOptions = {
+  readonly formation: BootstrapMode;
   /** Client URL of this member. */
   readonly self: string;
   readonly token: string | undefined;
@@ -28,7 +29,7 @@ export type FormationOptions = {
  * @throws {ConfigError} when its settings do not fit together
  * @throws {QuorateError} when it cannot belong to it; the message says what to do. The member stays parked.
  */
-export async function formOrJoin(options: FormationOptions): Promise<void> {
+export async function bootstrapOrJoin(options: AutoBootstrapOptions): Promise<void> {
   const { formation, self, signal, log } = options;
   const clientOf = (endpoints: readonly string[]) =>
     createClient({

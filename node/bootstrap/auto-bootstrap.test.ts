@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { FakeMember, failure, json } from '../../client/testing/fake-member.ts';
-import { formOrJoin } from './formation.ts';
+import { bootstrapOrJoin } from './auto-bootstrap.ts';
 
 test('a member whom a cluster with users does not know is told how it comes in', async () => {
   const status = { name: 'm4', state: 'Parked', reason: 'NoData' };
   await using self = await FakeMember.start(json(200, status));
   await using cluster = await FakeMember.start(failure(401, 'unauthenticated'));
-  const joining = formOrJoin({
+  const joining = bootstrapOrJoin({
     formation: { kind: 'Join', urls: [cluster.url], replace: null },
     self: self.url,
     token: undefined,

@@ -29,9 +29,9 @@ export type FormOptions = {
 const formOptions: Kinds<FormOptions> = { signal: abortSignal, onWait: callback };
 
 /** A founder as it answers; null while it does not, for this reason. */
-export type FounderView = Founder & { readonly status: ApiStatus | null; readonly why?: string };
+export type InitialMemberView = Founder & { readonly status: ApiStatus | null; readonly why?: string };
 
-export type FormingStep =
+export type BootstrapStep =
   | { readonly kind: 'Wait'; readonly message: string }
   | { readonly kind: 'Refuse'; readonly message: string }
   | { readonly kind: 'Send'; readonly record: ApiBootstrap; readonly to: readonly string[] }
@@ -53,7 +53,7 @@ export async function formCluster(
   const { signal } = options;
   for (let lastMessage = ''; ; ) {
     const views = await Promise.all(founders.map((founder) => view(client, founder, signal)));
-    const step = await nextFormingStep(views);
+    const step = await nextBootstrapStep(views);
     switch (step.kind) {
       case 'Formed':
         return step.clusterId;
@@ -76,7 +76,7 @@ export function isBetweenRuns(status: ApiStatus | null): boolean {
 }
 
 /** Decides the next step from how the founders look. */
-export async function nextFormingStep(founders: readonly FounderView[]): Promise<FormingStep> {
+export async function nextBootstrapStep(founders: readonly InitialMemberView[]): Promise<BootstrapStep> {
   const views = founders.map((founder) =>
     isBetweenRuns(founder.status) ? { ...founder, status: null, why: 'it starts or stops' } : founder,
   );
@@ -174,16 +174,16 @@ function strangerMessage(endpoint: string, stranger: ApiStatus, member: ApiStatu
   return `'${stranger.name}' at ${endpoint} is empty and was not among the founders of cluster ${member.cluster_id}, to which '${member.name}' belongs: ${mend}`;
 }
 
-function refuse(message: string): FormingStep {
+function refuse(message: string): BootstrapStep {
   return { kind: 'Refuse', message };
 }
 
-function nameOf({ endpoint, name, why }: FounderView): string {
+function nameOf({ endpoint, name, why }: InitialMemberView): string {
   const founder = name === undefined ? endpoint : `'${name}' at ${endpoint}`;
   return why === undefined ? founder : `${founder} (${why})`;
 }
 
-async function view(client: Client, founder: Founder, signal: AbortSignal | undefined): Promise<FounderView> {
+async function view(client: Client, founder: Founder, signal: AbortSignal | undefined): Promise<InitialMemberView> {
   try {
     return { ...founder, status: await client.at(founder.endpoint).status({ signal, timeoutMs: 1_000 }) };
   } catch (error) {

@@ -9,17 +9,17 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import type { FoundingSnapshot } from '../server/types.ts';
+import type { InitialSnapshot } from '../server/types.ts';
 import { verifySnapshotFile } from '../storage/snapshot-file.ts';
 import { systemDisk } from '../storage/system-disk.ts';
-import { foundingSnapshot, refusalOf } from './founding-snapshot.ts';
+import { initialSnapshot, refusalOf } from './initial-snapshot.ts';
 
 const content = randomBytes(3_000_000);
 const sha256 = createHash('sha256').update(content).digest('hex');
 
 type Place = {
   readonly directory: string;
-  bring(source: string, signal?: AbortSignal): Promise<FoundingSnapshot>;
+  bring(source: string, signal?: AbortSignal): Promise<InitialSnapshot>;
   serve(listener: RequestListener): Promise<string>;
 };
 
@@ -30,7 +30,7 @@ async function place(t: TestContext): Promise<Place> {
   return {
     directory,
     bring: (source, signal = new AbortController().signal) =>
-      foundingSnapshot({ source, downloadTo, signal, log: () => {} }),
+      initialSnapshot({ source, downloadTo, signal, log: () => {} }),
     serve: async (listener) => {
       const server = createServer(listener);
       await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));

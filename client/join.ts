@@ -4,9 +4,9 @@
  */
 
 import { abortSignal, callback, checkOptions, duration, flag, type Kinds, wholeNumber } from './arguments.ts';
+import { isBetweenRuns } from './bootstrap.ts';
 import type { Client } from './client.ts';
 import { QuorateError } from './errors.ts';
-import { isBetweenRuns } from './forming.ts';
 import { isPassing } from './retry.ts';
 import type { ApiCluster, ApiMember, ApiStatus } from './types.ts';
 import { waitMs } from './wait.ts';
