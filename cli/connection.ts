@@ -108,9 +108,9 @@ function passwordOf(name: string, file: string | undefined): Promise<string> {
 async function certificatesOf({ ca, cert, key }: ConnectionOptions): Promise<(() => ClientTls) | null> {
   if ((cert === undefined) !== (key === undefined)) throw new UserError('--cert and --key go together', 2);
   if (cert === undefined && ca === undefined) return null;
-  const { readAuthorities, readMaterial } = await import('../node/transport/pem-files.ts');
+  const { readCaCertificates, readMaterial } = await import('../node/transport/pem-files.ts');
   const read = (): ClientTls => {
-    if (cert === undefined || key === undefined) return { ca: readAuthorities(ca!).toString() };
+    if (cert === undefined || key === undefined) return { ca: readCaCertificates(ca!).toString() };
     const { material } = readMaterial({ certPath: cert, keyPath: key, caPath: ca ?? null });
     return { ca: material.ca?.toString(), cert: material.cert.toString(), key: material.key.toString() };
   };

@@ -3,7 +3,7 @@ import { mkdtemp, open, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { readAuthorities } from '../node/transport/pem-files.ts';
+import { readCaCertificates } from '../node/transport/pem-files.ts';
 import { readInput } from './input.ts';
 import { reportError } from './report-error.ts';
 
@@ -27,7 +27,7 @@ async function closedFile(t: TestContext): Promise<string> {
 test('whoever may not read a file that a command names is told what to do', async (t) => {
   const file = await closedFile(t);
   await assert.rejects(readInput(file), { name: 'UserError', message: `cannot read ${file}: ${WHY}` });
-  assert.throws(() => readAuthorities(file), { name: 'TlsFileError', message: `cannot use ${file}: ${WHY}` });
+  assert.throws(() => readCaCertificates(file), { name: 'TlsFileError', message: `cannot use ${file}: ${WHY}` });
 
   const written = t.mock.method(process.stderr, 'write', () => true);
   const { exitCode } = process;

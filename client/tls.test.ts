@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { readFileSync, rmSync } from 'node:fs';
 import { test } from 'node:test';
 import { startTestApi } from '../node/api/testing/start-test-api.ts';
-import { issue, makeAuthority, makeTlsPaths } from '../node/transport/testing/certificates.ts';
+import { issue, makeCa, makeTlsPaths } from '../node/transport/testing/certificates.ts';
 import { ReloadingTls } from '../node/transport/tls.ts';
 import { createClient } from './client.ts';
 import { tlsFetch } from './tls.ts';
 
 test('a certificate that was renewed on disk is shown on the next connection', async (t) => {
-  const authority = await makeAuthority('authority');
+  const authority = await makeCa('authority');
   const [server, own] = [makeTlsPaths(t), makeTlsPaths(t)];
   await issue(authority, server, ['127.0.0.1']);
   await issue(authority, own, ['app.example']);
@@ -34,10 +34,10 @@ test('a certificate that was renewed on disk is shown on the next connection', a
 });
 
 test('what was mistaken about TLS is said', async (t) => {
-  const authority = await makeAuthority('authority');
+  const authority = await makeCa('authority');
   const [server, own] = [makeTlsPaths(t), makeTlsPaths(t)];
   await issue(authority, server, ['127.0.0.1']);
-  await issue(await makeAuthority('another'), own, ['app.example']);
+  await issue(await makeCa('another'), own, ['app.example']);
   const log = { info: () => undefined, warn: () => undefined };
   const { url } = await startTestApi(t, {
     tls: { files: new ReloadingTls(server, log), clientCertificates: 'Require' },

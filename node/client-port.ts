@@ -56,7 +56,7 @@ export function startClientPort({
   peerTls,
   clientTls,
 }: ClientPortParts): Promise<HttpServer> {
-  const authority = config.clientTls?.caFile ?? null;
+  const caFile = config.clientTls?.caFile ?? null;
   const readiness = (): ApiReadiness => drain.readiness(member.readiness());
   const disk = () => diskSizeOf(resolve(config.dataDir));
   const shownMetrics = httpMetrics(metrics, {
@@ -74,7 +74,7 @@ export function startClientPort({
   const logger = { error: (fields: object, event: string) => log('error', event, { ...fields }) };
   const adminAuth: AdminAuth = {
     tokenFile: config.adminTokenFile,
-    certificateNames: authority === null ? null : 'Any',
+    certificateNames: caFile === null ? null : 'Any',
   };
   const api = createHttpApi({
     member,
@@ -104,7 +104,7 @@ export function startClientPort({
     assertSameOrigin,
   );
   const whenGiven = config.clientTls?.requireClientCert === true ? 'Require' : 'Request';
-  const clientCertificates = authority === null ? 'None' : whenGiven;
+  const clientCertificates = caFile === null ? 'None' : whenGiven;
   return startHttpServer({
     api: {
       listener: (request, response) => {

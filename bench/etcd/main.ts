@@ -8,7 +8,7 @@ import { availableParallelism, cpus, release, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Command } from 'commander';
 import { parsePositive } from '../../cli/values.ts';
-import { issue, makeAuthority } from '../../node/transport/testing/certificates.ts';
+import { issue, makeCa } from '../../node/transport/testing/certificates.ts';
 import { isInstalled } from '../../tools/run-command.ts';
 import { fillStore } from '../large/store/fill-store.ts';
 import { leaveNothingBehind } from '../leave-nothing.ts';
@@ -113,7 +113,7 @@ async function makeCertificates(): Promise<NonNullable<StartOptions['tls']>> {
     caPath: join(directory, 'ca.crt'),
     allowedNames: null,
   };
-  await issue(await makeAuthority('bench'), files, ['127.0.0.1', 'localhost']);
+  await issue(await makeCa('bench'), files, ['127.0.0.1', 'localhost']);
   return files;
 }
 

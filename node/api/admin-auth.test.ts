@@ -7,7 +7,7 @@ import path from 'node:path';
 import test, { type TestContext } from 'node:test';
 import { issueClientCertificate } from '../../operator/certificates/issue.ts';
 import type { AuthChange } from '../store/auth/state.ts';
-import { type Authority, issue, makeAuthority, makeTlsPaths } from '../transport/testing/certificates.ts';
+import { type Ca, issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
 import { ReloadingTls } from '../transport/tls.ts';
 import { routes } from './routes.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
@@ -20,7 +20,7 @@ function tokenFile(t: TestContext, content: string): string {
   return file;
 }
 
-function keyOf({ keys }: Authority): string {
+function keyOf({ keys }: Ca): string {
   return KeyObject.from(keys.privateKey).export({ type: 'pkcs8', format: 'pem' }).toString();
 }
 
@@ -128,12 +128,12 @@ function getOverTls(port: number, ca: string, credentials: Credentials, call: st
 }
 
 test('a client certificate of an administrator is as good as a token, and another one is not', async (t) => {
-  const authority = await makeAuthority('clients');
+  const authority = await makeCa('clients');
   const paths = { server: makeTlsPaths(t), admin: makeTlsPaths(t), other: makeTlsPaths(t), foreign: makeTlsPaths(t) };
   await issue(authority, paths.server, ['127.0.0.1']);
   await issue(authority, paths.admin, ['admin.example.org']);
   await issue(authority, paths.other, ['app.example.org']);
-  await issue(await makeAuthority('strangers'), paths.foreign, ['admin.example.org']);
+  await issue(await makeCa('strangers'), paths.foreign, ['admin.example.org']);
   const log = { info: () => undefined, warn: () => undefined };
   const { port } = await startTestApi(t, {
     adminAuth: { tokenFile: tokenFile(t, 'right'), certificateNames: ['admin.example.org'] },
@@ -161,7 +161,7 @@ test('a client certificate of an administrator is as good as a token, and anothe
 });
 
 test('a certificate for a user opens the keys of that user, and no administration, whether or not the user is there', async (t) => {
-  const authority = await makeAuthority('clients');
+  const authority = await makeCa('clients');
   const paths = { server: makeTlsPaths(t), admin: makeTlsPaths(t) };
   await issue(authority, paths.server, ['127.0.0.1']);
   await issue(authority, paths.admin, ['admin']);

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { connect as connectPlainly } from 'node:net';
 import { type TestContext, test } from 'node:test';
 import { connect } from 'node:tls';
-import { issue, makeAuthority, makeTlsPaths } from '../transport/testing/certificates.ts';
+import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
 import { ReloadingTls } from '../transport/tls.ts';
 import type { ClientCertificates } from './http-server.ts';
 import type { Refusal } from './refused-clients.ts';
@@ -11,13 +11,13 @@ import { startTestApi } from './testing/start-test-api.ts';
 
 async function startPort(t: TestContext, clientCertificates: ClientCertificates) {
   const files = makeTlsPaths(t);
-  await issue(await makeAuthority('clients'), files, ['127.0.0.1']);
+  await issue(await makeCa('clients'), files, ['127.0.0.1']);
   const tls = new ReloadingTls(files, { info: () => undefined, warn: () => undefined });
   const refusals: Refusal[] = [];
   const onRefused = (refusal: Refusal): void => void refusals.push(refusal);
   const { port } = await startTestApi(t, { tls: { files: tls, clientCertificates, onRefused } });
   const stranger = makeTlsPaths(t);
-  await issue(await makeAuthority('strangers'), stranger, ['a client']);
+  await issue(await makeCa('strangers'), stranger, ['a client']);
   const pair = { cert: readFileSync(stranger.certPath), key: readFileSync(stranger.keyPath) };
   /** Connects, asks, and waits until the connection is over. */
   const call = async (certificate: Partial<typeof pair>): Promise<void> => {

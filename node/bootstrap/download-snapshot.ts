@@ -91,7 +91,7 @@ async function receive(
     return `it sent ${progress.sizeBytes} of ${expectedBytes} bytes`;
   } catch (error) {
     if (error instanceof RequestError || (error instanceof Error && 'syscall' in error)) throw error; // our disk's
-    if (isOfUnknownAuthority(error)) {
+    if (hasUnknownCa(error)) {
       const name = withoutSecrets(source);
       const advice = 'name a file with the certificate of that authority in the variable NODE_EXTRA_CA_CERTS';
       throw new RequestError('invalid_request', `${name} has a certificate of an unknown authority: ${advice}`);
@@ -121,7 +121,7 @@ function expectedSize({ headers }: Response, receivedBytes: number): number | nu
 }
 
 /** OpenSSL's codes for a certificate of an authority that is not known. */
-const UNKNOWN_AUTHORITY: ReadonlySet<unknown> = new Set([
+const UNKNOWN_CA: ReadonlySet<unknown> = new Set([
   'DEPTH_ZERO_SELF_SIGNED_CERT',
   'SELF_SIGNED_CERT_IN_CHAIN',
   'UNABLE_TO_GET_ISSUER_CERT',
@@ -129,9 +129,9 @@ const UNKNOWN_AUTHORITY: ReadonlySet<unknown> = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 
-function isOfUnknownAuthority(error: unknown): boolean {
+function hasUnknownCa(error: unknown): boolean {
   const cause = error instanceof Error ? error.cause : undefined;
-  return cause instanceof Error && 'code' in cause && UNKNOWN_AUTHORITY.has(cause.code);
+  return cause instanceof Error && 'code' in cause && UNKNOWN_CA.has(cause.code);
 }
 
 function causeOf(error: unknown): string {

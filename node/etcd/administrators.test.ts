@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import test from 'node:test';
 import { assertAdmin } from '../api/admin-auth.ts';
 import { SimpleTokens } from '../server/users/user-tokens.ts';
-import { issue, makeAuthority, makeTlsPaths } from '../transport/testing/certificates.ts';
+import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
 import { ReloadingTls } from '../transport/tls.ts';
 import { Code } from './grpc/status.ts';
 import { bearer, enableAuth } from './testing/enable-auth.ts';
@@ -77,7 +77,7 @@ test('who has the token keeps users where nobody knows the password of root, and
 
 test('where there is a token, too, kube-apiserver compacts by its certificate: it can send nothing else', async (t) => {
   const paths = makeTlsPaths(t);
-  await issue(await makeAuthority('clients'), paths, ['127.0.0.1']);
+  await issue(await makeCa('clients'), paths, ['127.0.0.1']);
   const tokenFile = join(paths.certPath, '..', 'token');
   writeFileSync(tokenFile, 'secret');
   const files = new ReloadingTls(paths, { info: () => undefined, warn: () => undefined });

@@ -9,7 +9,7 @@ import { Drain } from '../api/drain.ts';
 import { encodeHeaders } from '../http2/hpack/encode.ts';
 import { Flag, FrameType, PREFACE } from '../http2/protocol.ts';
 import { frameOf, RawClient } from '../http2/testing/raw-client.ts';
-import { issue, makeAuthority, makeTlsPaths } from '../transport/testing/certificates.ts';
+import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
 import { ReloadingTls } from '../transport/tls.ts';
 import { startTestEtcd } from './testing/start-test-etcd.ts';
 
@@ -209,7 +209,7 @@ test('a clean stop answers what was accepted, ends streams, and closes the conne
 });
 
 test('over TLS a client that offers both protocols has gRPC, the HTTP API, and the rights of its certificate', async (t) => {
-  const authority = await makeAuthority('ours');
+  const authority = await makeCa('ours');
   const paths = makeTlsPaths(t);
   await issue(authority, paths, ['127.0.0.1']);
   const tls = {

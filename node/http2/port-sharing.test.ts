@@ -5,7 +5,7 @@ import { connect, type Socket } from 'node:net';
 import test, { type TestContext } from 'node:test';
 import { connect as connectTls } from 'node:tls';
 import { startTestApi, type TestApiOptions } from '../api/testing/start-test-api.ts';
-import { issue, makeAuthority, makeTlsPaths } from '../transport/testing/certificates.ts';
+import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
 import { ReloadingTls } from '../transport/tls.ts';
 import type { Http2Door } from './port-sharing.ts';
 
@@ -141,7 +141,7 @@ test('an HTTP/2 client that ends its connection is gone at once, with what it ha
 });
 
 test('with TLS, a client gets what it offers first', async (t) => {
-  const authority = await makeAuthority('servers');
+  const authority = await makeCa('servers');
   const paths = makeTlsPaths(t);
   await issue(authority, paths, ['127.0.0.1']);
   const log = { info: () => undefined, warn: () => undefined };

@@ -39,9 +39,9 @@ const TRUSTED_ISSUER = Buffer.from('3016301406082b0601050507030106082b0601050507
  * The same authorities, each trusted by itself. An authority that another one has certified is often all that one has, or wants to
  * trust; without this OpenSSL would look for the root, too, and Node's servers have no option against that.
  */
-export function trusted(authorities: readonly PemCertificate[]): Buffer {
+export function trusted(caCertificates: readonly PemCertificate[]): Buffer {
   return joined(
-    authorities.map(({ pem, certificate }) => {
+    caCertificates.map(({ pem, certificate }) => {
       const isRoot = certificate.checkIssued(certificate);
       if (isRoot || pem.startsWith('-----BEGIN TRUSTED')) return { pem, certificate };
       const lines = Buffer.concat([certificate.raw, TRUSTED_ISSUER])

@@ -55,7 +55,7 @@ export function readMaterial(paths: TlsPaths): { readonly material: Material; re
     if (!chain[0].certificate.checkPrivateKey(privateKeyIn(key))) throw new Error(`it is not the key of ${certPath}`);
   });
   const own = { cert: joined(chain), key };
-  const material = ca === undefined ? own : { ...own, ca: checked('ca', caPath!, () => authoritiesIn(ca)) };
+  const material = ca === undefined ? own : { ...own, ca: checked('ca', caPath!, () => caCertificatesIn(ca)) };
   // Any other error lies in the certificates, such as a key that is too short.
   return {
     material,
@@ -64,11 +64,11 @@ export function readMaterial(paths: TlsPaths): { readonly material: Material; re
 }
 
 /** @throws TlsFileError */
-export function readAuthorities(path: string): Buffer {
-  return checked('ca', path, () => authoritiesIn(readFileSync(path)));
+export function readCaCertificates(path: string): Buffer {
+  return checked('ca', path, () => caCertificatesIn(readFileSync(path)));
 }
 
-function authoritiesIn(file: Buffer): Buffer {
+function caCertificatesIn(file: Buffer): Buffer {
   const ca = trusted(certificatesIn(file));
   createSecureContext({ ca });
   return ca;

@@ -9,7 +9,7 @@ import { type TestContext, test } from 'node:test';
 import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { until } from '../../test/harness/until.ts';
 import { parseAddress } from './address.ts';
-import { type Authority, issue, makeAuthority, makeTlsPaths, replaceFile } from './testing/certificates.ts';
+import { type Ca, issue, makeCa, makeTlsPaths, replaceFile } from './testing/certificates.ts';
 import { call, ended, linkAll, startMember, type TestMember } from './testing/members.ts';
 import { startProxy } from './testing/proxy.ts';
 import { ReloadingTls, type TlsFiles } from './tls.ts';
@@ -17,7 +17,7 @@ import { ReloadingTls, type TlsFiles } from './tls.ts';
 const SILENT = { info: () => {}, warn: () => {} };
 
 test('members with certificates of one authority talk', async (t) => {
-  const authority = await makeAuthority('quorate test');
+  const authority = await makeCa('quorate test');
   const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
   await linkAll([one.member, two.member]);
   const data = Buffer.alloc(300_000, 'secret');
@@ -28,17 +28,17 @@ test('members with certificates of one authority talk', async (t) => {
 });
 
 test('an authority is trusted on both sides without the one that has certified it', async (t) => {
-  const authority = await makeAuthority('issuing', await makeAuthority('root'));
+  const authority = await makeCa('issuing', await makeCa('root'));
   const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
   await linkAll([one.member, two.member]);
-  const foreign = await secureMember(t, 3, await makeAuthority('issuing', await makeAuthority('other root')));
+  const foreign = await secureMember(t, 3, await makeCa('issuing', await makeCa('other root')));
   foreign.member.network.setPeers([one.member.peer()], 3);
   await until(() => logs(one.member, 'peer_tls_failed', /certificate/) || foreign.member.logged.length > 0);
   assert.deepEqual(foreign.member.connected, []);
 });
 
 test('over TLS too a clean stop is heard as deliberate, and a cut connection is not', async (t) => {
-  const authority = await makeAuthority('quorate test');
+  const authority = await makeCa('quorate test');
   const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
   const proxy = await startProxy(t, two.member.network.address());
   two.member.network.setPeers([{ ...one.member.peer(), address: '127.0.0.1:1' }], 2);
@@ -59,8 +59,8 @@ test('over TLS too a clean stop is heard as deliberate, and a cut connection is 
 });
 
 test('a member with a certificate of another authority gets no stream, and both logs say why', async (t) => {
-  const one = await secureMember(t, 1, await makeAuthority('one'));
-  const two = await secureMember(t, 2, await makeAuthority('two'));
+  const one = await secureMember(t, 1, await makeCa('one'));
+  const two = await secureMember(t, 2, await makeCa('two'));
   one.member.network.setPeers([two.member.peer()], 2);
   two.member.network.setPeers([{ ...one.member.peer(), address: '127.0.0.1:1' }], 2);
   await until(() => logs(one.member, 'peer_not_connected', /certificate|self-signed|issuer/));
@@ -69,9 +69,9 @@ test('a member with a certificate of another authority gets no stream, and both 
 });
 
 test('a caller with a certificate of another authority gets no further than TLS', async (t) => {
-  const one = await secureMember(t, 1, await makeAuthority('one'));
+  const one = await secureMember(t, 1, await makeCa('one'));
   const files = makeTlsPaths(t);
-  await issue(await makeAuthority('two'), files, ['127.0.0.1']);
+  await issue(await makeCa('two'), files, ['127.0.0.1']);
   const { host, port } = parseAddress(one.member.network.address());
   const pair = { cert: readFileSync(files.certPath), key: readFileSync(files.keyPath) };
   await ended(connectTls({ host, port, rejectUnauthorized: false, ...pair }));
@@ -81,7 +81,7 @@ test('a caller with a certificate of another authority gets no further than TLS'
 });
 
 test('a caller without a certificate gets no further than TLS', async (t) => {
-  const one = await secureMember(t, 1, await makeAuthority('one'));
+  const one = await secureMember(t, 1, await makeCa('one'));
   const { host, port } = parseAddress(one.member.network.address());
   const socket = connectTls({ host, port, rejectUnauthorized: false });
   await ended(socket);
@@ -89,7 +89,7 @@ test('a caller without a certificate gets no further than TLS', async (t) => {
 });
 
 test('a plain caller gets no further than TLS', async (t) => {
-  const one = await secureMember(t, 1, await makeAuthority('one'));
+  const one = await secureMember(t, 1, await makeCa('one'));
   const { host, port } = parseAddress(one.member.network.address());
   const socket = connect(port, host, () => socket.write('hello? is this a member?'));
   await ended(socket);
@@ -97,14 +97,14 @@ test('a plain caller gets no further than TLS', async (t) => {
 });
 
 test('a caller that never finishes its TLS handshake is cut off', async (t) => {
-  const one = await secureMember(t, 1, await makeAuthority('one'), { options: { handshakeTimeoutMs: 50 } });
+  const one = await secureMember(t, 1, await makeCa('one'), { options: { handshakeTimeoutMs: 50 } });
   const { host, port } = parseAddress(one.member.network.address());
   const socket = connect(port, host);
   await ended(socket);
 });
 
 test('allowed names decide on both sides, whatever was dialled', async (t) => {
-  const authority = await makeAuthority('quorate test');
+  const authority = await makeCa('quorate test');
   const names = ['*.db.default.svc'];
   const one = await secureMember(t, 1, authority, { certificate: ['db-0.db.default.svc'], allowedNames: names });
   const two = await secureMember(t, 2, authority, { certificate: ['db-1.db.default.svc'], allowedNames: names });
@@ -112,7 +112,7 @@ test('allowed names decide on both sides, whatever was dialled', async (t) => {
 });
 
 test('a certificate for another name is refused by the one that dials, and by the one that is dialled', async (t) => {
-  const authority = await makeAuthority('quorate test');
+  const authority = await makeCa('quorate test');
   const names = ['*.db.default.svc'];
   const good = await secureMember(t, 1, authority, { certificate: ['db-0.db.default.svc'], allowedNames: names });
   const bad = await secureMember(t, 2, authority, { certificate: ['web.default.svc'], allowedNames: names });
@@ -124,7 +124,7 @@ test('a certificate for another name is refused by the one that dials, and by th
 });
 
 test('without allowed names the one that dials insists on the name that it dialled', async (t) => {
-  const authority = await makeAuthority('quorate test');
+  const authority = await makeCa('quorate test');
   const one = await secureMember(t, 1, authority);
   const two = await secureMember(t, 2, authority, { certificate: ['elsewhere.example.org'] });
   one.member.network.setPeers([two.member.peer()], 2);
@@ -132,8 +132,8 @@ test('without allowed names the one that dials insists on the name that it diall
 });
 
 test('renewed certificates of a new authority are taken without a restart', async (t) => {
-  const before = await makeAuthority('before');
-  const after = await makeAuthority('after');
+  const before = await makeCa('before');
+  const after = await makeCa('after');
   const [one, two] = [await secureMember(t, 1, before), await secureMember(t, 2, before)];
   await linkAll([one.member, two.member]);
   for (const { files } of [one, two]) await issue(after, files, ['127.0.0.1']);
@@ -147,7 +147,7 @@ test('renewed certificates of a new authority are taken without a restart', asyn
 });
 
 test('files that do not fit together in the middle of a renewal change nothing until they do', async (t) => {
-  const authority = await makeAuthority('quorate test');
+  const authority = await makeCa('quorate test');
   const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
   const otherKey = makeTlsPaths(t);
   await issue(authority, otherKey, ['127.0.0.1']);
@@ -162,7 +162,7 @@ test('files that do not fit together in the middle of a renewal change nothing u
 
 test('a mounted Secret is taken anew when the kubelet turns its link', async (t) => {
   const [mounted, first, second] = [makeTlsPaths(t), makeTlsPaths(t), makeTlsPaths(t)];
-  for (const files of [first, second]) await issue(await makeAuthority('quorate test'), files, ['127.0.0.1']);
+  for (const files of [first, second]) await issue(await makeCa('quorate test'), files, ['127.0.0.1']);
   const link = join(dirname(mounted.certPath), '..data');
   symlinkSync(dirname(first.certPath), link);
   for (const name of ['tls.crt', 'tls.key', 'ca.crt']) symlinkSync(`..data/${name}`, join(dirname(link), name));
@@ -175,7 +175,7 @@ test('a mounted Secret is taken anew when the kubelet turns its link', async (t)
 });
 
 test('a file that is missing for a moment changes nothing', async (t) => {
-  const authority = await makeAuthority('quorate test');
+  const authority = await makeCa('quorate test');
   const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
   rmSync(one.files.certPath);
   await linkAll([one.member, two.member]);
@@ -188,7 +188,7 @@ test('at the start, a file that cannot be used is an error that names it, and wh
   const refused = (file: string, message: string): void =>
     assert.throws(() => new ReloadingTls(files, SILENT), { name: 'TlsFileError', file, message });
   assert.throws(() => new ReloadingTls(files, SILENT), { file: 'cert', message: /ENOENT.*tls\.crt/ });
-  const authority = await makeAuthority('quorate test');
+  const authority = await makeCa('quorate test');
   await issue(authority, files, ['127.0.0.1']);
   const [cert, key] = [certPath, keyPath].map((path) => readFileSync(path, 'utf8')) as [string, string];
   for (const text of ['', 'not a key', cert]) {
@@ -213,7 +213,7 @@ test('at the start, a file that cannot be used is an error that names it, and wh
 });
 
 test('all certificates of a file count, also where files were put together without a line end between them', async (t) => {
-  const [first, second, third] = await Promise.all(['one', 'two', 'three'].map((name) => makeAuthority(name)));
+  const [first, second, third] = await Promise.all(['one', 'two', 'three'].map((name) => makeCa(name)));
   const files = makeTlsPaths(t);
   await issue(first!, files, ['127.0.0.1']);
   replaceFile(files.caPath, `first:\r\n${first!.pem}\r\n${second!.pem.trimEnd()}${third!.pem}`);
@@ -232,7 +232,7 @@ test('all certificates of a file count, also where files were put together witho
 });
 
 test('a damaged certificate in a file of several is refused with its line', async (t) => {
-  const authority = await makeAuthority('quorate test');
+  const authority = await makeCa('quorate test');
   const files = makeTlsPaths(t);
   await issue(authority, files, ['127.0.0.1']);
   const lines = authority.pem.trimEnd().split('\n');
@@ -245,20 +245,20 @@ test('a damaged certificate in a file of several is refused with its line', asyn
 });
 
 test('a file of authorities that holds none is an error at the start, and changes nothing in a renewal', async (t) => {
-  const authority = await makeAuthority('quorate test');
+  const authority = await makeCa('quorate test');
   const files = makeTlsPaths(t);
   await issue(authority, files, ['127.0.0.1']);
-  const [authorities, key] = [readFileSync(files.caPath, 'utf8'), readFileSync(files.keyPath, 'utf8')];
+  const [caCertificates, key] = [readFileSync(files.caPath, 'utf8'), readFileSync(files.keyPath, 'utf8')];
   const tls = new ReloadingTls(files, SILENT);
   for (const none of ['', key]) {
     replaceFile(files.caPath, none);
-    assert.equal(tls.serverOptions('Require').ca?.toString(), authorities);
+    assert.equal(tls.serverOptions('Require').ca?.toString(), caCertificates);
     assert.throws(() => new ReloadingTls(files, SILENT), { file: 'ca', message: /ca\.crt: it holds no certificate/ });
   }
 });
 
 test('an HTTPS server asks for client certificates, tells valid ones, and takes renewed files', async (t) => {
-  const authority = await makeAuthority('clients');
+  const authority = await makeCa('clients');
   const files = makeTlsPaths(t);
   await issue(authority, files, ['localhost', '127.0.0.1']);
   const tls = new ReloadingTls(files, SILENT);
@@ -274,7 +274,7 @@ test('an HTTPS server asks for client certificates, tells valid ones, and takes 
   await issue(authority, client, ['a client']);
   const pair = { cert: readFileSync(client.certPath), key: readFileSync(client.keyPath) };
   assert.equal(await get(port, { ca: authority.pem, ...pair }), 'true');
-  const renewed = await makeAuthority('renewed');
+  const renewed = await makeCa('renewed');
   await issue(renewed, files, ['127.0.0.1']);
   assert.equal(await get(port, { ca: renewed.pem, ...pair }), 'false');
   await assert.rejects(get(port, { ca: authority.pem }));
@@ -285,7 +285,7 @@ type SecureMember = { readonly member: TestMember; readonly files: TlsFiles };
 async function secureMember(
   t: TestContext,
   id: number,
-  authority: Authority,
+  authority: Ca,
   settings: {
     readonly certificate?: readonly string[];
     readonly allowedNames?: readonly string[];

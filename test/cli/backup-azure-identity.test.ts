@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { AzureStore } from '../../backup/destination/testing/azure-store.ts';
-import { issue, makeAuthority, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
+import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { run } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
@@ -18,7 +18,7 @@ const TENANT = '11111111-2222-3333-4444-555555555555';
 test('the token of a ServiceAccount opens the container', async (t) => {
   await using directory = await temporaryDirectory();
   const files = makeTlsPaths(t);
-  await issue(await makeAuthority('azure'), files, ['127.0.0.1']);
+  await issue(await makeCa('azure'), files, ['127.0.0.1']);
   const federatedToken = join(directory.path, 'token');
   writeFileSync(federatedToken, 'token-of-the-pod');
   const store = new AzureStore();

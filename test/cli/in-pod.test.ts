@@ -7,7 +7,7 @@ import { readFileSync } from 'node:fs';
 import { glob } from 'node:fs/promises';
 import path from 'node:path';
 import { test } from 'node:test';
-import { issue, makeAuthority, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
+import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { paths } from '../../operator/resources/member-arguments.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
 import { clusterOf, desired } from '../../operator/resources/testing/specs.ts';
@@ -19,7 +19,7 @@ const RUNBOOKS = path.join(import.meta.dirname, '../../docs/runbooks');
 
 test('the commands of the runbooks work where clients must show certificates', { timeout: 120_000 }, async (t) => {
   const files = makeTlsPaths(t);
-  await issue(await makeAuthority('quorate test'), files, ['localhost', '127.0.0.1']);
+  await issue(await makeCa('quorate test'), files, ['localhost', '127.0.0.1']);
   await using directory = await temporaryDirectory();
   const port = await freePorts(2);
   await using _member = start([

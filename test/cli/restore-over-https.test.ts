@@ -5,7 +5,7 @@ import { readFileSync } from 'node:fs';
 import { createServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { test } from 'node:test';
-import { issue, makeAuthority, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
+import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { podTemplate } from '../../operator/resources/pod-template.ts';
 import { clusterOf, desired } from '../../operator/resources/testing/specs.ts';
 import { run } from './testing/program.ts';
@@ -13,7 +13,7 @@ import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 test("a snapshot is fetched from a server of the user's own authority, once it is named", async (t) => {
   const files = makeTlsPaths(t);
-  await issue(await makeAuthority('the company'), files, ['localhost']);
+  await issue(await makeCa('the company'), files, ['localhost']);
   const server = createServer({ cert: readFileSync(files.certPath), key: readFileSync(files.keyPath) }, (_, response) =>
     response.end('an answer'),
   );

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { createClient } from '../../client/client.ts';
 import { tlsFetch } from '../../client/tls.ts';
-import { issue, makeAuthority, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
+import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
@@ -14,7 +14,7 @@ const limits = { timeout: 120_000 };
 test('two members over TLS form by themselves, and serve who shows a certificate', limits, async (t) => {
   const files = makeTlsPaths(t);
   // Nobody has the certificate of the root, as where a company's authority has certified one for servers.
-  await issue(await makeAuthority('issuing', await makeAuthority('root')), files, ['127.0.0.1']);
+  await issue(await makeCa('issuing', await makeCa('root')), files, ['127.0.0.1']);
   await using directory = await temporaryDirectory();
   const port = await freePorts(4);
   const endpoints = [port, port + 2].map((one) => `https://127.0.0.1:${one}`);
@@ -59,7 +59,7 @@ test(
   limits,
   async (t) => {
     const files = makeTlsPaths(t);
-    await issue(await makeAuthority('quorate test'), files, ['127.0.0.1']);
+    await issue(await makeCa('quorate test'), files, ['127.0.0.1']);
     const { certPath, keyPath, caPath } = files;
     const binary = `${caPath}.der`;
     writeFileSync(binary, new X509Certificate(readFileSync(caPath)).raw);

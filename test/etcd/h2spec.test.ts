@@ -9,7 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { createClient } from '../../client/client.ts';
 import { tlsFetch } from '../../client/tls.ts';
-import { issue, makeAuthority, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
+import { issue, makeCa, makeTlsPaths } from '../../node/transport/testing/certificates.ts';
 import { start } from '../cli/testing/program.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
@@ -53,7 +53,7 @@ test('h2spec in plain text', async (t) => {
 
 test('h2spec over TLS', async (t) => {
   const files = makeTlsPaths(t);
-  await issue(await makeAuthority('quorate test'), files, ['127.0.0.1']);
+  await issue(await makeCa('quorate test'), files, ['127.0.0.1']);
   const port = await freePorts(2);
   await using _member = start([
     'node',

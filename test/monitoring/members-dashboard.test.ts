@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import path from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import { joinCluster, QuorateError } from '../../client/index.ts';
-import { issue, makeAuthority } from '../../node/transport/testing/certificates.ts';
+import { issue, makeCa } from '../../node/transport/testing/certificates.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { panelQueries } from './panel-queries.ts';
@@ -99,6 +99,6 @@ async function peerTls(directory: string): Promise<readonly string[]> {
     caPath: path.join(directory, 'ca'),
     allowedNames: null,
   };
-  await issue(await makeAuthority('test'), files, ['127.0.0.1']);
+  await issue(await makeCa('test'), files, ['127.0.0.1']);
   return [`--peer-tls-key=${files.keyPath}`, `--peer-tls-cert=${files.certPath}`, `--peer-tls-ca=${files.caPath}`];
 }

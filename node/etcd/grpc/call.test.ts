@@ -5,7 +5,7 @@ import test, { type TestContext } from 'node:test';
 import { startTestApi, type TestApiOptions } from '../../api/testing/start-test-api.ts';
 import type { StoreMember } from '../../api/testing/store-member.ts';
 import { Http2Server, http2Limits } from '../../http2/server.ts';
-import { issue, makeAuthority, makeTlsPaths } from '../../transport/testing/certificates.ts';
+import { issue, makeCa, makeTlsPaths } from '../../transport/testing/certificates.ts';
 import { ReloadingTls } from '../../transport/tls.ts';
 import { GrpcClient } from '../testing/grpc-client.ts';
 import type { Call } from './call.ts';
@@ -76,11 +76,11 @@ test('what waits is told when its caller’s time is over, and when it has gone'
 });
 
 test('the name in a client certificate is known, if our authority has issued it, and otherwise why not', async (t) => {
-  const authority = await makeAuthority('clients');
+  const authority = await makeCa('clients');
   const paths = { server: makeTlsPaths(t), client: makeTlsPaths(t), foreign: makeTlsPaths(t) };
   await issue(authority, paths.server, ['127.0.0.1']);
   await issue(authority, paths.client, ['alice']);
-  await issue(await makeAuthority('strangers'), paths.foreign, ['alice']);
+  await issue(await makeCa('strangers'), paths.foreign, ['alice']);
   const log = { info: () => undefined, warn: () => undefined };
   const names: (string | null)[] = [];
   const refusals: (string | null)[] = [];

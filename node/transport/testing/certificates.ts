@@ -17,14 +17,14 @@ import type { TlsFiles } from '../tls.ts';
 
 const ALGORITHM = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
 
-export type Authority = {
+export type Ca = {
   readonly certificate: X509Certificate;
   readonly keys: webcrypto.CryptoKeyPair;
   readonly pem: string;
 };
 
 /** @param issuer the authority that certifies this one; without it, this one is a root */
-export async function makeAuthority(name: string, issuer?: Authority): Promise<Authority> {
+export async function makeCa(name: string, issuer?: Ca): Promise<Ca> {
   const keys = await makeKeys();
   const certificate = await X509CertificateGenerator.create({
     subject: `CN=${name}`,
@@ -43,7 +43,7 @@ export async function makeAuthority(name: string, issuer?: Authority): Promise<A
  * @param purposes the object identifiers of its extendedKeyUsage; none for any purpose
  */
 export async function issue(
-  authority: Authority,
+  ca: Ca,
   files: TlsFiles,
   names: readonly string[],
   purposes: readonly string[] = [],
@@ -51,9 +51,9 @@ export async function issue(
   const keys = await makeKeys();
   const certificate = await X509CertificateGenerator.create({
     subject: `CN=${names[0]}`,
-    issuer: authority.certificate.subject,
+    issuer: ca.certificate.subject,
     publicKey: keys.publicKey,
-    signingKey: authority.keys.privateKey,
+    signingKey: ca.keys.privateKey,
     signingAlgorithm: ALGORITHM,
     extensions: [
       new SubjectAlternativeNameExtension(
@@ -65,7 +65,7 @@ export async function issue(
   const key = PemConverter.encode(await crypto.subtle.exportKey('pkcs8', keys.privateKey), PemConverter.PrivateKeyTag);
   replaceFile(files.keyPath, key);
   replaceFile(files.certPath, certificate.toString('pem'));
-  if (files.caPath !== null) replaceFile(files.caPath, authority.pem);
+  if (files.caPath !== null) replaceFile(files.caPath, ca.pem);
 }
 
 /** Paths in a folder that is removed when the test ends; `issue` makes the files. */

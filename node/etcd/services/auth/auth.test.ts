@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { SimpleTokens } from '../../../server/users/user-tokens.ts';
-import { issue, makeAuthority, makeTlsPaths } from '../../../transport/testing/certificates.ts';
+import { issue, makeCa, makeTlsPaths } from '../../../transport/testing/certificates.ts';
 import { ReloadingTls } from '../../../transport/tls.ts';
 import { bearer, enableAuth, type TestAuth } from '../../testing/enable-auth.ts';
 import { GrpcClient, type Message, type Outcome } from '../../testing/grpc-client.ts';
@@ -210,8 +210,8 @@ function nameOf(method: string): string {
 
 test('a user whose certificate is refused is told why', async (t) => {
   const [server, foreign] = [makeTlsPaths(t), makeTlsPaths(t)];
-  await issue(await makeAuthority('clients'), server, ['127.0.0.1']);
-  await issue(await makeAuthority('strangers'), foreign, ['root']);
+  await issue(await makeCa('clients'), server, ['127.0.0.1']);
+  await issue(await makeCa('strangers'), foreign, ['root']);
   const files = new ReloadingTls(server, { info: () => undefined, warn: () => undefined });
   const etcd = await enableAuth(t, new SimpleTokens(), { tls: { files, clientCertificates: 'Request' } });
   const pair = { cert: readFileSync(foreign.certPath), key: readFileSync(foreign.keyPath) };
