@@ -3,7 +3,7 @@ import { checkOptions } from './arguments.ts';
 import { Caller, type CallerOptions } from './caller.ts';
 import { tokensFrom } from './credentials.ts';
 import { QuorateError } from './errors.ts';
-import { logIn } from './log-in.ts';
+import { logIn } from './login.ts';
 import { type ClientOptions, clientOptions } from './options.ts';
 
 const LONGEST_TIMEOUT_MS = 60_000;

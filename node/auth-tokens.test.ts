@@ -7,8 +7,8 @@ import { after, test } from 'node:test';
 import { authTokens } from './auth-tokens.ts';
 import { authToken } from './config/auth-token-setting.ts';
 import { ConfigError } from './config/parse-config.ts';
+import { SimpleTokens } from './server/auth/user-tokens.ts';
 import { ecPairs, edPair, otherRsaPair, rsaPair } from './server/testing/foreign-jwt.ts';
-import { SimpleTokens } from './server/users/user-tokens.ts';
 import { type AuthState, NO_AUTH } from './store/auth/state.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'quorate-keys-'));

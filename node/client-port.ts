@@ -23,9 +23,9 @@ import type { Metrics } from './metrics/metrics.ts';
 import { diskSizeOf, lastMeasured } from './process/disk-size.ts';
 import { clientCredentials } from './process/tls-files.ts';
 import { VERSION } from './process/version.ts';
+import type { Tokens } from './server/auth/user-tokens.ts';
 import type { LocalMember } from './server/member.ts';
 import type { Observer } from './server/observer.ts';
-import type { Tokens } from './server/users/user-tokens.ts';
 import type { ReloadingTls } from './transport/tls.ts';
 
 /** JSON needs more room than the bytes that it carries: base64 and escapes. */

@@ -46,9 +46,9 @@ export const rooms: Readonly<Record<string, Room>> = {
       'node/server/types.ts',
       'node/server/request-error.ts',
       'node/server/member-status.ts',
-      'node/server/users/authorized-member.ts',
-      'node/server/users/certificate-name.ts',
-      'node/server/users/user-tokens.ts',
+      'node/server/auth/authorized-member.ts',
+      'node/server/auth/certificate-name.ts',
+      'node/server/auth/user-tokens.ts',
       // All answers on the client port that wait for their clients are counted together.
       'node/server/held-answers.ts',
       'node/store/',

@@ -1,7 +1,7 @@
 /** What the routes are given: the member, the limits, and what watches over the requests. */
 import type { ApiStatus, ApiVersion } from '../../client/types.ts';
+import type { Tokens } from '../server/auth/user-tokens.ts';
 import type { Member } from '../server/types.ts';
-import type { Tokens } from '../server/users/user-tokens.ts';
 import type { AdminAuth } from './admin-auth.ts';
 import type { Admission } from './admission.ts';
 import type { ClusterView } from './cluster-view.ts';

@@ -12,7 +12,7 @@ import type { Follow } from '../store/types.ts';
 import { readBody, readBodyAs } from './body.ts';
 import { invalid } from './errors.ts';
 import type { Exchange } from './exchange.ts';
-import { administratorsRight } from './propose.ts';
+import { adminPrivilege } from './propose.ts';
 import { requestOptions, requestParameters } from './request-options.ts';
 
 const parameters: ReadonlySet<string> = new Set(requestParameters);
@@ -62,7 +62,7 @@ export async function follow(exchange: Exchange): Promise<void> {
   const { member } = exchange;
   if (source === member.position().clusterId) throw invalid('a cluster cannot follow itself');
   await member.raiseFormat(firstFormatOf(command), options);
-  const result = await member.propose(command, { ...options, ...administratorsRight(exchange) });
+  const result = await member.propose(command, { ...options, ...adminPrivilege(exchange) });
   if (result.kind === 'Failed') throw refusalOf(result);
   if (result.kind !== 'Follow') throw new Error(`a change of what is followed was answered with ${result.kind}`);
   exchange.json(200, { ...followedBy(exchange), source, revision: result.revision });
@@ -72,7 +72,7 @@ export async function replay(exchange: Exchange): Promise<void> {
   const { api, member } = exchange;
   const asked = requestOptions(exchange.query(parameters), api);
   const replays = replaysIn(await readBody(exchange, api.limits.maxBufferedBytes / SHARE_OF_BUFFER));
-  const options = { ...asked, ...administratorsRight(exchange) };
+  const options = { ...asked, ...adminPrivilege(exchange) };
   const results = await Promise.all(replays.map((command) => member.propose(command, options)));
   for (const result of results) if (result.kind === 'Failed') throw refusalOf(result);
   const last = results.at(-1)!;

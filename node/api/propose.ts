@@ -31,7 +31,7 @@ export async function propose(
           api,
         );
   const isWanted = (): boolean => !response.destroyed;
-  const result = await exchange.member.propose(command, { ...options, ...administratorsRight(exchange), isWanted });
+  const result = await exchange.member.propose(command, { ...options, ...adminPrivilege(exchange), isWanted });
   if (result.kind === 'Failed') throw refusalOf(result);
   return result;
 }
@@ -40,7 +40,7 @@ export async function propose(
  * An administrator need not be a user. Where there are users, an entry is refused that does not tell by which of their states it was
  * let in.
  */
-export function administratorsRight({ api, member }: Exchange): Pick<WriteOptions, 'authRevision'> {
+export function adminPrivilege({ api, member }: Exchange): Pick<WriteOptions, 'authRevision'> {
   const { isEnabled, revision } = member.auth();
   return isEnabled && member === api.member ? { authRevision: revision } : {};
 }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import test from 'node:test';
 import { assertAdmin } from '../api/admin-auth.ts';
-import { SimpleTokens } from '../server/users/user-tokens.ts';
+import { SimpleTokens } from '../server/auth/user-tokens.ts';
 import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
 import { ReloadingTls } from '../transport/tls.ts';
 import { Code } from './grpc/status.ts';

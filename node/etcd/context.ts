@@ -1,9 +1,9 @@
 /** What all services are given: the member that they are a door to, the limits, and the checks that they share. */
 import type { ApiReadiness } from '../../client/types.ts';
+import { AuthorizedMember } from '../server/auth/authorized-member.ts';
+import type { Tokens } from '../server/auth/user-tokens.ts';
 import { RequestError } from '../server/request-error.ts';
 import type { Member, MemberPosition } from '../server/types.ts';
-import { AuthorizedMember } from '../server/users/authorized-member.ts';
-import type { Tokens } from '../server/users/user-tokens.ts';
 import { etcdError } from './errors.ts';
 import type { Call } from './grpc/call.ts';
 import { Code, GrpcError } from './grpc/status.ts';

@@ -2,7 +2,7 @@
 import type { TestContext } from 'node:test';
 import type { ApiErrorBody } from '../../../client/types.ts';
 import type { Http2Door } from '../../http2/port-sharing.ts';
-import { SimpleTokens } from '../../server/users/user-tokens.ts';
+import { SimpleTokens } from '../../server/auth/user-tokens.ts';
 import type { StoreOptions } from '../../store/store.ts';
 import type { HttpApiOptions } from '../context.ts';
 import { Drain } from '../drain.ts';

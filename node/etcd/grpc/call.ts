@@ -1,7 +1,7 @@
 /** The call that a handler answers, as far as the handler may know it. */
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
-import { certificateNameOf } from '../../server/users/certificate-name.ts';
+import { certificateNameOf } from '../../server/auth/certificate-name.ts';
 import type { Encoding } from './message-reader.ts';
 import { Code, deadlineExceeded, GrpcError } from './status.ts';
 

@@ -1,14 +1,14 @@
 /** `authpb.Permission`: a right of a role to some keys, in calls and in snapshots. */
-import type { Permission, Right } from '../../store/auth/state.ts';
+import type { Permission, PermissionType } from '../../store/auth/state.ts';
 
 export type PermissionMessage = { readonly permType: number; readonly key: Buffer; readonly range_end: Buffer };
 
 /** Each at its number in etcd. */
-export const rights: readonly Right[] = ['Read', 'Write', 'ReadWrite'];
+export const permissionTypes: readonly PermissionType[] = ['Read', 'Write', 'ReadWrite'];
 
 export function permissionMessage({ right, key, rangeEnd }: Permission): PermissionMessage {
   return {
-    permType: rights.indexOf(right),
+    permType: permissionTypes.indexOf(right),
     key: Buffer.from(key, 'base64'),
     range_end: Buffer.from(rangeEnd ?? '', 'base64'),
   };

@@ -1,7 +1,7 @@
 /** Users and roles as etcd keeps them, in the buckets `auth`, `authUsers` and `authRoles`. */
 import { createHmac } from 'node:crypto';
 import { type AuthState, byName, type Role, type User } from '../../store/auth/state.ts';
-import { type PermissionMessage, permissionMessage, permittedKeys, rights } from '../proto/permission.ts';
+import { type PermissionMessage, permissionMessage, permissionTypes, permittedKeys } from '../proto/permission.ts';
 import { type ReflectedCodec, reflected } from '../proto/reflected.ts';
 import { ProtoWriter } from '../proto/writer.ts';
 import type { Entry } from './bolt-pages.ts';
@@ -44,7 +44,7 @@ function userOf(message: Buffer, changedAt: number): User {
 
 function roleOf(message: Buffer): Role {
   const { name, keyPermission } = roleCodec.decode(message);
-  const permissions = keyPermission.map((one) => ({ right: rights[one.permType]!, ...permittedKeys(one) }));
+  const permissions = keyPermission.map((one) => ({ right: permissionTypes[one.permType]!, ...permittedKeys(one) }));
   return { name: name.toString(), permissions };
 }
 

@@ -1,7 +1,7 @@
 /** Starts a member whose cluster has users, and makes calls as root. */
 import type { TestContext } from 'node:test';
 import type { TestApiOptions } from '../../api/testing/start-test-api.ts';
-import { SimpleTokens, type Tokens } from '../../server/users/user-tokens.ts';
+import { SimpleTokens, type Tokens } from '../../server/auth/user-tokens.ts';
 import type { Message, Outcome } from './grpc-client.ts';
 import { startTestEtcd, type TestEtcd } from './start-test-etcd.ts';
 

@@ -5,7 +5,7 @@ import { Drain } from '../../api/drain.ts';
 import { startTestApi, type TestApi, type TestApiOptions } from '../../api/testing/start-test-api.ts';
 import type { StoreMember } from '../../api/testing/store-member.ts';
 import { type Http2Limits, Http2Server, http2Limits } from '../../http2/server.ts';
-import { SimpleTokens } from '../../server/users/user-tokens.ts';
+import { SimpleTokens } from '../../server/auth/user-tokens.ts';
 import { EtcdContext, type EtcdLimits, type EtcdOptions, fixedLimits } from '../context.ts';
 import { createEtcdApi } from '../etcd-api.ts';
 import type { Gateway } from '../gateway/gateway.ts';

@@ -4,10 +4,10 @@
  */
 
 /** What a role may do with keys; ReadWrite is both rights. */
-export type Right = 'Read' | 'Write' | 'ReadWrite';
+export type PermissionType = 'Read' | 'Write' | 'ReadWrite';
 
 /** A right to some keys, which are given as in `Keys`, but in base64. */
-export type Permission = { readonly right: Right; readonly key: string; readonly rangeEnd: string | null };
+export type Permission = { readonly right: PermissionType; readonly key: string; readonly rangeEnd: string | null };
 
 export type Role = { readonly name: string; readonly permissions: readonly Permission[] };
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
-import { SimpleTokens } from '../../../server/users/user-tokens.ts';
+import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
 import { issue, makeCa, makeTlsPaths } from '../../../transport/testing/certificates.ts';
 import { ReloadingTls } from '../../../transport/tls.ts';
 import { bearer, enableAuth, type TestAuth } from '../../testing/enable-auth.ts';

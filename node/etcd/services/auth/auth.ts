@@ -1,6 +1,6 @@
 /** `etcdserverpb.Auth`: users, roles, and tokens for them. */
 import { randomBytes } from 'node:crypto';
-import { isRoot } from '../../../store/auth/permits.ts';
+import { isRoot } from '../../../store/auth/authorization.ts';
 import { type AuthChange, type AuthState, ROOT, type Role, type User } from '../../../store/auth/state.ts';
 import { isEmpty } from '../../../store/key-range.ts';
 import type { EtcdContext } from '../../context.ts';
@@ -9,11 +9,11 @@ import type { Call } from '../../grpc/call.ts';
 import { type Method, type Methods, unary } from '../../grpc/method.ts';
 import { Code, GrpcError } from '../../grpc/status.ts';
 import { type HeaderMessage, headerMessage } from '../../proto/header.ts';
-import { type PermissionMessage, permissionMessage, permittedKeys, rights } from '../../proto/permission.ts';
+import { type PermissionMessage, permissionMessage, permissionTypes, permittedKeys } from '../../proto/permission.ts';
 import { reflected } from '../../proto/reflected.ts';
 import { write } from '../write.ts';
+import { decoyUserFor } from './decoy-user.ts';
 import { hashPassword, isPassword } from './password.ts';
-import { standInFor } from './stand-in.ts';
 
 type HeaderOnly = { readonly header: HeaderMessage };
 type Named = { readonly name: string };
@@ -97,7 +97,7 @@ export function authMethods(etcd: EtcdContext): Methods {
       etcd,
       'AuthRoleGrantPermission',
       ({ name, perm }) => {
-        const right = rights[perm?.permType ?? -1];
+        const right = permissionTypes[perm?.permType ?? -1];
         if (!perm || right === undefined) throw etcdError('permissionNotGiven');
         if (!hasKeys(perm)) throw etcdError('invalidAuthManagement');
         return { kind: 'GrantPermission', name, permission: { right, ...permittedKeys(perm) } };
@@ -159,9 +159,9 @@ function authenticate(etcd: EtcdContext): Method {
     if (!state.isEnabled) throw etcdError('authNotEnabled');
     const user = state.users.find((one) => one.name === name);
     // Looked up for each name, since it takes time, too.
-    const standIn = standInFor(name, state);
+    const decoy = decoyUserFor(name, state);
     const isWanted = (): boolean => !call.isOver && performance.now() - call.startedMs < call.timeoutMs;
-    const isRight = await isPassword(password, user?.passwordHash ?? standIn, isWanted);
+    const isRight = await isPassword(password, user?.passwordHash ?? decoy, isWanted);
     // The password of whoever stands in opens nothing.
     if (!isRight || user === undefined || user.passwordHash === null) throw etcdError('authFailed');
     const token = etcd.tokens.issue(state, user, Date.now());
@@ -199,7 +199,7 @@ function hasKeys({ key, range_end: rangeEnd }: PermissionMessage): boolean {
 /** The permissions of a role in order of their keys. Those of root are for everything, whatever the role was given. */
 function permissionsOf({ name, permissions }: Role): readonly PermissionMessage[] {
   if (name === ROOT)
-    return [{ permType: rights.indexOf('ReadWrite'), key: Buffer.alloc(0), range_end: Buffer.from([0]) }];
+    return [{ permType: permissionTypes.indexOf('ReadWrite'), key: Buffer.alloc(0), range_end: Buffer.from([0]) }];
   return permissions.map(permissionMessage).sort((a, b) => Buffer.compare(a.key, b.key));
 }
 

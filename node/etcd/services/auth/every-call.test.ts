@@ -5,8 +5,8 @@
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { routes } from '../../../api/routes.ts';
-import { SimpleTokens } from '../../../server/users/user-tokens.ts';
-import type { AuthChange, Right } from '../../../store/auth/state.ts';
+import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
+import type { AuthChange, PermissionType } from '../../../store/auth/state.ts';
 import { encodeReplays } from '../../../store/codec/replays-codec.ts';
 import { replayOf } from '../../../store/testing/replays.ts';
 import type { Command } from '../../../store/types.ts';
@@ -226,12 +226,16 @@ async function startWithUsers(
   await propose({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
   const put = { kind: 'Put', value: Buffer.from('v'), lease: 7n, returnPrevious: false } as const;
   await propose({ ...put, key: place });
-  const rights: Partial<Record<Caller, Right>> = { reader: 'Read', writer: 'Write', editor: 'ReadWrite' };
+  const permissionTypes: Partial<Record<Caller, PermissionType>> = {
+    reader: 'Read',
+    writer: 'Write',
+    editor: 'ReadWrite',
+  };
   for (const name of ['user', 'reader', 'writer', 'editor', 'root'] as const) {
     await change({ kind: 'AddUser', name, passwordHash: null });
     await change({ kind: 'AddRole', name });
     await change({ kind: 'GrantRole', name, role: name });
-    const right = rights[name];
+    const right = permissionTypes[name];
     if (right === undefined) continue;
     const permission = { right, key: key.toString('base64'), rangeEnd: Buffer.from('l').toString('base64') };
     await change({ kind: 'GrantPermission', name, permission });

@@ -1,8 +1,8 @@
 /** Tests of `--auth-token jwt` with tokens of our own and of another issuer, over gRPC and HTTP. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
+import { JwtTokens } from '../../../server/auth/jwt-tokens.ts';
 import { jwt, rsaPair, signatureBy } from '../../../server/testing/foreign-jwt.ts';
-import { JwtTokens } from '../../../server/users/jwt-tokens.ts';
 import { bearer, enableAuth, type TestAuth } from '../../testing/enable-auth.ts';
 import type { Message, Outcome } from '../../testing/grpc-client.ts';
 import { startTestEtcd } from '../../testing/start-test-etcd.ts';

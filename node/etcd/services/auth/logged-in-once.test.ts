@@ -6,8 +6,8 @@ import assert from 'node:assert/strict';
 import { createSecretKey } from 'node:crypto';
 import test, { type TestContext } from 'node:test';
 import { createClient } from '../../../../client/index.ts';
-import { JwtTokens } from '../../../server/users/jwt-tokens.ts';
-import type { Tokens } from '../../../server/users/user-tokens.ts';
+import { JwtTokens } from '../../../server/auth/jwt-tokens.ts';
+import type { Tokens } from '../../../server/auth/user-tokens.ts';
 import { bearer, enableAuth } from '../../testing/enable-auth.ts';
 
 const HOUR_MS = 3_600_000;

@@ -3,8 +3,8 @@
  * CORRUPT is raised when the leader finds that members hold different keys, and lifted by an administrator.
  */
 
+import type { AuthorizedMember } from '../../../server/auth/authorized-member.ts';
 import type { Member } from '../../../server/types.ts';
-import type { AuthorizedMember } from '../../../server/users/authorized-member.ts';
 import type { EtcdContext } from '../../context.ts';
 import { errorOfCode } from '../../errors.ts';
 import type { Call } from '../../grpc/call.ts';

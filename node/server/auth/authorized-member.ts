@@ -9,7 +9,7 @@
  */
 import type { ApiReadiness } from '../../../client/types.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../../storage/types.ts';
-import { isRoot, type Need, type Needs, needsOf, permits } from '../../store/auth/permits.ts';
+import { isRoot, type Need, type Needs, needsOf, permits } from '../../store/auth/authorization.ts';
 import { type AuthState, ROOT } from '../../store/auth/state.ts';
 import type { HistoryPage, KeyHistory } from '../../store/reads/key-history.ts';
 import type { RevisionAt } from '../../store/reads/revision-at.ts';

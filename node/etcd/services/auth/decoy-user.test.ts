@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { type AuthState, NO_AUTH, type User } from '../../../store/auth/state.ts';
 import { enableAuth } from '../../testing/enable-auth.ts';
-import { standInFor } from './stand-in.ts';
+import { decoyUserFor } from './decoy-user.ts';
 
 /** Of the password `a`. */
 const OF_ETCD = '$2a$10$k87L/MF28Q673VKh8/cPi.SUl7MU/rWuSiIDDFayrKk/1tBsSQu4u';
@@ -22,15 +22,15 @@ const names = Array.from({ length: 1000 }, (_, n) => `name-${n}`);
 
 test('unknown names are like the users that there are, in the same shares', () => {
   const state = stateOf('scrypt$1', OF_ETCD, null, 'scrypt$2', 'scrypt$3');
-  const likeThoseOfEtcd = names.filter((name) => standInFor(name, state) === OF_ETCD).length;
+  const likeThoseOfEtcd = names.filter((name) => decoyUserFor(name, state) === OF_ETCD).length;
   assert.ok(likeThoseOfEtcd > 200 && likeThoseOfEtcd < 300, `${likeThoseOfEtcd} of 1000 where one of four users is`);
-  assert.equal(standInFor('a', stateOf(null)), null);
+  assert.equal(decoyUserFor('a', stateOf(null)), null);
 });
 
 test('hardly any name is like another kind of user once there is a user more', () => {
   const hashes = Array.from({ length: 50 }, (_, n) => (n % 2 === 0 ? OF_ETCD : 'scrypt$1'));
   const [before, after] = [stateOf(...hashes), stateOf('scrypt$1', ...hashes)];
-  const changed = names.filter((name) => standInFor(name, before) !== standInFor(name, after)).length;
+  const changed = names.filter((name) => decoyUserFor(name, before) !== decoyUserFor(name, after)).length;
   assert.ok(changed < 30, `${changed} of 1000`);
 });
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
-import { type Need, needsOf, permits } from './permits.ts';
+import { type Need, needsOf, permits } from './authorization.ts';
 import type { AuthState, Permission } from './state.ts';
 
 const base64 = (text: string): string => Buffer.from(text).toString('base64');

@@ -5,7 +5,7 @@
 import { isOfUsers } from '../commands.ts';
 import { isOpenEnded, keyAfter } from '../key-range.ts';
 import type { Command, Keys, Txn, TxnOperation } from '../types.ts';
-import { type AuthState, type Permission, type Right, ROOT } from './state.ts';
+import { type AuthState, type Permission, type PermissionType, ROOT } from './state.ts';
 
 export type Need = Keys & { readonly right: 'Read' | 'Write' };
 
@@ -86,7 +86,7 @@ function rolesOf({ users }: AuthState, userName: string): readonly string[] {
   return users.find(({ name }) => name === userName)?.roles ?? [];
 }
 
-function includes(held: Right, needed: Need['right']): boolean {
+function includes(held: PermissionType, needed: Need['right']): boolean {
   return held === 'ReadWrite' || held === needed;
 }
 
