@@ -62,7 +62,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   'node/metrics/': {
     may: [
       'node/server/',
-      'node/store/limits/prefix-limits.ts',
+      'node/store/quotas/prefix-quotas.ts',
       'node/transport/types.ts',
       'node/raft/types.ts',
       'client/types.ts',

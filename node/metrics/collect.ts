@@ -6,8 +6,8 @@ import type { Counter, LabelValues } from 'prom-client';
 import type { ParkedReason } from '../../client/types.ts';
 import type { MemberCounts } from '../server/member.ts';
 import type { MemberStatus, RunningStatus } from '../server/member-status.ts';
-import type { PrefixStatus } from '../server/writes/prefix-guard.ts';
-import { textOfPrefix } from '../store/limits/prefix-limits.ts';
+import type { PrefixStatus } from '../server/writes/quota-guard.ts';
+import { textOfPrefix } from '../store/quotas/prefix-quotas.ts';
 import type { PeerState } from '../transport/types.ts';
 import type { Metrics } from './metrics.ts';
 

@@ -53,7 +53,7 @@ import type {
   WriteOptions,
 } from './types.ts';
 import { withDefaults } from './writes/command-defaults.ts';
-import { PrefixGuard, type PrefixStatus } from './writes/prefix-guard.ts';
+import { type PrefixStatus, QuotaGuard } from './writes/quota-guard.ts';
 
 /** How long calls without a timeout of their own wait for a member that has just been started. */
 const CATCHING_UP: RequestOptions = { timeoutMs: 5000 };
@@ -78,7 +78,7 @@ export class LocalMember implements Member {
   readonly #leaderCalls: LeaderCalls;
   readonly #renewals: LeaseRenewals;
   readonly #turns: ReadTurns;
-  readonly #guard = new PrefixGuard();
+  readonly #guard = new QuotaGuard();
   #databaseBytes = 0;
 
   static async start(dependencies: LifecycleDependencies): Promise<LocalMember> {

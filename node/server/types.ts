@@ -25,7 +25,7 @@ import type {
 } from '../store/types.ts';
 import type { HeldAnswers } from './held-answers.ts';
 import type { MemberStatus, ShownMembership } from './member-status.ts';
-import type { PrefixStatus } from './writes/prefix-guard.ts';
+import type { PrefixStatus } from './writes/quota-guard.ts';
 
 export type RequestOptions = {
   /** How long the whole request may take from this moment: waiting for a leader, the quorum, the apply. */

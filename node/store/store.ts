@@ -17,7 +17,7 @@ import { executeEntry } from './execute/execute.ts';
 import { readTxn } from './execute/execute-txn.ts';
 import { ANSWER_LIMITS } from './execute/idempotency.ts';
 import { loadLeases } from './leases/stored-leases.ts';
-import { PrefixUsage } from './limits/prefix-usage.ts';
+import { PrefixUsage } from './quotas/prefix-usage.ts';
 import { type HistoryPage, type KeyHistory, readHistory } from './reads/key-history.ts';
 import { PointReads } from './reads/point-reads.ts';
 import { readRange } from './reads/range-read.ts';

@@ -13,7 +13,7 @@ import {
 import { RequestError } from '../../server/request-error.ts';
 import { asRequestErrors, withRequestErrors } from '../../server/store-errors.ts';
 import type { Member, MemberEvent, MemberPosition, WriteOptions } from '../../server/types.ts';
-import { PrefixGuard, type PrefixStatus } from '../../server/writes/prefix-guard.ts';
+import { type PrefixStatus, QuotaGuard } from '../../server/writes/quota-guard.ts';
 import type { AuthState } from '../../store/auth/state.ts';
 import { decodeProposal, encodeProposal } from '../../store/codec/codec.ts';
 import { bootstrapRows } from '../../store/initial-state.ts';
@@ -65,7 +65,7 @@ export class StoreMember implements Member {
   #applying: Promise<unknown> = Promise.resolve();
   #sequence = 0;
   readonly #engine: MemoryEngine;
-  readonly #guard = new PrefixGuard();
+  readonly #guard = new QuotaGuard();
 
   private constructor(store: Store, engine: MemoryEngine) {
     this.store = store;

@@ -41,7 +41,7 @@ import type {
   Watch,
   WriteOptions,
 } from '../types.ts';
-import type { PrefixStatus } from '../writes/prefix-guard.ts';
+import type { PrefixStatus } from '../writes/quota-guard.ts';
 import type { Tokens } from './user-tokens.ts';
 
 /** How a caller shows who it is; both may be missing. */

@@ -21,7 +21,7 @@ import type {
 } from '../types.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
-import { readLimit, writeLimit } from './limit-codec.ts';
+import { readLimit, writeLimit } from './quota-codec.ts';
 
 const Kind = {
   Put: 1,

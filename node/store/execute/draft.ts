@@ -10,7 +10,7 @@ import { invariant } from '../errors.ts';
 import { includes, keyAfter } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
 import { LeaseDraft } from '../leases/lease-draft.ts';
-import { putLimits } from '../limits/prefix-limits.ts';
+import { putLimits } from '../quotas/prefix-quotas.ts';
 import type { BlockCounts } from '../rows/block-counts.ts';
 import { amongMembers, putCorrupt } from '../rows/corrupt-members.ts';
 import { putFollowed } from '../rows/following.ts';

@@ -5,7 +5,7 @@ import type { AuthState } from '../auth/state.ts';
 import { failsIfCorrupt, failsIfFollowing, isOfMembers } from '../commands.ts';
 import { failed, invariant } from '../errors.ts';
 import { AUTHORS_FORMAT } from '../formats.ts';
-import { withLimit } from '../limits/prefix-limits.ts';
+import { withLimit } from '../quotas/prefix-quotas.ts';
 import { AnswerBytes } from '../reads/answer-bytes.ts';
 import { marked } from '../rows/corrupt-members.ts';
 import { putNotedTime } from '../rows/noted-times.ts';

@@ -4,7 +4,7 @@
  */
 
 import { failed } from '../errors.ts';
-import { MAX_PREFIX_BYTES } from '../limits/prefix-limits.ts';
+import { MAX_PREFIX_BYTES } from '../quotas/prefix-quotas.ts';
 import type {
   Command,
   Compare,

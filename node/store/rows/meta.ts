@@ -9,7 +9,7 @@ import { ByteWriter } from '../codec/byte-writer.ts';
 import { readMembership, writeMembership } from '../codec/membership-codec.ts';
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { DamagedRecord } from '../errors.ts';
-import { readLimits } from '../limits/prefix-limits.ts';
+import { readLimits } from '../quotas/prefix-quotas.ts';
 import type { Membership, PrefixLimit } from '../types.ts';
 import { readCorrupt } from './corrupt-members.ts';
 import { readFollowed } from './following.ts';

@@ -5,7 +5,7 @@
 import { isUtf8 } from 'node:buffer';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
-import { readLimit, writeLimit } from '../codec/limit-codec.ts';
+import { readLimit, writeLimit } from '../codec/quota-codec.ts';
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { failed } from '../errors.ts';
 import { metaKey } from '../rows/row-keys.ts';

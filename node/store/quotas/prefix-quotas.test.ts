@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { PrefixLimit } from '../types.ts';
-import { withLimit } from './prefix-limits.ts';
+import { withLimit } from './prefix-quotas.ts';
 
 const limit = (prefix: string, keys: number | null): PrefixLimit => ({
   prefix: Buffer.from(prefix),

@@ -5,9 +5,9 @@
  * what there is.
  */
 import { namesKeys } from '../../store/commands.ts';
-import type { CountedPrefix, Usage } from '../../store/limits/counted-prefix.ts';
-import { textOfPrefix } from '../../store/limits/prefix-limits.ts';
-import type { PrefixUsage } from '../../store/limits/prefix-usage.ts';
+import type { CountedPrefix, Usage } from '../../store/quotas/counted-prefix.ts';
+import { textOfPrefix } from '../../store/quotas/prefix-quotas.ts';
+import type { PrefixUsage } from '../../store/quotas/prefix-usage.ts';
 import type { Version } from '../../store/rows/row-values.ts';
 import type { Command, PrefixLimit, Put, Result } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
@@ -31,16 +31,16 @@ type Share = { readonly prefix: CountedPrefix; readonly puts: ReadonlyMap<string
 /** What its puts add at most. */
 type Growth = Usage & { readonly prefix: CountedPrefix; readonly puts: number };
 
-type Door = { keys: number; bytes: number; puts: number; refused: number };
+type PendingUsage = { keys: number; bytes: number; puts: number; refused: number };
 
-export class PrefixGuard {
+export class QuotaGuard {
   /** What is on its way, and what was refused. */
-  readonly #doors = new WeakMap<CountedPrefix, Door>();
+  readonly #pendingUsages = new WeakMap<CountedPrefix, PendingUsage>();
 
   status({ prefixes }: PrefixUsage): PrefixStatus[] {
     return prefixes.map((prefix) => {
       const { limit, usage, puts } = prefix;
-      return { limit, usage, puts, refused: this.#doorOf(prefix).refused };
+      return { limit, usage, puts, refused: this.#pendingUsageOf(prefix).refused };
     });
   }
 
@@ -55,7 +55,8 @@ export class PrefixGuard {
     if (shares.length === 0) return submit();
     const most = shares.map(({ prefix, puts }) => growthOf(prefix, [...puts.values()], null));
     for (const { prefix } of most) {
-      if (prefix.putsLeft(timeMs) - this.#doorOf(prefix).puts <= 0) throw this.#refused(prefix, tooFast(prefix.limit));
+      if (prefix.putsLeft(timeMs) - this.#pendingUsageOf(prefix).puts <= 0)
+        throw this.#refused(prefix, tooFast(prefix.limit));
     }
     if (most.every((growth) => this.#excess(growth) === null)) return this.#pass(most, submit);
     return this.#submitExactly(shares, store, submit);
@@ -78,10 +79,10 @@ export class PrefixGuard {
   async #pass(growths: readonly Growth[], submit: () => Promise<Result>): Promise<Result> {
     const count = (sign: 1 | -1): void => {
       for (const { prefix, keys, bytes, puts } of growths) {
-        const door = this.#doorOf(prefix);
-        door.keys += sign * keys;
-        door.bytes += sign * bytes;
-        door.puts += sign * puts;
+        const pendingUsage = this.#pendingUsageOf(prefix);
+        pendingUsage.keys += sign * keys;
+        pendingUsage.bytes += sign * bytes;
+        pendingUsage.puts += sign * puts;
       }
     };
     count(1);
@@ -96,27 +97,28 @@ export class PrefixGuard {
   #excess({ prefix, keys, bytes }: Growth): RequestError | null {
     const { usage, limit } = prefix;
     if (usage === null) return null;
-    const door = this.#doorOf(prefix);
+    const pendingUsage = this.#pendingUsageOf(prefix);
     const isBeyond = (growth: number, used: number, most: number | null): boolean =>
       growth > 0 && most !== null && used + growth > most;
-    if (isBeyond(keys, usage.keys + door.keys, limit.keys)) return full(limit, `${usage.keys} of ${limit.keys} keys`);
-    if (isBeyond(bytes, usage.bytes + door.bytes, limit.bytes))
+    if (isBeyond(keys, usage.keys + pendingUsage.keys, limit.keys))
+      return full(limit, `${usage.keys} of ${limit.keys} keys`);
+    if (isBeyond(bytes, usage.bytes + pendingUsage.bytes, limit.bytes))
       return full(limit, `${usage.bytes} of ${limit.bytes} bytes, and this would add ${bytes}`);
     return null;
   }
 
   #refused(prefix: CountedPrefix, error: RequestError): RequestError {
-    this.#doorOf(prefix).refused += 1;
+    this.#pendingUsageOf(prefix).refused += 1;
     return error;
   }
 
-  #doorOf(prefix: CountedPrefix): Door {
-    let door = this.#doors.get(prefix);
-    if (door === undefined) {
-      door = { keys: 0, bytes: 0, puts: 0, refused: 0 };
-      this.#doors.set(prefix, door);
+  #pendingUsageOf(prefix: CountedPrefix): PendingUsage {
+    let pendingUsage = this.#pendingUsages.get(prefix);
+    if (pendingUsage === undefined) {
+      pendingUsage = { keys: 0, bytes: 0, puts: 0, refused: 0 };
+      this.#pendingUsages.set(prefix, pendingUsage);
     }
-    return door;
+    return pendingUsage;
   }
 }
 

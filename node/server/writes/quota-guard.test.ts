@@ -2,14 +2,14 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { del, put, StoreUnderTest } from '../../store/testing/store-under-test.ts';
 import type { Command, PrefixLimit, Result } from '../../store/types.ts';
-import { PrefixGuard } from './prefix-guard.ts';
+import { QuotaGuard } from './quota-guard.ts';
 
 /** A store whose prefix `t/` has limits, and a door before it. */
 async function setUp(limits: Partial<PrefixLimit>) {
   const subject = await StoreUnderTest.found();
   const prefix = Buffer.from('t/');
   await subject.apply({ kind: 'SetLimit', prefix, keys: null, bytes: null, writesPerSecond: null, ...limits });
-  const guard = new PrefixGuard();
+  const guard = new QuotaGuard();
   const countAll = async () => {
     while (await subject.store.learnKeysStep(1000));
   };

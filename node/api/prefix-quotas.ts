@@ -3,7 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { z } from 'zod';
 import type { ApiLimitAnswer, ApiLimitedPrefix, ApiLimitedPrefixes, ApiPrefixLimits } from '../../client/types.ts';
 import { refusalOf } from '../server/store-errors.ts';
-import type { PrefixStatus } from '../server/writes/prefix-guard.ts';
+import type { PrefixStatus } from '../server/writes/quota-guard.ts';
 import { firstFormatOf } from '../store/commands.ts';
 import { validate } from '../store/execute/validate.ts';
 import type { PrefixLimit, SetLimit } from '../store/types.ts';
