@@ -111,7 +111,7 @@ export async function nextBootstrapStep(founders: readonly InitialMemberView[]):
   const record = granted.find(({ status }) => status.founding !== undefined)?.status.founding;
   for (const { endpoint, status } of empty) {
     const isFounder = record?.founders.some((founder) => founder.incarnation === status.incarnation) === true;
-    if (!isFounder) return refuse(strangerMessage(endpoint, status, granted[0]!.status));
+    if (!isFounder) return refuse(unknownMemberMessage(endpoint, status, granted[0]!.status));
   }
   return { kind: 'Send', record: record!, to: empty.map(({ endpoint }) => endpoint) };
 }
@@ -163,15 +163,15 @@ function listOf({ status }: Answering): string {
   return (status.initial_cluster ?? []).join(',');
 }
 
-function strangerMessage(endpoint: string, stranger: ApiStatus, member: ApiStatus): string {
+function unknownMemberMessage(endpoint: string, unknownMember: ApiStatus, member: ApiStatus): string {
   const holder = member.members?.find(
-    ({ name, peer_address }) => name === stranger.name || peer_address === stranger.peer_address,
+    ({ name, peer_address }) => name === unknownMember.name || peer_address === unknownMember.peer_address,
   );
-  const mend =
+  const remedy =
     holder === undefined
       ? 'start it with --join'
       : `remove ${holder.id} first, or start it with --join and --replace ${holder.id}`;
-  return `'${stranger.name}' at ${endpoint} is empty and was not among the founders of cluster ${member.cluster_id}, to which '${member.name}' belongs: ${mend}`;
+  return `'${unknownMember.name}' at ${endpoint} is empty and was not among the founders of cluster ${member.cluster_id}, to which '${member.name}' belongs: ${remedy}`;
 }
 
 function refuse(message: string): BootstrapStep {

@@ -10,12 +10,12 @@ import type { MemberOptions } from './server/options.ts';
  */
 const TICKS_PER_HEARTBEAT = 4;
 const MIN_TICK_MS = 2;
-const MOST_HELD_ANSWER_BYTES = 256 << 20;
+const MAX_BUFFERED_RESPONSE_BYTES = 256 << 20;
 /**
  * The share of a container's memory that held answers may take: each of their bytes costs about one and a half, and
  * V8's heap may take half of the memory.
  */
-const HELD_ANSWERS_SHARE = 1 / 8;
+const BUFFERED_RESPONSES_SHARE = 1 / 8;
 /** A store of 10 GB takes 160 s to arrive, in which 4,000 small writes a second make this much. */
 const MOST_AWAITED_LOG_BYTES = 256 << 20;
 const AWAITED_LOG_SHARE = 1 / 8;
@@ -36,7 +36,10 @@ export function memberOptions(config: Config, addresses: Addresses, version: str
     limits: {
       // A setting has the same name here, so that a new limit of the driver needs no line of its own.
       ...config,
-      maxHeldAnswerBytes: Math.min(MOST_HELD_ANSWER_BYTES, containerMemoryBytes() * HELD_ANSWERS_SHARE),
+      maxBufferedResponseBytes: Math.min(
+        MAX_BUFFERED_RESPONSE_BYTES,
+        containerMemoryBytes() * BUFFERED_RESPONSES_SHARE,
+      ),
       maxAwaitedLogBytes: Math.min(MOST_AWAITED_LOG_BYTES, containerMemoryBytes() * AWAITED_LOG_SHARE),
     },
     historyRetentionMs: config.historyRetentionMs,

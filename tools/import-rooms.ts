@@ -25,7 +25,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     may: ['node/raft/', 'node/store/', 'node/storage/', 'node/transport/', 'client/types.ts'],
   },
   // The protocol alone. Whoever answers requests gets them from here, so this room knows none of the APIs.
-  'node/http2/': { may: ['node/server/held-answers.ts'] },
+  'node/http2/': { may: ['node/server/response-budget.ts'] },
   'node/api/': {
     may: [
       'node/http2/',
@@ -50,7 +50,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       'node/server/auth/certificate-name.ts',
       'node/server/auth/user-tokens.ts',
       // All answers on the client port that wait for their clients are counted together.
-      'node/server/held-answers.ts',
+      'node/server/response-budget.ts',
       'node/store/',
       'node/utf8.ts',
       'client/types.ts',

@@ -25,7 +25,7 @@ test('a large delete is finished when the log is played, so that a snapshot can 
   const options = { maxQueuedBytesPerWatch: 0 };
   const subject = await StoreUnderTest.found(options);
   await subject.applyAll(Array.from({ length: 6000 }, (_, n) => put(`k${n}`, 'x')));
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   const { engine } = subject;
   await replay(engine, archiveOf(subject, del('k', 'l')), {});
   const replayed = await Store.open(engine, options);

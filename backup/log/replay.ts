@@ -47,7 +47,7 @@ export async function replay(
   }
   // Whoever copies the rows afterwards must not find keys among them that a large delete has left.
   await store.settle();
-  await store.writeOut();
+  await store.writeBack();
   store.close();
   return store.revision;
 }

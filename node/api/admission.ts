@@ -1,6 +1,6 @@
 /**
  * Counts what this member is working on and refuses more before memory grows: requests, the bytes of their bodies,
- * event streams, snapshots, readers of the log. Large answers are counted in the member's `HeldAnswers`.
+ * event streams, snapshots, readers of the log. Large answers are counted in the member's `ResponseBudget`.
  */
 import { RequestError } from '../server/request-error.ts';
 import type { ApiLimits } from './limits.ts';

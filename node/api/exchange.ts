@@ -8,8 +8,8 @@ import type { ApiErrorCode } from '../../client/types.ts';
 import { clientConnectionOf } from '../http2/port-sharing.ts';
 import { AuthorizedMember } from '../server/auth/authorized-member.ts';
 import { certificateNameOf } from '../server/auth/certificate-name.ts';
-import { LARGE_ANSWER_BYTES } from '../server/held-answers.ts';
 import { RequestError } from '../server/request-error.ts';
+import { LARGE_RESPONSE_BYTES } from '../server/response-budget.ts';
 import type { Member } from '../server/types.ts';
 import { bearerToken } from './admin-auth.ts';
 import type { ApiContext } from './context.ts';
@@ -112,7 +112,7 @@ export class Exchange {
       this.writeHead(status, headers);
       endWith(response, body, sizeBytes);
     }
-    if (sizeBytes > LARGE_ANSWER_BYTES && this.#isAdmitted && !response.closed) {
+    if (sizeBytes > LARGE_RESPONSE_BYTES && this.#isAdmitted && !response.closed) {
       const held = this.api.member.answers.hold(sizeBytes, () => this.request.socket.destroy(), { isWhole: true });
       response.once('close', () => {
         held.end();

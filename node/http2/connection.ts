@@ -5,7 +5,7 @@
  *     const connection = new Connection(socket, { onStream: (stream) => receiver, onClose, turn });
  */
 import type { Socket } from 'node:net';
-import type { HeldAnswer, HeldAnswers } from '../server/held-answers.ts';
+import type { BufferedResponse, ResponseBudget } from '../server/response-budget.ts';
 import { AbuseLimits } from './abuse-limits.ts';
 import { ConnectionError, StreamError } from './errors.ts';
 import { assertOnConnection, assertOnStream, assertSize } from './frame-checks.ts';
@@ -30,7 +30,7 @@ export type ConnectionOptions = {
   readonly onClose: (connection: Connection) => void;
   readonly turn: Turn;
   /** The answers that are held for all connections. */
-  readonly answers: HeldAnswers;
+  readonly answers: ResponseBudget;
   readonly maxStreams?: number;
   readonly settingsTimeoutMs?: number;
 };
@@ -78,7 +78,7 @@ export class Connection implements StreamOwner {
     this.socket = socket;
     this.#options = options;
     this.#maxStreams = options.maxStreams ?? MAX_STREAMS;
-    const hold = (stream: Stream, bytes: number): HeldAnswer =>
+    const hold = (stream: Stream, bytes: number): BufferedResponse =>
       options.answers.hold(bytes, () => this.#breakOff(stream), { isWhole: false });
     this.#sender = new Sender(socket, options.turn, (stream) => this.#finished(stream), hold);
     this.#abuse = new AbuseLimits(this.#sender);

@@ -1,7 +1,7 @@
 /** Tests of flow control in both directions (RFC 9113, section 5.2). */
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { HeldAnswers } from '../server/held-answers.ts';
+import { ResponseBudget } from '../server/response-budget.ts';
 import { encodeHeaders } from './hpack/encode.ts';
 import { ErrorCode, Flag, FrameType, Setting } from './protocol.ts';
 import { encodeSettings } from './settings.ts';
@@ -179,7 +179,7 @@ test('a paused stream’s window is not raised, the connection’s is; what it s
 
 test('what clients leave lying is counted over all connections, and broken off where there is no room', async (t) => {
   let nowMs = 0;
-  const answers = new HeldAnswers(() => nowMs, 300 * KIB);
+  const answers = new ResponseBudget(() => nowMs, 300 * KIB);
   const onStream = answering(200 * KIB, (stream) => {
     stream.brokenOff = encodeHeaders([['why', 'no room']]);
   });
@@ -198,7 +198,7 @@ test('what clients leave lying is counted over all connections, and broken off w
   read.send(WindowUpdate, 0, 1, uint32(50 * KIB));
   await read.settled();
   assert.equal(answers.bytes, 400 * KIB, 'an answer in one buffer is there until all of it has left');
-  answers.assertRoom();
+  answers.assertCapacity();
   assert.equal(answers.bytes, 200 * KIB);
   const trailers = await left.next(({ type, flags }) => type === Headers && (flags & Flag.EndStream) !== 0);
   assert.ok(trailers.payload.includes('no room'));
@@ -214,12 +214,12 @@ test('what clients leave lying is counted over all connections, and broken off w
 
 test('an answer whose trailers would say nothing is reset when it is broken off, and not taken for whole', async (t) => {
   let nowMs = 0;
-  const answers = new HeldAnswers(() => nowMs, 100 * KIB);
+  const answers = new ResponseBudget(() => nowMs, 100 * KIB);
   const client = await RawClient.connect(t, await serve(t, { onStream: answering(200 * KIB), answers }), windowOf(0));
   client.request(1);
   await client.settled();
   nowMs = 5010;
-  answers.assertRoom();
+  answers.assertCapacity();
   const reset = await client.next(({ type }) => type === RstStream);
   assert.equal(reset.streamId, 1);
 });

@@ -3,8 +3,8 @@
  * windows (RFC 9113, section 5.2) and for the socket, and streams that wait take turns, a frame each.
  */
 import type { Socket } from 'node:net';
-import type { HeldAnswer } from '../server/held-answers.ts';
-import { LARGE_ANSWER_BYTES } from '../server/held-answers.ts';
+import type { BufferedResponse } from '../server/response-budget.ts';
+import { LARGE_RESPONSE_BYTES } from '../server/response-budget.ts';
 import { FORGET_TABLE } from './hpack/encode.ts';
 import { Output } from './output.ts';
 import {
@@ -32,7 +32,7 @@ export class Sender {
   /** Called when all of a stream was sent. */
   readonly #onFinished: (stream: Stream) => void;
   /** Counts the answer of a stream whose client takes its time. */
-  readonly #hold: (stream: Stream, bytes: number) => HeldAnswer;
+  readonly #hold: (stream: Stream, bytes: number) => BufferedResponse;
   #window = DEFAULT_WINDOW_BYTES;
   #streamWindow = DEFAULT_WINDOW_BYTES;
   /** Streams that wait to send data, and whose own window has room. */
@@ -46,7 +46,7 @@ export class Sender {
     socket: Socket,
     turn: Turn,
     onFinished: (stream: Stream) => void,
-    hold: (stream: Stream, bytes: number) => HeldAnswer,
+    hold: (stream: Stream, bytes: number) => BufferedResponse,
   ) {
     this.#socket = socket;
     this.#turn = turn;
@@ -143,7 +143,7 @@ export class Sender {
       this.#waitingBytes += length;
       if (stream.held !== null) stream.held.add(length);
       // Small answers are counted too when many of them wait on one connection.
-      else if (this.#waitingBytes > LARGE_ANSWER_BYTES) stream.held = this.#hold(stream, stream.waiting.heldBytes);
+      else if (this.#waitingBytes > LARGE_RESPONSE_BYTES) stream.held = this.#hold(stream, stream.waiting.heldBytes);
       if (stream.sendWindow > 0) this.#ready.add(stream);
     }
     this.schedule();

@@ -6,7 +6,7 @@
  *     server.accept(socket, http1);
  */
 import type { Socket } from 'node:net';
-import type { HeldAnswers } from '../server/held-answers.ts';
+import type { ResponseBudget } from '../server/response-budget.ts';
 import { AsHttp1, type Http1Server } from './as-http1.ts';
 import { Connection } from './connection.ts';
 import { StreamError } from './errors.ts';
@@ -41,7 +41,7 @@ export type Http2Service = {
 export type Http2ServerOptions = {
   readonly service: Http2Service;
   /** Counts the answers that wait for clients to read them. */
-  readonly answers: HeldAnswers;
+  readonly answers: ResponseBudget;
   /** Whether the member is about to stop. Answers of HTTP/1.1 then send their clients elsewhere. */
   readonly isDraining: () => boolean;
   readonly limits: Http2Limits;

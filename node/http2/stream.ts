@@ -1,6 +1,6 @@
 /** One request and its answer (RFC 9113, section 5), as the part that answers it sees them. */
 import type { Socket } from 'node:net';
-import type { HeldAnswer } from '../server/held-answers.ts';
+import type { BufferedResponse } from '../server/response-budget.ts';
 import { ReceiveWindow } from './receive-window.ts';
 import type { RequestHead } from './request-head.ts';
 import { SendQueue } from './send-queue.ts';
@@ -64,7 +64,7 @@ export class Stream {
    */
   waiting: SendQueue = EMPTY_QUEUE;
   /** Counts the bytes that wait, from the moment that they are many. */
-  held: HeldAnswer | null = null;
+  held: BufferedResponse | null = null;
   /** Trailers that are sent when no data wait any more. */
   trailers: Buffer | null = null;
 

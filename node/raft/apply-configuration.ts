@@ -3,8 +3,8 @@ import { assertValidConfiguration } from './configuration.ts';
 import type { Core, LeaderState } from './core.ts';
 import { countVotes } from './election.ts';
 import { commitIfQuorum } from './leader.ts';
+import { abortTransfer, nominateSuccessor } from './leadership-transfer.ts';
 import { confirmReads } from './reads.ts';
-import { abortTransfer, nominateSuccessor } from './transfer.ts';
 import { loseElection, stepDown, trackPeers } from './transitions.ts';
 import type { Configuration } from './types.ts';
 

@@ -8,7 +8,7 @@ import { assert } from './invariant.ts';
 import { Log } from './log.ts';
 import { Outbox } from './outbox.ts';
 import type { Progress } from './progress.ts';
-import type { ReadRounds } from './read-rounds.ts';
+import type { ReadRounds } from './read-index.ts';
 import {
   type Configuration,
   type ElectionReason,

@@ -1,5 +1,5 @@
 /** What a follower (and a learner) does with its leader's messages (paper figure 2, AppendEntries; section 7). */
-import { isBacklogged } from './backlog.ts';
+import { isBacklogged } from './apply-backlog.ts';
 import { commitTold } from './commit-notice.ts';
 import { isMember } from './configuration.ts';
 import type { Core, FollowerState } from './core.ts';

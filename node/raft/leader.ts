@@ -2,11 +2,11 @@
 import { noticeAnswered } from './commit-notice.ts';
 import type { Core, LeaderState } from './core.ts';
 import { assert } from './invariant.ts';
+import { finishTransferIfCaughtUp, nominateSuccessor, tickTransfer } from './leadership-transfer.ts';
 import type { Progress } from './progress.ts';
 import { committedIndex, hasQuorum } from './quorum.ts';
 import { confirmReads } from './reads.ts';
 import { broadcastHeartbeat } from './replication.ts';
-import { finishTransferIfCaughtUp, nominateSuccessor, tickTransfer } from './transfer.ts';
 import { stepDown } from './transitions.ts';
 import type { AppendResponse, HeartbeatResponse, MemberId } from './types.ts';
 

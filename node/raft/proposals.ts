@@ -1,5 +1,5 @@
 /** What a leader takes into its log, and why it may refuse. Nothing is ever dropped without a reason. */
-import { isBacklogged } from './backlog.ts';
+import { isBacklogged } from './apply-backlog.ts';
 import type { Core, LeaderState } from './core.ts';
 import { entrySizeBytes } from './entry-size.ts';
 import { assert } from './invariant.ts';

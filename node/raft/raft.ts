@@ -26,10 +26,10 @@ import {
 } from './follower.ts';
 import { assert } from './invariant.ts';
 import { commitIfQuorum, handleAppendResponse, handleHeartbeatResponse, tickLeader } from './leader.ts';
+import { startTransfer } from './leadership-transfer.ts';
 import { hasCommittedInTerm, leaveJointIfDue, propose, proposeConfiguration } from './proposals.ts';
 import { addRead, forwardReads, handleReadIndexResponse, startReadRound } from './reads.ts';
 import { awaitCommit, greet, replicate, sendCommitNotices } from './replication.ts';
-import { startTransfer } from './transfer.ts';
 import { adoptTerm, followLeader, loseLeader } from './transitions.ts';
 import type {
   AppendToken,

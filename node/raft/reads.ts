@@ -4,7 +4,7 @@ import { votersOf } from './configuration.ts';
 import type { Core, FollowerState, LeaderState } from './core.ts';
 import { hasCommittedInTerm } from './proposals.ts';
 import { hasQuorum } from './quorum.ts';
-import type { Read } from './read-rounds.ts';
+import type { Read } from './read-index.ts';
 import { awaitCommit, sendHeartbeat } from './replication.ts';
 import { NO_MEMBER, type ReadIndexResponse } from './types.ts';
 

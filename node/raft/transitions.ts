@@ -5,7 +5,7 @@ import type { CandidateState, Core, LeaderState } from './core.ts';
 import { ForwardedReads } from './forwarded-reads.ts';
 import { assert } from './invariant.ts';
 import { Progress } from './progress.ts';
-import { ReadRounds } from './read-rounds.ts';
+import { ReadRounds } from './read-index.ts';
 import { type ElectionReason, EntryKind, type MemberId, NO_MEMBER, type RaftEvent } from './types.ts';
 
 type LossReason = Extract<RaftEvent, { kind: 'ElectionLost' }>['why'];

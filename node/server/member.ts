@@ -28,18 +28,18 @@ import type {
 } from '../store/types.ts';
 import { Conditions } from './conditions.ts';
 import { assertKnownToAll, notKnownToAll } from './format-guard.ts';
-import { HeldAnswers } from './held-answers.ts';
 import { LeaderCalls, leaseNotFound } from './leader/leader-calls.ts';
 import { LeaseRenewals } from './leader/lease-renewals.ts';
 import { Lifecycle, type LifecycleDependencies } from './lifecycle.ts';
 import { type MemberStatus, showMembership } from './member-status.ts';
-import { assertValidName, assertValidPeerAddress } from './peers/addressing.ts';
 import { UnknownCall } from './peers/calls.ts';
 import type { CallAnswer, CallBody, CallName } from './peers/member-calls.ts';
+import { assertValidName, assertValidPeerAddress } from './peers/member-validation.ts';
 import { type Phase, serving } from './phase.ts';
-import { ReadTurns } from './reads/read-turns.ts';
+import { RangeReadLimiter } from './reads/range-read-limiter.ts';
 import type { Replica } from './replica.ts';
 import { RequestError } from './request-error.ts';
+import { ResponseBudget } from './response-budget.ts';
 import { buildReadiness, buildStatus } from './status.ts';
 import { asRequestErrors, withRequestErrors } from './store-errors.ts';
 import type {
@@ -70,14 +70,14 @@ export type MemberCounts = StoreStats & {
 const NO_STORE: StoreStats = { keyCount: 0, leaseCount: 0, answerCount: 0, watcherCount: 0, unsyncedWatcherCount: 0 };
 
 export class LocalMember implements Member {
-  readonly answers: HeldAnswers;
+  readonly answers: ResponseBudget;
   readonly #with: LifecycleDependencies;
   readonly #startedMs: number;
   readonly #conditions: Conditions;
   readonly #lifecycle: Lifecycle;
   readonly #leaderCalls: LeaderCalls;
   readonly #renewals: LeaseRenewals;
-  readonly #turns: ReadTurns;
+  readonly #turns: RangeReadLimiter;
   readonly #guard = new QuotaGuard();
   #databaseBytes = 0;
 
@@ -90,8 +90,11 @@ export class LocalMember implements Member {
   private constructor(dependencies: LifecycleDependencies) {
     this.#with = dependencies;
     this.#startedMs = dependencies.clock.nowMs();
-    this.answers = new HeldAnswers(() => dependencies.clock.nowMs(), dependencies.options.limits.maxHeldAnswerBytes);
-    this.#turns = new ReadTurns(dependencies.clock, () => this.answers.makeRoom());
+    this.answers = new ResponseBudget(
+      () => dependencies.clock.nowMs(),
+      dependencies.options.limits.maxBufferedResponseBytes,
+    );
+    this.#turns = new RangeReadLimiter(dependencies.clock, () => this.answers.makeRoom());
     this.#conditions = new Conditions(dependencies.clock);
     this.#leaderCalls = new LeaderCalls({
       serving: () => this.#serving(),
@@ -187,7 +190,7 @@ export class LocalMember implements Member {
   propose(command: Command, options: WriteOptions): Promise<Result> {
     try {
       const replica = this.#serving();
-      if (mayAnswerMuch(command)) this.answers.assertRoom();
+      if (mayAnswerMuch(command)) this.answers.assertCapacity();
       const { options: settings, random } = this.#with;
       const whole = withDefaults(command, settings.timing.electionTimeoutMs, random);
       const { store } = replica.state;
@@ -239,7 +242,7 @@ export class LocalMember implements Member {
     const result = await read();
     // Room is checked a second time, after the read: thousands of reads may have come together, each with a large
     // value. What was read is thrown away then.
-    this.answers.assertRoom();
+    this.answers.assertCapacity();
     return result;
   }
 
@@ -416,7 +419,7 @@ export class LocalMember implements Member {
   }
 
   async #read<T>(replica: Replica, options: RequestOptions, read: (store: Store) => Promise<T>): Promise<T> {
-    this.answers.assertRoom();
+    this.answers.assertCapacity();
     return this.#readStore(replica, options, read);
   }
 

@@ -42,7 +42,7 @@ export type MemberOptions = {
     /** From how many keys on a store deletes in pieces; the store's own choice where this is left out. */
     readonly maxHeldEvents?: number | undefined;
     /** How many bytes of answers may wait for clients to read them, over all connections. */
-    readonly maxHeldAnswerBytes: number;
+    readonly maxBufferedResponseBytes: number;
     readonly minFreeBytes: number;
     readonly resumeFreeBytes: number;
   };

@@ -1,6 +1,6 @@
 /** The state of a member: parked and why, joining, or a member (contract, "What a member is"). */
 import type { ParkedReason } from '../../client/types.ts';
-import { closed } from './closed.ts';
+import { closed } from './closed-errors.ts';
 import type { Replica } from './replica.ts';
 import { RequestError } from './request-error.ts';
 

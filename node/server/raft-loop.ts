@@ -20,7 +20,7 @@ import type { PeerFrame } from '../transport/types.ts';
 import { assemble, type ComponentDependencies, type ComponentEvents, type Components } from './components.ts';
 import { stateStallTicks } from './core-options.ts';
 import { Ticker } from './ticker.ts';
-import { CommitNews } from './writes/commit-news.ts';
+import { CommitNotifier } from './writes/commit-notifier.ts';
 
 export type RaftLoopEvents = {
   /** Something has changed that a waiting call may look at: role, membership, applied state. */
@@ -40,7 +40,7 @@ export class RaftLoop implements ComponentEvents {
   readonly components: Components;
   readonly #with: ComponentDependencies;
   readonly #events: RaftLoopEvents;
-  readonly #commitNews: CommitNews;
+  readonly #commitNotifier: CommitNotifier;
   readonly #ticker: Ticker;
   #isIterationScheduled = false;
   #isStopped = false;
@@ -52,7 +52,7 @@ export class RaftLoop implements ComponentEvents {
     this.#with = dependencies;
     this.#events = events;
     this.components = assemble(dependencies, store, this);
-    this.#commitNews = new CommitNews(clock, () => this.schedule());
+    this.#commitNotifier = new CommitNotifier(clock, () => this.schedule());
     this.#ticker = new Ticker(clock, options.timing.tickMs, (nowMs) => this.#tick(nowMs));
   }
 
@@ -87,7 +87,7 @@ export class RaftLoop implements ComponentEvents {
   /** Does one turn before it returns. */
   iterate(): void {
     const { raft, writes, reads } = this.components;
-    const mayHoldCommit = this.#commitNews.mayWait;
+    const mayHoldCommit = this.#commitNotifier.mayWait;
     try {
       for (;;) {
         writes.handOver();
@@ -96,7 +96,7 @@ export class RaftLoop implements ComponentEvents {
         if (output === null) break;
         this.#handleOutput(output);
       }
-      this.#commitNews.iterationEnded(raft.isCommitHeld);
+      this.#commitNotifier.iterationEnded(raft.isCommitHeld);
     } catch (error) {
       this.fatal(error);
     }

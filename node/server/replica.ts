@@ -6,11 +6,11 @@ import { type Entry, type MemberId, NO_MEMBER, type RaftStatus } from '../raft/t
 import type { ClusterId, PeerHint } from '../storage/types.ts';
 import { Store } from '../store/store.ts';
 import type { RefusedHandshake } from '../transport/types.ts';
-import type { ClosedReason } from './closed.ts';
+import type { ClosedReason } from './closed-errors.ts';
 import type { ComponentDependencies, Components } from './components.ts';
 import { storeOptions } from './core-options.ts';
 import { assertSpoken } from './format-guard.ts';
-import { mostCaughtUpVoter } from './leader/successor.ts';
+import { mostCaughtUpVoter } from './leader/transfer-target.ts';
 import { RaftLoop, type RaftLoopEvents } from './raft-loop.ts';
 import { CommittedLog } from './reads/committed-log.ts';
 

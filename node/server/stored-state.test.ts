@@ -40,10 +40,10 @@ test('a state tells the header of its snapshot, but not amid a large delete', as
   const subject = await StoreUnderTest.found({ ...STORE_OPTIONS, maxHeldEvents: 10 });
   const { store, engine } = subject;
   await subject.applyAll([...Array.from({ length: 30 }, (_, n) => put(`k${n}`, 'x')), del('k', 'l')]);
-  await store.writeOut();
+  await store.writeBack();
   assert.equal(await snapshotHeaderOf(engine), null);
   await store.settle();
-  await store.writeOut();
+  await store.writeBack();
   const { format, clusterId, revision } = store;
   const expected = { format, clusterId, index: 32, term: 1, membership: INITIAL_MEMBERS, revision };
   assert.deepEqual(await snapshotHeaderOf(engine), expected);

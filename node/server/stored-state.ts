@@ -58,7 +58,7 @@ async function applyTail(engine: Engine, tail: readonly Entry[]): Promise<void> 
     from += results.length;
   }
   await store.settle();
-  await store.writeOut();
+  await store.writeBack();
   store.close();
 }
 

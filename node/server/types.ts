@@ -23,8 +23,8 @@ import type {
   Watch,
   WatchOptions,
 } from '../store/types.ts';
-import type { HeldAnswers } from './held-answers.ts';
 import type { MemberStatus, ShownMembership } from './member-status.ts';
+import type { ResponseBudget } from './response-budget.ts';
 import type { PrefixStatus } from './writes/quota-guard.ts';
 
 export type RequestOptions = {
@@ -88,7 +88,7 @@ export type InitialSnapshot = {
 
 export interface Member {
   /** The answers that wait for clients to read them: whoever sends a large one has to count it here. */
-  readonly answers: HeldAnswers;
+  readonly answers: ResponseBudget;
   status(): Promise<MemberStatus>;
   readiness(): ApiReadiness;
   /** Where this member stands. @throws RequestError while it is parked or joining */

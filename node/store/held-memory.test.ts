@@ -35,7 +35,7 @@ test('the caches of a store hold no more than their limits, whatever comes and g
     await subject.apply(del(large));
     await subject.store.leaseKeys(id);
   }
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   const { engine } = subject;
   const withStore = await bufferBytes();
   const found = await StoreUnderTest.found();

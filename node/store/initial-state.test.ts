@@ -24,7 +24,7 @@ async function usedStore(): Promise<StoreUnderTest> {
     del('c'),
     { kind: 'LeaseCheckpoint', leases: [{ id: 7n, remainingSeconds: 5 }] },
   ]);
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   return subject;
 }
 

@@ -125,11 +125,11 @@ async function applyIn(
     if (crashes[n]) {
       store = await Store.open(engine, options);
       start = store.appliedIndex - 1;
-    } else if (n % 2 === 1) await store.writeOut();
+    } else if (n % 2 === 1) await store.writeBack();
     if (n % 3 === 1) await store.settleStep(1);
   }
   await store.settle();
-  await store.writeOut();
+  await store.writeBack();
   return results;
 }
 
@@ -164,7 +164,7 @@ test('compaction changes nothing that can be read, and leaves no row behind that
       for (const { command } of proposals) if (command.kind !== 'Compact') await subject.apply(command);
       const { engine } = subject;
       const newest = subject.store.revision;
-      await subject.store.writeOut();
+      await subject.store.writeBack();
       const original = historyOf(engine);
       const hashes = new Map<number, string>();
       for (let r = 1; r <= newest; r += 1) hashes.set(r, (await subject.store.hash(r)).hash);

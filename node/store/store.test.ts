@@ -64,7 +64,7 @@ test('what is applied is read, watched and counted before the engine has it', as
   assert.deepEqual([seen, subject.store.revision, writes], [['1', '1', '2'], 6, 0]);
   assert.deepEqual(await subject.values(range('a', 'c')), ['a=2', 'b=1']);
   assert.equal(writes, 1);
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   assert.equal(writes, 1);
 });
 
@@ -74,7 +74,7 @@ test('a key is overwritten with what memory alone knows of it, also while that i
   await subject.apply(put('a', large));
   const inEngine = Promise.withResolvers<void>();
   subject.engine.beforeWrite = () => inEngine.promise;
-  const writing = subject.store.writeOut();
+  const writing = subject.store.writeBack();
   const replaced = subject.apply(put('a', '2'));
   const returned = subject.apply.bind(subject, put('a', '3', { returnPrevious: true }));
   assert.deepEqual(await replaced, { kind: 'Put', revision: 3, previous: null });
@@ -111,8 +111,8 @@ test('when a write to the engine has failed, nothing is applied or read from it 
   subject.engine.write = async () => {
     throw new Error('no space left');
   };
-  await assert.rejects(subject.store.writeOut(), /no space left/);
-  await assert.rejects(subject.store.writeOut(), /no space left/);
+  await assert.rejects(subject.store.writeBack(), /no space left/);
+  await assert.rejects(subject.store.writeBack(), /no space left/);
   await assert.rejects(subject.values(range('a', 'b')), /no space left/);
 });
 

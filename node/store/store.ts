@@ -233,7 +233,7 @@ export class Store {
 
   /**
    * Applies the entries that follow `appliedIndex`. Readers and watchers see all of them or none; the engine has them
-   * after `writeOut`. One call at a time. After a rejection nobody knows what the engine holds, so the member must end.
+   * after `writeBack`. One call at a time. After a rejection nobody knows what the engine holds, so the member must end.
    *
    * @returns results in order, null for an entry that carries no command; fewer than entries, but at least one, where
    * they have grown so large that the rest must wait for the next call.
@@ -373,7 +373,7 @@ export class Store {
    * Resolves when the engine has everything that was applied before the call, in memory: it is durable after the
    * engine's `flush`. Rejects as the engine does, and then always: the member must end.
    */
-  async writeOut(): Promise<void> {
+  async writeBack(): Promise<void> {
     await this.#unwritten.write();
   }
 

@@ -10,7 +10,7 @@ import { BodyReader } from './body-reader.ts';
 import { FrameReader } from './frame-reader.ts';
 import { FrameType } from './frame-types.ts';
 import { FrameWriter } from './frame-writer.ts';
-import { type Goodbye, GREETING_LIMIT_BYTES, readGoodbye, writeGoodbye } from './greetings.ts';
+import { type Goodbye, GREETING_LIMIT_BYTES, readGoodbye, writeGoodbye } from './handshake-frames.ts';
 import type { TransportClock } from './options.ts';
 import { ProtocolError } from './protocol-error.ts';
 import type { RefusedHandshake } from './types.ts';

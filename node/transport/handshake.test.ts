@@ -12,7 +12,7 @@ const ROSTER: Roster = {
     [3, 'incarnation-3'],
   ]),
   lastMemberId: 4,
-  mayTakeStrangers: true,
+  mayAcceptUnknownPeers: true,
 };
 
 test('a listed member that calls the right one is let in', () => {
@@ -66,7 +66,7 @@ test('a known incarnation under a new id is refused', () => {
 });
 
 test('more strangers than a member can be behind are refused', () => {
-  const full = { ...ROSTER, mayTakeStrangers: false };
+  const full = { ...ROSTER, mayAcceptUnknownPeers: false };
   assert.equal(refuseCaller(OWN, full, helloOf(5), EXPECTED)?.code, 'UnknownMember');
   assert.equal(refuseCaller(OWN, full, helloOf(2), EXPECTED), null);
 });

@@ -12,7 +12,7 @@ export type Roster = {
   readonly incarnations: ReadonlyMap<MemberId, string>;
   /** See `Network.setPeers`. */
   readonly lastMemberId: MemberId;
-  readonly mayTakeStrangers: boolean;
+  readonly mayAcceptUnknownPeers: boolean;
 } | null;
 
 /** The member that the caller wants to reach. */
@@ -85,7 +85,7 @@ function refuseMember(own: Hello, roster: Roster, theirs: Hello): RefusedHandsha
       `incarnation ${incarnation} is member ${id}, but says it is member ${theirs.memberId}`,
     );
   }
-  if (roster.mayTakeStrangers) return null;
+  if (roster.mayAcceptUnknownPeers) return null;
   return refusal(
     'UnknownMember',
     `member ${theirs.memberId} is not known to member ${own.memberId}, which has as many unknown ones as it takes`,

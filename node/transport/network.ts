@@ -4,11 +4,11 @@
  */
 import type { MemberId } from '../raft/types.ts';
 import type { Connection } from './connection.ts';
-import type { Purpose } from './greetings.ts';
 import { type Expected, type Roster, refuseCaller } from './handshake.ts';
+import type { Purpose } from './handshake-frames.ts';
 import { Listener } from './listener.ts';
 import type { TcpNetworkOptions } from './options.ts';
-import { PeerLink, stranger } from './peer-link.ts';
+import { PeerLink, unknownPeer } from './peer-link.ts';
 import { SnapshotIntake } from './snapshot-receiver.ts';
 import { SnapshotTransfer } from './snapshot-sender.ts';
 import { TokenBucket } from './token-bucket.ts';
@@ -27,7 +27,7 @@ import type {
  * How many members that this one has not heard of may be connected at once. A member that is behind meets a few; more
  * are a mistake.
  */
-const MAX_STRANGERS = 16;
+const MAX_UNKNOWN_PEERS = 16;
 const STOPPING = 'this member stops';
 
 export interface TcpNetwork extends Network {
@@ -155,13 +155,13 @@ class SocketNetwork implements TcpNetwork {
 
   #roster(): Roster {
     if (this.#listed === null) return null;
-    let strangers = 0;
+    let unknownPeers = 0;
     const incarnations = new Map<MemberId, string>();
     for (const [id, link] of this.#links) {
       incarnations.set(id, link.peer.incarnation);
-      if (!link.isListed) strangers += 1;
+      if (!link.isListed) unknownPeers += 1;
     }
-    return { incarnations, lastMemberId: this.#lastMemberId, mayTakeStrangers: strangers < MAX_STRANGERS };
+    return { incarnations, lastMemberId: this.#lastMemberId, mayAcceptUnknownPeers: unknownPeers < MAX_UNKNOWN_PEERS };
   }
 
   #accepted(connection: Connection, theirs: Hello, purpose: Purpose): void {
@@ -173,18 +173,18 @@ class SocketNetwork implements TcpNetwork {
       return;
     }
     if (link === undefined) {
-      link = new PeerLink(this.#options, hello, events, stranger(theirs), false);
+      link = new PeerLink(this.#options, hello, events, unknownPeer(theirs), false);
       this.#links.set(id, link);
     }
     const current = link;
-    current.accept(connection, theirs, () => this.#forgetStranger(id, current));
+    current.accept(connection, theirs, () => this.#forgetUnknownPeer(id, current));
   }
 
   /**
    * Drops the link to a stranger whose stream has ended: a member that is not listed is answered only while it talks to
    * us.
    */
-  #forgetStranger(id: MemberId, link: PeerLink): void {
+  #forgetUnknownPeer(id: MemberId, link: PeerLink): void {
     if (link.isListed || this.#links.get(id) !== link) return;
     this.#links.delete(id);
     void link.close('this member does not list you', null);

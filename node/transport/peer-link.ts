@@ -161,6 +161,6 @@ function writeApart(connection: Connection, frame: PeerFrame): number {
 }
 
 /** A peer made from the hello of a caller that is not listed. */
-export function stranger(hello: Hello): Peer {
+export function unknownPeer(hello: Hello): Peer {
   return { id: hello.memberId, address: hello.peerAddress, incarnation: hello.incarnation };
 }

@@ -3,7 +3,7 @@ import type { MemberId } from '../raft/types.ts';
 import type { Connection, Traffic } from './connection.ts';
 import { FrameQueue } from './frame-queue.ts';
 import { FrameType } from './frame-types.ts';
-import { readOffer } from './greetings.ts';
+import { readOffer } from './handshake-frames.ts';
 import type { TransportLog } from './logger.ts';
 import { ProtocolError } from './protocol-error.ts';
 import { WINDOW_CHUNKS } from './snapshot-protocol.ts';

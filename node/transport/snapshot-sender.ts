@@ -5,7 +5,7 @@ import type { Connection, Traffic } from './connection.ts';
 import { dial } from './dial.ts';
 import { ConnectionLost, FrameQueue } from './frame-queue.ts';
 import { FrameType } from './frame-types.ts';
-import { writeOffer } from './greetings.ts';
+import { writeOffer } from './handshake-frames.ts';
 import type { TcpNetworkOptions } from './options.ts';
 import { ProtocolError } from './protocol-error.ts';
 import { WINDOW_CHUNKS } from './snapshot-protocol.ts';

@@ -10,7 +10,7 @@ import type { Message } from '../raft/types.ts';
 import { parseAddress } from './address.ts';
 import { FrameType } from './frame-types.ts';
 import { FrameWriter } from './frame-writer.ts';
-import { writeOpening } from './greetings.ts';
+import { writeOpening } from './handshake-frames.ts';
 import { call, callsFrom, ended, helloOf, linkAll, startMember } from './testing/members.ts';
 import { startProxy } from './testing/proxy.ts';
 import type { Hello, Peer } from './types.ts';

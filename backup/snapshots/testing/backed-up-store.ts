@@ -30,7 +30,7 @@ export async function backedUpStore(t: TestContext): Promise<BackedUpStore> {
   const { store, engine } = subject;
   const client: TakeOptions['client'] = {
     snapshot: async () => {
-      await store.writeOut();
+      await store.writeBack();
       const { revision, appliedIndex: index, appliedTerm: term, membership, clusterId } = store;
       const header = { format: 1, clusterId, index, term, membership, revision };
       return { chunks: new EngineSnapshotSource('s', header, engine.snapshot(), 50_000).chunks(0) };

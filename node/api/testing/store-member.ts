@@ -2,7 +2,6 @@
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import type { ApiReadiness } from '../../../client/types.ts';
-import { HeldAnswers } from '../../server/held-answers.ts';
 import {
   type MemberStatus,
   type ParkedStatus,
@@ -11,6 +10,7 @@ import {
   showMembership,
 } from '../../server/member-status.ts';
 import { RequestError } from '../../server/request-error.ts';
+import { ResponseBudget } from '../../server/response-budget.ts';
 import { asRequestErrors, withRequestErrors } from '../../server/store-errors.ts';
 import type { Member, MemberEvent, MemberPosition, WriteOptions } from '../../server/types.ts';
 import { type PrefixStatus, QuotaGuard } from '../../server/writes/quota-guard.ts';
@@ -38,7 +38,7 @@ export class StoreMember implements Member {
   readonly store: Store;
   /** The time of the clock that `answers` uses. */
   nowMs = 0;
-  readonly answers: HeldAnswers = new HeldAnswers(() => this.nowMs, 8_000_000);
+  readonly answers: ResponseBudget = new ResponseBudget(() => this.nowMs, 8_000_000);
   /** The calls that have reached the member, with what they asked for. */
   readonly calls: [string, unknown][] = [];
   /** Thrown by every call but status and readiness. */
@@ -178,7 +178,7 @@ export class StoreMember implements Member {
   range: Member['range'] = (range, options) =>
     this.#answer('range', { range, options }, async () => {
       await this.gate;
-      this.answers.assertRoom();
+      this.answers.assertCapacity();
       return this.store.range(range);
     });
 
@@ -257,7 +257,7 @@ export class StoreMember implements Member {
     this.#answer('openSnapshot', null, async () => {
       this.snapshotsOpen += 1;
       const chunks = this.snapshotChunks;
-      await this.store.writeOut();
+      await this.store.writeBack();
       return {
         id: 's',
         rows: this.#engine.snapshot(),

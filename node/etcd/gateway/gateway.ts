@@ -5,8 +5,8 @@
  *     if (!gateway.serve(request, response)) api.listener(request, response);
  */
 import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
-import type { HeldAnswers } from '../../server/held-answers.ts';
-import { LARGE_ANSWER_BYTES } from '../../server/held-answers.ts';
+import type { ResponseBudget } from '../../server/response-budget.ts';
+import { LARGE_RESPONSE_BYTES } from '../../server/response-budget.ts';
 import { documentText } from '../../utf8.ts';
 import type { EtcdContext } from '../context.ts';
 import { errorOf, etcdError } from '../errors.ts';
@@ -206,12 +206,12 @@ function fail(response: ServerResponse, status: number, code: Code, message: str
   send(response, status, errorBody(new GrpcError(code, message)));
 }
 
-function send(response: ServerResponse, status: number, body: object, answers?: HeldAnswers): void {
+function send(response: ServerResponse, status: number, body: object, answers?: ResponseBudget): void {
   if (response.destroyed) return;
   response.writeHead(status, { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' });
   const text = JSON.stringify(body);
   response.end(text);
-  if (answers === undefined || text.length <= LARGE_ANSWER_BYTES || response.closed) return;
+  if (answers === undefined || text.length <= LARGE_RESPONSE_BYTES || response.closed) return;
   // The connection is destroyed, not only the response: where requests were sent one behind another, a response that
   // waits for its turn has no socket yet, and what was written to it would stay.
   const held = answers.hold(text.length, () => response.req.socket.destroy(), { isWhole: true });

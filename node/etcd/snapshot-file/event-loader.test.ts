@@ -25,7 +25,7 @@ test('events give the rows that the store has made of the commands themselves, b
         const subject = await StoreUnderTest.found();
         await subject.applyAll(commands);
         await subject.store.settle();
-        await subject.store.writeOut();
+        await subject.store.writeBack();
         const rows = subject.engine.rows.filter(({ key }) => TABLES.has(key[0]!));
         const events = rows.flatMap((row): EtcdEvent[] =>
           row.key[0] === HISTORY ? [decodeEvent(positionOfHistory(row.key), row.value)] : [],

@@ -40,7 +40,7 @@ test('what has moved out to a file of etcd and in again is the same at each revi
       const subject = await StoreUnderTest.found();
       await subject.applyAll(commands, { user: 'ann' });
       await subject.store.settle();
-      await subject.store.writeOut();
+      await subject.store.writeBack();
       const { store } = subject;
       const moved = await thereAndBack(subject.engine, directory);
       assert.deepEqual([moved.revision, moved.compactedRevision], [store.revision, store.compactedRevision]);
@@ -79,7 +79,7 @@ test('users and roles come back with their rights, and without a password where 
     { kind: 'Enable', tokenKey: 'a2V5' },
   ];
   await subject.applyAll(changes.map((change) => ({ kind: 'ChangeAuth', change })));
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   const { isEnabled, revision, users, roles } = (await thereAndBack(subject.engine, directory)).auth;
   assert.deepEqual([isEnabled, revision], [true, subject.store.auth.revision]);
   assert.deepEqual(roles, [{ name: 'all', permissions: [ofRange, ofKey] }]);
@@ -98,7 +98,7 @@ test('the last event has the revision that a restored cluster was raised to, and
   t.after(() => rm(directory, { recursive: true, force: true }));
   const subject = await StoreUnderTest.found();
   await subject.apply(put('a', '1'));
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   await subject.engine.write(await restoredRows(subject.engine, { clusterId: 'c2', membership: INITIAL_MEMBERS }));
   const back = await thereAndBack(subject.engine, directory);
   const revisions = await withEtcdSnapshot(join(directory, 'etcd'), async ({ buckets }) => {
@@ -122,7 +122,7 @@ test('a file of many pages, some for one value alone, comes back', async (t) => 
       return { kind: 'Put', key: Buffer.from(`key-${n}`), value: bytes, ...flags } as const;
     }),
   );
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   const moved = await thereAndBack(subject.engine, directory);
   assert.equal((await moved.hash(0)).hash, (await subject.store.hash(0)).hash);
 });

@@ -2,7 +2,7 @@
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
-import { HeldAnswers } from '../../server/held-answers.ts';
+import { ResponseBudget } from '../../server/response-budget.ts';
 import { Connection, type ConnectionOptions } from '../connection.ts';
 import { FrameReader } from '../frame-reader.ts';
 import { encodeHeaders } from '../hpack/encode.ts';
@@ -47,7 +47,7 @@ export async function serve(t: TestContext, options: Partial<ConnectionOptions> 
   const connections: Connection[] = [];
   const closed = { count: 0 };
   const turn = new Turn();
-  const answers = new HeldAnswers(() => performance.now(), 256 << 20);
+  const answers = new ResponseBudget(() => performance.now(), 256 << 20);
   const server = createServer((socket) => {
     const onClose = (): void => {
       closed.count += 1;

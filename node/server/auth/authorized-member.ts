@@ -28,10 +28,10 @@ import type {
   TxnResult,
   WatchOptions,
 } from '../../store/types.ts';
-import type { HeldAnswers } from '../held-answers.ts';
 import { MappedWatch } from '../mapped-watch.ts';
 import type { MemberStatus } from '../member-status.ts';
 import { RequestError } from '../request-error.ts';
+import type { ResponseBudget } from '../response-budget.ts';
 import type {
   Member,
   MemberEvent,
@@ -65,7 +65,7 @@ export class AuthorizedMember implements Member {
     this.#credentials = credentials;
   }
 
-  get answers(): HeldAnswers {
+  get answers(): ResponseBudget {
     return this.#inner.answers;
   }
 

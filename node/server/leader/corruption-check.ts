@@ -10,7 +10,7 @@ import type { Store } from '../../store/store.ts';
 import type { Command, Membership } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
-import { differingMembers } from './differing-members.ts';
+import { divergedMembers } from './diverged-members.ts';
 
 export type CorruptionCheckDependencies = {
   readonly store: Pick<Store, 'compactedRevision' | 'format' | 'corrupt'>;
@@ -81,7 +81,7 @@ export class CorruptionCheck {
     };
     await Promise.all(ids.map(ask));
     const { voters } = membership();
-    const members = differingMembers(hashes, voters);
+    const members = divergedMembers(hashes, voters);
     if (members.length > 0) {
       observer.log('error', 'members_differ', { revision, members, hashes: Object.fromEntries(hashes) });
       await propose({ kind: 'MarkCorrupt', members, isCorrupt: true });

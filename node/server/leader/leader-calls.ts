@@ -15,8 +15,8 @@ import type { Replica } from '../replica.ts';
 import { RequestError } from '../request-error.ts';
 import { refusalOf } from '../store-errors.ts';
 import type { LeaderDuties } from './leader-duties.ts';
-import { objectionTo } from './membership-guard.ts';
-import { mostCaughtUpVoter } from './successor.ts';
+import { rejectionOf } from './membership-guard.ts';
+import { mostCaughtUpVoter } from './transfer-target.ts';
 
 export type LeaderCallsDependencies = {
   /** @throws RequestError while this member serves nothing */
@@ -126,8 +126,8 @@ export class LeaderCalls {
     );
     if (!replica.leader.isSelf) throw replica.leader.notLeader();
     const membership = replica.state.membership as Membership;
-    const objection = objectionTo(change, membership, replica.raftStatus());
-    if (objection !== null) throw new RequestError(objection.code, objection.message);
+    const rejection = rejectionOf(change, membership, replica.raftStatus());
+    if (rejection !== null) throw new RequestError(rejection.code, rejection.message);
     const to = leavesOut(change, membership, replica.id) ? successorFor(change, replica) : NO_MEMBER;
     // With no successor (all voters are replaced) this leader stays until the new voters have the change. Otherwise it
     // hands leadership over first: if it just removed itself, the others would have to notice its silence.

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PeerProgress, RaftStatus } from '../../raft/types.ts';
 import type { Membership } from '../../store/types.ts';
-import { isQuorumCritical, objectionTo } from './membership-guard.ts';
+import { isQuorumCritical, rejectionOf } from './membership-guard.ts';
 
 const membershipOf = (voters: number[], learners: number[] = [], leaving: number[] | null = null): Membership => ({
   configIndex: 1,
@@ -47,31 +47,31 @@ const leaderOf = (peers: PeerProgress[]): RaftStatus => ({
 
 test('a learner is promoted only when it is close to the leader and heard of', () => {
   const membership = membershipOf([1, 2, 3], [4]);
-  const objection = (learner: Partial<PeerProgress>) =>
-    objectionTo(
+  const rejection = (learner: Partial<PeerProgress>) =>
+    rejectionOf(
       { kind: 'Promote', id: 4 },
       membership,
       leaderOf([peer(2), peer(3), peer(4, { isLearner: true, ...learner })]),
     )?.code;
-  assert.equal(objection({}), undefined);
-  assert.equal(objection({ match: 4000 }), undefined);
-  assert.equal(objection({ match: 3999 }), 'learner_not_in_sync');
-  assert.equal(objection({ state: 'Snapshot' }), 'learner_not_in_sync');
-  assert.equal(objection({ isRecentlyActive: false }), 'learner_not_in_sync');
+  assert.equal(rejection({}), undefined);
+  assert.equal(rejection({ match: 4000 }), undefined);
+  assert.equal(rejection({ match: 3999 }), 'learner_not_in_sync');
+  assert.equal(rejection({ state: 'Snapshot' }), 'learner_not_in_sync');
+  assert.equal(rejection({ isRecentlyActive: false }), 'learner_not_in_sync');
 });
 
 test('a voter is not removed when those that stay could not agree on anything', () => {
   const membership = membershipOf([1, 2, 3]);
   const leader = leaderOf([peer(2), peer(3, { isRecentlyActive: false })]);
-  assert.equal(objectionTo({ kind: 'Remove', id: 2 }, membership, leader)?.code, 'quorum_at_risk');
-  assert.equal(objectionTo({ kind: 'Remove', id: 3 }, membership, leader), null);
+  assert.equal(rejectionOf({ kind: 'Remove', id: 2 }, membership, leader)?.code, 'quorum_at_risk');
+  assert.equal(rejectionOf({ kind: 'Remove', id: 3 }, membership, leader), null);
 });
 
 test('an id that no member has is named, and not counted as a voter that cannot be reached', () => {
   const alone = membershipOf([1]);
   const leader = leaderOf([]);
-  assert.equal(objectionTo({ kind: 'Promote', id: 9 }, alone, leader)?.code, 'member_not_found');
-  assert.deepEqual(objectionTo({ kind: 'ReplaceVoters', voters: [1, 9] }, alone, leader), {
+  assert.equal(rejectionOf({ kind: 'Promote', id: 9 }, alone, leader)?.code, 'member_not_found');
+  assert.deepEqual(rejectionOf({ kind: 'ReplaceVoters', voters: [1, 9] }, alone, leader), {
     code: 'member_not_found',
     message: 'there is no member 9',
   });
@@ -82,8 +82,8 @@ test('one voter grows to three only with both learners caught up', () => {
   const change = { kind: 'ReplaceVoters', voters: [1, 2, 3] } as const;
   const learners = (last: Partial<PeerProgress>) =>
     leaderOf([peer(2, { isLearner: true }), peer(3, { isLearner: true, ...last })]);
-  assert.equal(objectionTo(change, membership, learners({})), null);
-  assert.equal(objectionTo(change, membership, learners({ match: 0 }))?.code, 'learner_not_in_sync');
+  assert.equal(rejectionOf(change, membership, learners({})), null);
+  assert.equal(rejectionOf(change, membership, learners({ match: 0 }))?.code, 'learner_not_in_sync');
 });
 
 test('a member is quorum-critical when the others alone would be no quorum, in either half of a joint configuration', () => {

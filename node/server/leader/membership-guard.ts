@@ -7,12 +7,12 @@ import type { ApiErrorCode } from '../../../client/types.ts';
 import type { RaftStatus } from '../../raft/types.ts';
 import type { Membership, MembershipChange } from '../../store/types.ts';
 
-export type Objection = { readonly code: ApiErrorCode; readonly message: string };
+export type Rejection = { readonly code: ApiErrorCode; readonly message: string };
 
 /** A learner this close to the leader's last entry will not stall the cluster as a voter. */
 const MAX_PROMOTION_LAG_ENTRIES = 1000;
 
-export function objectionTo(change: MembershipChange, membership: Membership, status: RaftStatus): Objection | null {
+export function rejectionOf(change: MembershipChange, membership: Membership, status: RaftStatus): Rejection | null {
   switch (change.kind) {
     case 'AddLearner':
     case 'AddUnclaimed':
@@ -20,7 +20,7 @@ export function objectionTo(change: MembershipChange, membership: Membership, st
       return null;
     case 'Promote':
       return (
-        stranger([change.id], membership) ??
+        unknownMember([change.id], membership) ??
         learnerBehind(change.id, membership, status) ??
         withoutQuorum([...membership.voters, change.id], status)
       );
@@ -30,7 +30,7 @@ export function objectionTo(change: MembershipChange, membership: Membership, st
         status,
       );
     case 'ReplaceVoters': {
-      const unknown = stranger(change.voters, membership);
+      const unknown = unknownMember(change.voters, membership);
       if (unknown !== null) return unknown;
       for (const id of change.voters) {
         const behind = learnerBehind(id, membership, status);
@@ -56,12 +56,12 @@ export function quorumOf(voters: number): number {
 }
 
 /** Objects to an id that is no member's: it would count as a voter that cannot be reached. */
-function stranger(ids: readonly number[], { members }: Membership): Objection | null {
+function unknownMember(ids: readonly number[], { members }: Membership): Rejection | null {
   const id = ids.find((wanted) => members.every((member) => member.id !== wanted));
   return id === undefined ? null : { code: 'member_not_found', message: `there is no member ${id}` };
 }
 
-function learnerBehind(id: number, membership: Membership, status: RaftStatus): Objection | null {
+function learnerBehind(id: number, membership: Membership, status: RaftStatus): Rejection | null {
   if (membership.voters.includes(id)) return null;
   const progress = status.peers.find((peer) => peer.id === id);
   if (progress === undefined) return null; // this leader has no such peer: the store checks again
@@ -72,7 +72,7 @@ function learnerBehind(id: number, membership: Membership, status: RaftStatus): 
 }
 
 /** Objects to voters that could not agree on the next change (etcd's strict reconfiguration check). */
-function withoutQuorum(voters: readonly number[], status: RaftStatus): Objection | null {
+function withoutQuorum(voters: readonly number[], status: RaftStatus): Rejection | null {
   if (voters.length === 0) return null; // the store refuses to remove the last voter
   const active = new Set(status.peers.filter((peer) => peer.isRecentlyActive).map((peer) => peer.id));
   active.add(status.id);

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import type { ApiErrorCode } from '../../../client/types.ts';
 import type { MemberId } from '../../raft/types.ts';
 import type { Call, CallReply } from '../../transport/types.ts';
-import { type ClosedReason, closed } from '../closed.ts';
+import { type ClosedReason, closed } from '../closed-errors.ts';
 import { RequestError } from '../request-error.ts';
 import { type CallAnswer, type CallBody, type CallName, callSchemas, type MemberCalls } from './member-calls.ts';
 

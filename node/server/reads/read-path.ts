@@ -1,7 +1,7 @@
 /** Linearizable reads: they ask the leader for a read index together, and are ready when that index is applied here. */
 import type { RaftCore } from '../../raft/types.ts';
 import type { Clock } from '../clock.ts';
-import { type ClosedReason, closed } from '../closed.ts';
+import { type ClosedReason, closed } from '../closed-errors.ts';
 import type { KnownLeader } from '../leader/known-leader.ts';
 import { RequestError } from '../request-error.ts';
 import type { RequestOptions } from '../types.ts';

@@ -7,7 +7,7 @@ import type { Clock } from '../clock.ts';
 import type { Calls } from '../peers/calls.ts';
 import { RequestError } from '../request-error.ts';
 import type { AppliedState } from '../state/applied-state.ts';
-import { agreedHash } from './agreed-hash.ts';
+import { agreedHash } from './quorum-hash.ts';
 import type { ReadPath } from './read-path.ts';
 
 export type StateHashesDependencies = {

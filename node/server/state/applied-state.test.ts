@@ -50,7 +50,7 @@ async function stateAt(index: number): Promise<Engine> {
   const engine = await bootstrappedEngine();
   const store = await Store.open(engine, STORE_OPTIONS);
   for (let next = store.appliedIndex + 1; next <= index; next++) await store.apply([entry(next, put('k', `${next}`))]);
-  await store.writeOut();
+  await store.writeBack();
   return engine;
 }
 
@@ -73,11 +73,11 @@ test('an engine that takes long for a write is timed once, however often it is a
   engine.beforeWrite = () => stalled.promise;
   await store.apply([entry(2, put('a', '1'))]);
   for (let n = 0; n < 20; n += 1) {
-    state.writeOut();
+    state.writeBack();
     clock.advance(50);
   }
   stalled.resolve();
-  await store.writeOut();
+  await store.writeBack();
   await state.stop();
   assert.deepEqual(took, [1]);
 });
@@ -112,7 +112,7 @@ test('it is stalled once nothing was applied for so long because the engine take
     for (let turn = 0; turn < 20; turn++) await new Promise((resolve) => setImmediate(resolve));
   };
   await apply(2, 700_000);
-  state.writeOut();
+  state.writeBack();
   await apply(3, 1000);
   assert.equal(store.appliedIndex, 3);
   assert.equal(ticksUntilStalled(state, 100), Number.POSITIVE_INFINITY, 'nothing waits for it');
@@ -123,7 +123,7 @@ test('it is stalled once nothing was applied for so long because the engine take
   assert.ok(appliedIndex < 6, 'there is no room for more');
   assert.equal(ticksUntilStalled(state, 100), LIMIT_TICKS);
   stalled.resolve();
-  await store.writeOut();
+  await store.writeBack();
   while (store.appliedIndex < 6) await new Promise((resolve) => setImmediate(resolve));
   assert.equal(state.tick(LIMIT_TICKS), false);
   await state.stop();
@@ -136,7 +136,7 @@ test('a large write may take longer than a small one', async () => {
   const size = 9 << 20;
   state.apply([logged(2, size)]);
   while (store.appliedIndex < 2) await new Promise((resolve) => setImmediate(resolve));
-  state.writeOut();
+  state.writeBack();
   state.apply([logged(3, size), logged(4, 1), logged(5, 1)]);
   for (let turn = 0; turn < 50; turn++) await new Promise((resolve) => setImmediate(resolve));
   assert.ok(ticksUntilStalled(state, 1000) >= 3 * LIMIT_TICKS);

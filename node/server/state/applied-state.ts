@@ -15,7 +15,7 @@ import { OLDEST_FORMAT } from '../../store/formats.ts';
 import { type StateHash, Store, type StoreOptions } from '../../store/store.ts';
 import type { CommittedEntry, Membership, Result, Watch, WatchOptions } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
-import { closed } from '../closed.ts';
+import { closed } from '../closed-errors.ts';
 import type { Observer } from '../observer.ts';
 import { RequestError } from '../request-error.ts';
 import type { StagedSnapshot } from '../snapshots/incoming-snapshots.ts';
@@ -24,7 +24,7 @@ import { snapshotHeaderOf } from '../stored-state.ts';
 import { Applier } from './applier.ts';
 import { Housekeeping } from './housekeeping.ts';
 import { newerOf } from './state-at-start.ts';
-import { WriteOut } from './write-out.ts';
+import { WriteBack } from './write-back.ts';
 
 export type AppliedStateEvents = {
   entriesApplied(entries: readonly CommittedEntry[], results: readonly (Result | null)[], bytes: number): void;
@@ -62,7 +62,7 @@ type Phase =
 
 export class AppliedState {
   readonly #with: AppliedStateDependencies;
-  readonly #writeOut: WriteOut;
+  readonly #writeBack: WriteBack;
   readonly #housekeeping: Housekeeping;
   /** It holds the store. Null until the first snapshot of a member that joins. */
   #applier: Applier | null;
@@ -76,7 +76,7 @@ export class AppliedState {
     this.#with = dependencies;
     this.#applier = store === null ? null : this.#createApplier(store);
     this.#membership = membership;
-    this.#writeOut = new WriteOut({ clock, observer, fatal });
+    this.#writeBack = new WriteBack({ clock, observer, fatal });
     this.#housekeeping = new Housekeeping({
       clock,
       observer,
@@ -132,7 +132,7 @@ export class AppliedState {
 
   /** Whether the engine takes no writes, so that what is committed cannot be applied. */
   get isStalled(): boolean {
-    return this.#writeOut.isStalled;
+    return this.#writeBack.isStalled;
   }
 
   /** See `Store.hash`. @throws RequestError */
@@ -157,7 +157,7 @@ export class AppliedState {
       // A large delete came meanwhile. Its keys would be there again for whoever begins with the snapshot.
       if (!store.isSettled) return null;
       const { directory, clusterId } = this.#with;
-      await store.writeOut();
+      await store.writeBack();
       return directory.openSnapshot((directory.engine as Engine).snapshot(), {
         format: Math.min(store.format, highestFormat),
         ...(store.format > highestFormat ? { dataFormat: store.format } : {}),
@@ -189,7 +189,7 @@ export class AppliedState {
    */
   async openSnapshotOfFiles(): Promise<SnapshotToSend | null> {
     await this.servingStore().settle();
-    await this.servingStore().writeOut();
+    await this.servingStore().writeBack();
     return this.#with.directory.openSnapshotOfFiles(snapshotHeaderOf);
   }
 
@@ -221,7 +221,7 @@ export class AppliedState {
     // What is under way must end first: the engine that it works on is about to be closed.
     await this.#housekeeping.hold();
     replaced?.holdWatches();
-    await replaced?.writeOut();
+    await replaced?.writeBack();
     const engine = await directory.installSnapshot(snapshot, hardState);
     const store = await Store.open(engine, storeOptions);
     if (replaced !== null) store.adoptWatches(replaced);
@@ -235,7 +235,7 @@ export class AppliedState {
 
   /** Begins work that is due beside applying; nothing waits for it. */
   runHousekeeping(isSpaceLow: boolean): void {
-    this.writeOut();
+    this.writeBack();
     this.#housekeeping.tick(isSpaceLow);
   }
 
@@ -260,19 +260,19 @@ export class AppliedState {
   }
 
   /** Writes what is applied to the engine, so that it is not only in memory; nothing waits for it. */
-  writeOut(): void {
-    if (this.#applier !== null) this.#writeOut.start(this.#applier.store);
+  writeBack(): void {
+    if (this.#applier !== null) this.#writeBack.start(this.#applier.store);
   }
 
   /** Counts a tick. True when the engine has held up what is committed for `limitTicks`. */
   tick(limitTicks: number): boolean {
     if (this.#applier === null) return false;
-    return this.#writeOut.tick(limitTicks, this.#applier.store, this.#applier.isApplying);
+    return this.#writeBack.tick(limitTicks, this.#applier.store, this.#applier.isApplying);
   }
 
   /** Resolves when everything applied before the call would survive a crash. */
   async flush(): Promise<void> {
-    await this.store?.writeOut();
+    await this.store?.writeBack();
     await this.#with.directory.engine?.flush();
   }
 
@@ -293,7 +293,7 @@ export class AppliedState {
     const { clock, observer, events } = this.#with;
     return new Applier(store, clock, observer, {
       entriesApplied: (entries, results, bytes) => {
-        this.#writeOut.entriesApplied();
+        this.#writeBack.entriesApplied();
         events.entriesApplied(entries, results, bytes);
       },
       configurationApplied: (index, membership) => this.#useMembership(index, membership),

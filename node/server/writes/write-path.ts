@@ -6,7 +6,7 @@ import { AUTHORS_FORMAT } from '../../store/formats.ts';
 import type { ChangeMembership, Command, CommittedEntry, Result } from '../../store/types.ts';
 import type { ForwardedProposals, ForwardRefused, Network } from '../../transport/types.ts';
 import type { Clock } from '../clock.ts';
-import { type ClosedReason, closed, closedBeforeOutcome } from '../closed.ts';
+import { type ClosedReason, closed, closedBeforeOutcome } from '../closed-errors.ts';
 import { assertKnownToAll } from '../format-guard.ts';
 import type { KnownLeader } from '../leader/known-leader.ts';
 import { LeaderTime } from '../leader/leader-time.ts';
@@ -16,7 +16,7 @@ import type { WriteOptions } from '../types.ts';
 import { BatchesInFlight } from './batches-in-flight.ts';
 import { type Forwarded, ForwardedWrites } from './forwarded-writes.ts';
 import { type Pending, PendingWrites } from './pending-writes.ts';
-import { errorFor, noSpace, notItsTurn, refusedConfiguration } from './refusals.ts';
+import { errorFor, noSpace, notItsTurn, refusedConfiguration } from './write-errors.ts';
 
 export type WritePathDependencies = {
   readonly raft: RaftCore;

@@ -38,7 +38,7 @@ test('a store that repeats another one is the same at each revision, and goes on
 
       const follower = await StoreUnderTest.found(options);
       await follower.apply({ kind: 'Follow', source: SOURCE, revision: 1, mayLack: false, auth: null });
-      await follower.store.writeOut();
+      await follower.store.writeBack();
       const replays = await replaysOf(SOURCE, source.store, source.engine);
       let crashesLeft = 2;
       for (let start = 0, n = 0; start < replays.length; n += 1) {

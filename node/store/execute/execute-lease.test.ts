@@ -26,7 +26,7 @@ async function leased(): Promise<StoreUnderTest> {
   const numbered = Array.from({ length: 1500 }, (_, n) => `k${String(n).padStart(5, '0')}`);
   await subject.applyAll(numbered.map((key) => put(key, 'x', { lease: 7n })));
   await subject.applyAll([put('k01200-', '1'), put('k01400-', '2'), put('z', '3')]);
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   return subject;
 }
 
@@ -68,7 +68,7 @@ test('a lease whose keys lie together ends with as little as one with a few keys
   await subject.apply({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
   const numbered = Array.from({ length: 2500 }, (_, n) => `k${String(n).padStart(5, '0')}`);
   await subject.applyAll([put('j', '1'), ...numbered.map((key) => put(key, 'x', { lease: 7n })), put('l', '1')]);
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   const { engine, store } = subject;
   const sizes: number[] = [];
   const write = engine.write.bind(engine);
@@ -78,7 +78,7 @@ test('a lease whose keys lie together ends with as little as one with a few keys
   };
   const watch = store.watch({ ...range('k00998', 'k01001'), startRevision: 0, returnPrevious: false });
   const result = await subject.apply(REVOKE);
-  await store.writeOut();
+  await store.writeBack();
   assert.deepEqual(result, { kind: 'Leases', revision: store.revision, affected: [7n] });
   assert.ok(sizes.length === 1 && sizes[0]! < 10, `${sizes} rows were written`);
   assert.deepEqual(await subject.values(range('a', 'zz')), ['j=1', 'l=1']);

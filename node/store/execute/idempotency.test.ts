@@ -9,7 +9,7 @@ const PERIOD = ANSWER_PERIOD_MS;
 const fingerprint = Buffer.alloc(32, 1);
 const keyed = (key: string, timeMs = 0) => ({ timeMs, idempotency: { key, fingerprint } });
 async function answerRows({ engine, store }: StoreUnderTest): Promise<number> {
-  await store.writeOut();
+  await store.writeBack();
   return engine.rows.filter(({ key }) => key[0] === 0x64).length;
 }
 

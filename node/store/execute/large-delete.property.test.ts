@@ -73,7 +73,7 @@ test('wherever the process ends between two writes of large deletes, the log lea
         const plain = await bootstrappedEngine();
         const store = await Store.open(plain, STORE_OPTIONS);
         await applyAll(store, entries);
-        await store.writeOut();
+        await store.writeBack();
         assert.deepEqual(rowsInCommon(engine), rowsInCommon(plain));
       },
     ),
@@ -96,9 +96,9 @@ async function applyIn(store: Store, entries: readonly CommittedEntry[], sizes: 
   for (let n = 0; store.appliedIndex <= entries.length; n += 1) {
     const start = store.appliedIndex - 1;
     await store.apply(entries.slice(start, start + sizes[n % sizes.length]!));
-    if (n % 3 === 1) await store.writeOut();
+    if (n % 3 === 1) await store.writeBack();
     else await store.settleStep(1);
   }
   await store.settle();
-  await store.writeOut();
+  await store.writeBack();
 }

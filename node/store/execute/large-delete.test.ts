@@ -29,7 +29,7 @@ async function filled(keys: number, lease = 0n): Promise<StoreUnderTest> {
   const numbered = Array.from({ length: keys }, (_, n) => `k${String(n).padStart(5, '0')}`);
   await subject.applyAll(numbered.map((key) => put(key, 'x', { lease })));
   await subject.applyAll([put('a', '1'), put('z', '1')]);
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   return subject;
 }
 
@@ -43,7 +43,7 @@ test('a delete of many keys takes as little as one of a few: their events follow
     return write(operations);
   };
   const result = await subject.apply(del('k', 'l'));
-  await store.writeOut();
+  await store.writeBack();
   assert.deepEqual(result, { kind: 'DeleteRange', revision: store.revision, deleted: 2500, previous: [] });
   assert.ok(sizes.length === 1 && sizes[0]! < 10, `${sizes} rows were written`);
   assert.deepEqual(await subject.values(range('a', 'zz')), ['a=1', 'z=1']);
@@ -60,7 +60,7 @@ test('a large delete leaves the same rows as one whose events were held, whereve
   const held = await filled(30, 7n);
   held.store = await Store.open(held.engine, STORE_OPTIONS);
   await held.apply(del('k', 'l'));
-  await held.store.writeOut();
+  await held.store.writeBack();
   for (let failing = 0; ; failing += 1) {
     const subject = await filled(30, 7n);
     const command = entry(subject.store.appliedIndex + 1, del('k', 'l'));
@@ -247,7 +247,7 @@ test('deletes that are large only together find what was put just before them', 
 test('a restart finds every range that a transaction has cleared, whichever of them were empty', async () => {
   const subject = await filled(30);
   await subject.apply(txn(del('k', 'l'), del('k', 'l'), del('j', 'zz')));
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   for (let hasMore = true; hasMore; hasMore = await subject.store.settleStep(7)) {
     const reopened = await Store.open(await copyOf(subject.engine), OPTIONS);
     const { items } = await reopened.range(range('a', 'zz'));

@@ -110,8 +110,8 @@ test('whatever is left of large deletes, nobody sees a difference to deletes who
           (await seen).flatMap(({ events }) => events),
           expected.flatMap(({ events }) => events),
         );
-        await store.writeOut();
-        await plain.writeOut();
+        await store.writeBack();
+        await plain.writeBack();
         assert.deepEqual(rowsInCommon(engine), rowsInCommon(plainEngine));
       },
     ),

@@ -37,7 +37,7 @@ test('after a restore each key still tells who has written it, and when', async 
   await subject.apply(put('a', '1'), { user: 'ann', timeMs: 1000 });
   await subject.apply(put('a', '2'), { user: 'deploy', timeMs: 2000 });
   assert.deepEqual(await blamed(subject.store), ['3 deploy 2000', '2 ann 1000']);
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   await subject.engine.write(await restoredRows(subject.engine, { clusterId: 'c2', membership: INITIAL_MEMBERS }));
   const restored = await Store.open(subject.engine, STORE_OPTIONS);
   assert.deepEqual(await blamed(restored), ['3 deploy 2000']);
@@ -73,7 +73,7 @@ test('a program that knows no authors finds the values of history, which it comp
   const subject = await StoreUnderTest.found();
   await subject.apply(put('a', 'the value', { returnPrevious: true }), { user: 'ann' });
   await subject.apply(del('b'), { user: 'ann' });
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   // As release 0.1.0 reads it: flags, key, revision of the creation, version, value.
   const reader = new ByteReader((await subject.engine.get(historyKey(2, 0)))!);
   reader.u8();

@@ -146,7 +146,7 @@ test('reads beside writes answer what was there at the revision that they tell, 
         await scheduler.waitFor(Promise.all([settling(scheduler, store, write()), learn(), ...ranges.map(read)]));
         for (const range of ranges) await scheduler.waitFor(read(range));
       }
-      await scheduler.waitFor(store.writeOut());
+      await scheduler.waitFor(store.writeBack());
       assert.equal(engine.openSnapshots, 0);
     }),
     { numRuns: 100 },
@@ -252,7 +252,7 @@ test('reads of the past, watches, hashes and compaction beside writes see all th
           plainHashes.set(plain.revision, (await plain.hash(0)).hash);
         }
         if (!round.isReopened) continue;
-        await scheduler.waitFor(store.writeOut());
+        await scheduler.waitFor(store.writeBack());
         store = await scheduler.waitFor(Store.open(engine, options));
       }
       for (const { revision, hash } of hashes) assert.equal(hash, plainHashes.get(revision));

@@ -52,7 +52,7 @@ test('a key that is created and overwritten in one batch is there', async () => 
   // The store's other memories of newest versions hold no key as long as this.
   const key = 'k'.repeat(5000);
   await tested.applyAll([put(key, 'x'), put(key, 'y')]);
-  await tested.store.writeOut();
+  await tested.store.writeBack();
   const again = await tested.apply(put(key, 'z', { returnPrevious: true }));
   assert.equal(again.kind === 'Put' && again.previous?.value.toString(), 'y');
 });

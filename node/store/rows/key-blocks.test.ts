@@ -48,14 +48,14 @@ test('counts are those of the keys that are there, through restarts, lost writes
       for (const step of plan) {
         if (step.kind === 'Apply') await subject.applyAll(step.commands);
         else if (step.kind === 'Learn') await subject.store.learnKeysStep(3);
-        else if (step.kind === 'Write') await subject.store.writeOut();
+        else if (step.kind === 'Write') await subject.store.writeBack();
         else if (step.kind === 'Restart') await subject.reopen();
         else if (step.kind === 'Crash') subject.store = await Store.open(engine, STORE_OPTIONS);
         else {
-          await subject.store.writeOut();
+          await subject.store.writeBack();
           const counts = engine.rows.filter(({ key }) => key[0] === 0x63);
           await subject.applyAll([put('new', '1'), del('a')]);
-          await subject.store.writeOut();
+          await subject.store.writeBack();
           await engine.write([
             { kind: 'DeleteRange', from: Buffer.from('c'), to: Buffer.from('d') },
             ...counts.map((row) => ({ kind: 'Put' as const, ...row })),
@@ -134,7 +134,7 @@ for (const [how, order] of [
 
 test('a store at rest whose counts were not known learns them once, and has them after the next restart', async () => {
   const subject = await filled(3000, (n) => n);
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   await subject.engine.write([{ kind: 'DeleteRange', ...blocksTable() }]);
   const options = { ...STORE_OPTIONS, blockSizes: SIZES };
   await subject.reopen(options);
@@ -151,11 +151,11 @@ test('a put of a key that is there writes no counts, and new keys at the end cos
   await subject.applyAll(Array.from({ length: 300 }, (_, n) => put(`key/1${String(n).padStart(6, '0')}`, 'x')));
   while (await subject.store.learnKeysStep(50));
   assert.equal(rows(), 0);
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   const counts = () => subject.engine.rows.filter(({ key }) => key[0] === 0x63 && key.at(-1) !== 0);
   const before = counts();
   await subject.apply(put('key/000001', 'y'));
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   assert.deepEqual(counts(), before);
 });
 

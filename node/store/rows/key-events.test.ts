@@ -6,14 +6,14 @@ import { eventsOfKeys } from './key-events.ts';
 test('a key that is deleted while its events are looked up has each of them once', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll([put('a', '1'), put('a', '2')]);
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   const { engine } = subject;
   const scan = engine.scan.bind(engine);
   engine.scan = async (keys, options) => {
     const rows = await scan(keys, options);
     engine.scan = scan;
     await subject.apply(del('a'));
-    await subject.store.writeOut();
+    await subject.store.writeBack();
     return rows;
   };
   const events = await eventsOfKeys(engine, span('a', 'b'), 2);

@@ -77,7 +77,7 @@ test('every read of the past answers as a naive store, however much of history t
       };
       for (const [n, step] of plan.entries()) {
         if (n === risesAt) {
-          await store.writeOut();
+          await store.writeBack();
           if (isReleased) await asReleased(engine);
           await apply({ kind: 'RaiseFormat', format: SPARSE_INDEX_FORMAT });
         }
@@ -91,7 +91,7 @@ test('every read of the past answers as a naive store, however much of history t
           await apply(step);
         }
       }
-      await store.writeOut();
+      await store.writeBack();
       assert.equal(store.revision, model.revision);
       const first = Math.max(1, model.compactedRevision);
       for (let revision = first; revision <= model.revision; revision += 1) {

@@ -6,13 +6,13 @@ import { historyKey } from './row-keys.ts';
 test('events of a revision that the store has not reached are not hashed', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll([put('a', '1'), put('b', '2'), put('a', '3')]);
-  await subject.store.writeOut();
+  await subject.store.writeBack();
   const { engine, store } = subject;
   const [first, newest] = [await store.hash(2), await store.hash(0)];
 
   const other = await StoreUnderTest.found();
   await other.applyAll([put('a', '1'), put('b', '2'), put('a', '3'), del('a', 'c')]);
-  await other.store.writeOut();
+  await other.store.writeBack();
   const next = store.revision + 1;
   for (const sub of [0, 1]) {
     const key = historyKey(next, sub);

@@ -10,7 +10,7 @@ const TTL_SECONDS = 60;
 /** All events that are left of a store's history, oldest first. */
 export async function historyOf(store: Store, engine: MemoryEngine): Promise<StoredEvent[]> {
   await store.settle();
-  await store.writeOut();
+  await store.writeBack();
   return engine.rows
     .filter(({ key }) => key[0] === 0x68)
     .map(({ key, value }) => decodeEvent(positionOfHistory(key), value));

@@ -44,7 +44,7 @@ export class StoreUnderTest {
 
   /** Opens the store anew, as after a clean restart: only the engine's rows are left. */
   async reopen(options: StoreOptions = STORE_OPTIONS): Promise<void> {
-    await this.store.writeOut();
+    await this.store.writeBack();
     this.store = await Store.open(this.engine, options);
   }
 

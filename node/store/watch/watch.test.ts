@@ -227,7 +227,7 @@ test('a watch does not read the engine that a snapshot replaces, which is closed
   const fast = behind.store.watch(watching('a', null, 0, { returnPrevious: true }));
   await behind.applyAll(commands.slice(1, 2));
   behind.store.holdWatches();
-  await behind.store.writeOut();
+  await behind.store.writeBack();
   const [first, wanted] = [slow!.next(), fast.next()];
   await behind.engine.close();
   const second = made!.next();

@@ -4,7 +4,7 @@
  * may a minority.
  */
 import { EntryKind } from '../../../node/raft/types.ts';
-import { membershipAfter } from '../../../node/server/membership-after.ts';
+import { membershipAfter } from '../../../node/server/pending-membership.ts';
 import { configurationOf } from '../../../node/store/execute/membership.ts';
 import type { Membership, MembershipChange } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';

@@ -158,7 +158,7 @@ export const bugs: readonly Bug[] = [
   {
     name: 'lets a read join the round under way',
     finds: /a read saw revision|saw revision/,
-    file: 'node/raft/read-rounds.ts',
+    file: 'node/raft/read-index.ts',
     find: '    this.#waiting.push(read);',
     replace: '    (this.#round === null ? this.#waiting : (this.#round.reads as Read[])).push(read);',
     seeds: 400,

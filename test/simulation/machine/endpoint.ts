@@ -19,7 +19,7 @@ import { SnapshotTransfer } from './snapshot-transfer.ts';
 import { Stream, type StreamEnd } from './stream.ts';
 
 /** The most strangers at once, as in the real transport. */
-const MAX_STRANGERS = 16;
+const MAX_UNKNOWN_PEERS = 16;
 
 /** The simulated network, as far as a process that is connected to it knows it. */
 export type EndpointNetwork = Links & {
@@ -142,10 +142,10 @@ export class Endpoint implements Network, StreamEnd {
     if (this.hello === null) return { code: 'NotReady', message: 'not started' };
     if (this.#listed === null) return refuseCaller(this.hello, null, hello, expected);
     const incarnations = new Map([...this.#strangers, ...this.#listed].map(([id, peer]) => [id, peer.incarnation]));
-    const mayTakeStrangers = this.#strangers.size < MAX_STRANGERS;
+    const mayAcceptUnknownPeers = this.#strangers.size < MAX_UNKNOWN_PEERS;
     return refuseCaller(
       this.hello,
-      { incarnations, lastMemberId: this.#lastMemberId, mayTakeStrangers },
+      { incarnations, lastMemberId: this.#lastMemberId, mayAcceptUnknownPeers },
       hello,
       expected,
     );

@@ -28,7 +28,7 @@ export function memberOptions(plan: Plan, name: string, address: string): Member
       recentVersions: { keysPerGeneration: plan.recentVersions, valueBytes: 64 * 1024 },
       blockSizes: { split: 2, full: 3, max: 4 },
       maxHeldEvents: plan.maxHeldEvents,
-      maxHeldAnswerBytes: 1_000_000,
+      maxBufferedResponseBytes: 1_000_000,
       minFreeBytes: MIN_FREE_BYTES,
       resumeFreeBytes: 2 * MIN_FREE_BYTES,
     },

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { HeldAnswers } from '../../../server/held-answers.ts';
+import { ResponseBudget } from '../../../server/response-budget.ts';
 import type { WatchedEvent } from '../../../store/types.ts';
 import { JoinedEvents } from './joined-events.ts';
 
@@ -16,7 +16,7 @@ const events: readonly WatchedEvent[] = Array.from({ length: 100 }, () => ({ kin
 const ignore = (): void => undefined;
 
 test('a revision has a limit, and what has come of it counts until it is given away', () => {
-  const answers = new HeldAnswers(() => 0, 1 << 20);
+  const answers = new ResponseBudget(() => 0, 1 << 20);
   const joined = new JoinedEvents(7, answers, 2500, ignore);
   joined.add(events);
   joined.add(events);
@@ -27,7 +27,7 @@ test('a revision has a limit, and what has come of it counts until it is given a
 });
 
 test('nothing is joined while the member holds too much', () => {
-  const answers = new HeldAnswers(() => 0, 1000);
+  const answers = new ResponseBudget(() => 0, 1000);
   answers.hold(1000, ignore, { isWhole: true });
   assert.throws(() => new JoinedEvents(7, answers, 2500, ignore).add(events), { code: 'overloaded' });
 });

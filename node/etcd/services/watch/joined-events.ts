@@ -2,7 +2,7 @@
  * Joins the batches of a large revision, for a caller that takes all its events in one message. They are kept as the bytes that are
  * sent, some fifty for a delete, and count among the answers that the member holds for its clients.
  */
-import type { HeldAnswer, HeldAnswers } from '../../../server/held-answers.ts';
+import type { BufferedResponse, ResponseBudget } from '../../../server/response-budget.ts';
 import type { WatchedEvent } from '../../../store/types.ts';
 import { encodeWatchedEvents } from '../../proto/watch-codec.ts';
 
@@ -20,14 +20,14 @@ export class RevisionTooLarge extends Error {
 
 export class JoinedEvents {
   readonly #revision: number;
-  readonly #answers: HeldAnswers;
+  readonly #answers: ResponseBudget;
   readonly #maxBytes: number;
-  readonly #held: HeldAnswer;
+  readonly #held: BufferedResponse;
   readonly #chunks: Buffer[] = [];
   #bytes = 0;
 
   /** @param breakOff ends the watch when others need the room */
-  constructor(revision: number, answers: HeldAnswers, maxBytes: number, breakOff: () => void) {
+  constructor(revision: number, answers: ResponseBudget, maxBytes: number, breakOff: () => void) {
     this.#revision = revision;
     this.#answers = answers;
     this.#maxBytes = maxBytes;
@@ -36,7 +36,7 @@ export class JoinedEvents {
 
   /** @throws RevisionTooLarge; RequestError `overloaded` while the member holds too much */
   add(events: readonly WatchedEvent[]): void {
-    this.#answers.assertRoom();
+    this.#answers.assertCapacity();
     const chunk = encodeWatchedEvents(events);
     this.#bytes += chunk.length;
     if (this.#bytes > this.#maxBytes) throw new RevisionTooLarge(this.#revision, this.#maxBytes);

@@ -12,7 +12,7 @@ const MAX_WAIT_MS = 1;
  */
 const AT_ONCE_MS = 100;
 
-export class CommitNews {
+export class CommitNotifier {
   readonly #clock: Clock;
   readonly #send: () => void;
   /** Runs while news is held back, and sends it at its end. */

@@ -3,7 +3,7 @@ import type { Store } from '../../store/store.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 
-export type WriteOutDependencies = {
+export type WriteBackDependencies = {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly fatal: (error: unknown) => void;
@@ -15,13 +15,13 @@ export type WriteOutDependencies = {
  */
 const PORTION_BYTES = 4 << 20;
 
-export class WriteOut {
-  readonly #with: WriteOutDependencies;
+export class WriteBack {
+  readonly #with: WriteBackDependencies;
   /** The write under way, with the ticks in which nothing was applied because of it; null while there is none. */
   #underWay: { idleTicks: number } | null = null;
   #isStalled = false;
 
-  constructor(dependencies: WriteOutDependencies) {
+  constructor(dependencies: WriteBackDependencies) {
     this.#with = dependencies;
   }
 
@@ -36,7 +36,7 @@ export class WriteOut {
     const { clock, observer, fatal } = this.#with;
     const startedMs = clock.nowMs();
     this.#underWay = { idleTicks: 0 };
-    store.writeOut().then(() => {
+    store.writeBack().then(() => {
       this.#underWay = null;
       observer.wroteOut((clock.nowMs() - startedMs) / 1000);
     }, fatal);

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
-import { CommitNews } from './commit-news.ts';
+import { CommitNotifier } from './commit-notifier.ts';
 
 function start() {
   const clock = new ManualClock();
   const sentAtMs: number[] = [];
-  const news = new CommitNews(clock, () => sentAtMs.push(clock.nowMs()));
+  const news = new CommitNotifier(clock, () => sentAtMs.push(clock.nowMs()));
   return { clock, sentAtMs, news };
 }
 

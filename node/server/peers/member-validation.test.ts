@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { assertValidInitialMembers, assertValidName, assertValidPeerAddress } from './addressing.ts';
+import { assertValidInitialMembers, assertValidName, assertValidPeerAddress } from './member-validation.ts';
 
 const invalid = (message: RegExp) => ({ code: 'invalid_request', message });
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { differingMembers } from './differing-members.ts';
+import { divergedMembers } from './diverged-members.ts';
 
 const cases: readonly (readonly [what: string, hashes: Record<number, string>, voters: number[], differ: number[]])[] =
   [
@@ -21,6 +21,6 @@ const cases: readonly (readonly [what: string, hashes: Record<number, string>, v
 for (const [what, hashes, voters, differ] of cases) {
   test(`members that differ: ${what}`, () => {
     const byMember = new Map(Object.entries(hashes).map(([id, hash]) => [Number(id), hash]));
-    assert.deepEqual(differingMembers(byMember, voters), differ);
+    assert.deepEqual(divergedMembers(byMember, voters), differ);
   });
 }

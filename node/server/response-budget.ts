@@ -6,14 +6,14 @@
 import { RequestError } from './request-error.ts';
 
 /** Smaller answers are not worth counting one by one; larger ones count until their last byte has left. */
-export const LARGE_ANSWER_BYTES: number = 64 * 1024;
+export const LARGE_RESPONSE_BYTES: number = 64 * 1024;
 /** A client that reads is never broken off: it takes its answer within this time, and then at least a MiB a second. */
 const PATIENCE_MS = 5000;
 const SLOWEST_BYTES_PER_MS = 1024;
 /** How often the list of all held answers is looked through, at the most. */
 const LOOK_EVERY_MS = 100;
 
-export type HeldAnswer = {
+export type BufferedResponse = {
   add(bytes: number): void;
   /**
    * This many bytes have left, and more may follow.
@@ -24,7 +24,7 @@ export type HeldAnswer = {
   end(): void;
 };
 
-export class HeldAnswers {
+export class ResponseBudget {
   readonly #nowMs: () => number;
   readonly #maxBytes: number;
   /** The held answers, oldest first. */
@@ -45,7 +45,7 @@ export class HeldAnswers {
    * @param breakOff ends the answer's connection or stream, when it is late and there is no room
    * @param isWhole whether all of the answer is there already, and only its end will be told
    */
-  hold(bytes: number, breakOff: () => void, { isWhole }: { readonly isWhole: boolean }): HeldAnswer {
+  hold(bytes: number, breakOff: () => void, { isWhole }: { readonly isWhole: boolean }): BufferedResponse {
     const takesMs = isWhole ? bytes / SLOWEST_BYTES_PER_MS : 0;
     const held = new Held(this.#nowMs() + PATIENCE_MS + takesMs, breakOff, (change) => {
       this.#bytes += change;
@@ -63,7 +63,7 @@ export class HeldAnswers {
   }
 
   /** @throws RequestError `overloaded` while too much is held to read anything more for anyone */
-  assertRoom(): void {
+  assertCapacity(): void {
     if (this.makeRoom()) return;
     throw new RequestError(
       'overloaded',
@@ -86,7 +86,7 @@ export class HeldAnswers {
   }
 }
 
-class Held implements HeldAnswer {
+class Held implements BufferedResponse {
   readonly breakOff: () => void;
   dueMs: number;
   isOver = false;

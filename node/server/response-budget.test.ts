@@ -1,29 +1,29 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { HeldAnswers } from './held-answers.ts';
+import { ResponseBudget } from './response-budget.ts';
 
 const overloaded = { code: 'overloaded' };
 
 test('reads are refused while as much is held as may be', () => {
-  const answers = new HeldAnswers(() => 0, 100);
+  const answers = new ResponseBudget(() => 0, 100);
   const held = answers.hold(60, assert.fail, { isWhole: false });
-  answers.assertRoom();
+  answers.assertCapacity();
   held.add(40);
-  assert.throws(() => answers.assertRoom(), overloaded);
+  assert.throws(() => answers.assertCapacity(), overloaded);
   held.took(1, 1);
-  answers.assertRoom();
+  answers.assertCapacity();
   held.add(1);
   held.end();
   held.end();
   held.add(500);
   assert.equal(answers.bytes, 0);
-  answers.assertRoom();
+  answers.assertCapacity();
 });
 
 test('at the limit what was left lying is broken off, the oldest first and no more than has to be', () => {
   const MIB = 1 << 20;
   let nowMs = 0;
-  const answers = new HeldAnswers(() => nowMs, 100 * MIB);
+  const answers = new ResponseBudget(() => nowMs, 100 * MIB);
   const broken: string[] = [];
   // Nobody calls `end`, because the end of a connection that is broken off is heard of only later.
   const hold = (name: string, mebibytes: number, isWhole = false) =>
@@ -35,13 +35,13 @@ test('at the limit what was left lying is broken off, the oldest first and no mo
   nowMs = 4000;
   read.took(MIB, MIB);
   read.add(MIB);
-  assert.throws(() => answers.assertRoom(), overloaded);
+  assert.throws(() => answers.assertCapacity(), overloaded);
   assert.deepEqual(broken, [], 'within its time nobody is broken off');
   nowMs = 5500;
-  answers.assertRoom();
+  answers.assertCapacity();
   assert.deepEqual(broken, ['left']);
   hold('new', 1000);
   nowMs = 5700;
-  assert.throws(() => answers.assertRoom(), overloaded);
+  assert.throws(() => answers.assertCapacity(), overloaded);
   assert.deepEqual(broken, ['left', 'left, too']);
 });

@@ -23,7 +23,7 @@ const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 type Waiting = { readonly start: () => void; readonly deadline: Timer };
 
-export class ReadTurns {
+export class RangeReadLimiter {
   readonly #clock: Clock;
   readonly #waiting = new Set<Waiting>();
   #running = 0;

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setImmediate } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
-import { ReadTurns } from './read-turns.ts';
+import { RangeReadLimiter } from './range-read-limiter.ts';
 
 const MIB = 1 << 20;
 
 /** Starts reads whose answers have a given size, and which the test ends. */
 function readers(clock: ManualClock, mayHoldMore = () => true) {
-  const turns = new ReadTurns(clock, mayHoldMore);
+  const turns = new RangeReadLimiter(clock, mayHoldMore);
   const begun: number[] = [];
   const ends: (() => void)[] = [];
   const read = (n: number, bytes: number, deadlineMs = Number.MAX_SAFE_INTEGER): Promise<number> => {
@@ -69,14 +69,14 @@ test('one whose turn does not come in time is refused, also while others hang', 
 });
 
 test('one that fails makes room, too', async () => {
-  const turns = new ReadTurns(new ManualClock(), () => true);
+  const turns = new RangeReadLimiter(new ManualClock(), () => true);
   const fail = (): Promise<number> => Promise.reject(new Error('no'));
   for (let n = 0; n < 40; n += 1) await assert.rejects(turns.run(fail, Number, 1), /no/);
 });
 
 test('one that nobody waits for any more takes no turn', async () => {
   const clock = new ManualClock();
-  const turns = new ReadTurns(clock, () => true);
+  const turns = new RangeReadLimiter(clock, () => true);
   const first = Promise.withResolvers<number>();
   for (let n = 0; n < 16; n += 1)
     void turns.run(
