@@ -4,7 +4,7 @@ import { EngineSnapshotSource } from '../../node/storage/snapshot-source.ts';
 import type { Engine } from '../../node/store/engine.ts';
 import { raisedRevision } from '../../node/store/initial-state.ts';
 import { readMeta } from '../../node/store/rows/meta.ts';
-import { newestNotedTime } from '../../node/store/rows/noted-times.ts';
+import { newestNotedTime } from '../../node/store/rows/revision-times.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { newestUpTo, takenBefore } from '../catalog/choose.ts';
 import type { BackupRecord } from '../catalog/record.ts';

@@ -7,7 +7,7 @@ import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
 import { DataDamaged, GrantConflict, NewerFormat, SnapshotDamaged } from '../storage/errors.ts';
 import type { BootstrapRecord, DataDirectory, Identity, JoinRecord, RecoveryRecord } from '../storage/types.ts';
 import { UnknownEntry } from '../store/errors.ts';
-import { Exclusive } from '../store/exclusive.ts';
+import { Mutex } from '../store/mutex.ts';
 import type { Network } from '../transport/types.ts';
 import type { Clock } from './clock.ts';
 import { FormatTooNew } from './format-guard.ts';
@@ -56,7 +56,7 @@ export class Lifecycle {
   readonly #refusedByPeers: RefusedByPeers;
   readonly #listeners = new Set<(event: MemberEvent) => void>();
   /** Lets one change of state happen at a time: a grant and a stop must not cross. */
-  readonly #transitions = new Exclusive();
+  readonly #transitions = new Mutex();
   #phase: Phase = parked('Starting', 'its data folder is being read');
   #directory: DataDirectory | null = null;
   /** Who this member is, from a folder whose rest could not be read: whoever replaces the member needs to know that. */

@@ -5,14 +5,15 @@
  *   log/            the Raft log (log/)
  *   state-N/        the applied state, an engine; others than the current one are being made, sent or removed
  *
- * What start does with every combination that a crash can leave: start-plan.ts.
+ * What start does with every combination that a crash can leave: crash-recovery.ts.
  */
 import { dirname, join } from 'node:path';
 import type { Entry, HardState } from '../raft/types.ts';
 import type { Engine, EngineReader, EngineSnapshot } from '../store/engine.ts';
 import { DamagedRecord } from '../store/errors.ts';
-import { Exclusive } from '../store/exclusive.ts';
+import { Mutex } from '../store/mutex.ts';
 import { allRows } from './all-rows.ts';
+import { checkApplied, planStart } from './crash-recovery.ts';
 import {
   DIRECTORY_FORMAT,
   type DirectoryRecord,
@@ -28,7 +29,6 @@ import { type OpenedLog, openLog } from './log/open-log.ts';
 import type { SegmentLog } from './log/segment-log.ts';
 import { type FilesPlace, hasRoomBesideFiles, keepFiles, receiveFiles } from './snapshot-of-files.ts';
 import { EngineSnapshotSource } from './snapshot-source.ts';
-import { checkApplied, planStart } from './start-plan.ts';
 import { type StagedState, StateDirectories, stateDirectoriesAmong } from './state-directories.ts';
 import { type RowPages, rowsOfSnapshotFile } from './state-rows.ts';
 import type {
@@ -173,7 +173,7 @@ class OpenDataDirectory implements DataDirectory {
   #staged: StagedSnapshot | null = null;
   #snapshotsOpened = 0;
   /** Changes the record one step after the other, whoever asks for that. */
-  readonly #changes = new Exclusive();
+  readonly #changes = new Mutex();
 
   constructor(
     options: DataDirectoryOptions,
@@ -367,7 +367,7 @@ class OpenDataDirectory implements DataDirectory {
   }
 
   /**
-   * Makes a staged state the current one, in the order of the table in start-plan.ts. An error here ends the process;
+   * Makes a staged state the current one, in the order of the table in crash-recovery.ts. An error here ends the process;
    * the next start finishes the work.
    */
   async #putInPlace(

@@ -1,12 +1,12 @@
 /**
  * `Disk` on the real file system. Operations run on libuv's threads, so that a slow disk never delays heartbeats. Only
- * small writes and their syncs are made on the main thread, as long as the disk is fast (disk-pace.ts).
+ * small writes and their syncs are made on the main thread, as long as the disk is fast (sync-policy.ts).
  */
 import { fdatasyncSync, writeSync, writevSync } from 'node:fs';
 import { type FileHandle, mkdir, open, readdir, rename, rm, statfs, unlink } from 'node:fs/promises';
 import type { Disk, DiskFile } from './disk.ts';
-import { DiskPace } from './disk-pace.ts';
 import { syncFile, syncFileData } from './sync-file.ts';
+import { SyncPolicy } from './sync-policy.ts';
 
 /** The calls that hold up the main thread, and the clock that measures them. */
 export type BlockingCalls = {
@@ -35,7 +35,7 @@ const DIRECTORY_MODE = 0o700;
 /** @param blocking replaced only by tests of disks that stall */
 export function createSystemDisk(blocking: BlockingCalls = KERNEL): Disk {
   // All files share one pace: a member's log and its records lie on one disk.
-  const pace = new DiskPace();
+  const pace = new SyncPolicy();
   return {
     open: async (path, mode) => new SystemFile(await open(path, OPEN_FLAGS[mode], FILE_MODE), pace, blocking),
     list: async (directory) => (await readdir(directory)).sort(),
@@ -65,7 +65,7 @@ const SMALL_BYTES = 128 * 1024;
 
 class SystemFile implements DiskFile {
   readonly #handle: FileHandle;
-  readonly #pace: DiskPace;
+  readonly #pace: SyncPolicy;
   readonly #blocking: BlockingCalls;
   #unsyncedBytes = 0;
   /** Whether the main thread makes the writes until the next sync. */
@@ -73,7 +73,7 @@ class SystemFile implements DiskFile {
   /** How long these writes have held up the main thread so far: a disk may stall in a write as well as in its sync. */
   #heldUpMs = 0;
 
-  constructor(handle: FileHandle, pace: DiskPace, blocking: BlockingCalls) {
+  constructor(handle: FileHandle, pace: SyncPolicy, blocking: BlockingCalls) {
     this.#handle = handle;
     this.#pace = pace;
     this.#blocking = blocking;

@@ -1,6 +1,6 @@
 /**
  * The replicated state machine over an engine. It is a thin shell: it fetches rows, has the pure parts decide, and lets
- * readers, watchers and callers know. Rows are written later, in larger batches (unwritten.ts), because the log has
+ * readers, watchers and callers know. Rows are written later, in larger batches (write-buffer.ts), because the log has
  * everything.
  *
  * One entry is applied exactly once: its index is written with its effects in one atomic batch, and `open` goes on from
@@ -8,21 +8,21 @@
  */
 import type { AuthState } from './auth/state.ts';
 import type { Engine, EngineOperation } from './engine.ts';
-import { EngineMemory } from './engine-memory.ts';
+import { EngineCache } from './engine-cache.ts';
 import { invariant } from './errors.ts';
-import { Exclusive } from './exclusive.ts';
 import { keysPutBy, mayClear } from './execute/batch-end.ts';
 import { Draft } from './execute/draft.ts';
 import { executeEntry } from './execute/execute.ts';
 import { readTxn } from './execute/execute-txn.ts';
 import { ANSWER_LIMITS } from './execute/idempotency.ts';
 import { loadLeases } from './leases/stored-leases.ts';
+import { Mutex } from './mutex.ts';
 import { PrefixUsage } from './quotas/prefix-usage.ts';
+import { cachedRange, cachedTxn, type Recent } from './reads/cached-read.ts';
 import { type HistoryPage, type KeyHistory, readHistory } from './reads/key-history.ts';
 import { PointReads } from './reads/point-reads.ts';
 import { readRange } from './reads/range-read.ts';
 import { isReadOnly } from './reads/read-only.ts';
-import { type Recent, recentRange, recentTxn } from './reads/recent-read.ts';
 import { resultBytes } from './reads/result-bytes.ts';
 import { findRevisionAt, type RevisionAt } from './reads/revision-at.ts';
 import { SnapshotReads } from './reads/snapshot-reads.ts';
@@ -32,16 +32,16 @@ import { Compaction, readCompactionProgress } from './rows/compaction.ts';
 import { History } from './rows/history.ts';
 import type { BlockSizes } from './rows/key-blocks.ts';
 import { type Applied, type Meta, readMeta } from './rows/meta.ts';
-import { notedTimes } from './rows/noted-times.ts';
 import { prefetch, prefetchCommand } from './rows/prefetch.ts';
+import { undoPrewrittenRows } from './rows/prewritten-rows.ts';
 import { RangeTombstones, rangeTombstoneOf } from './rows/range-tombstones.ts';
+import { notedTimes } from './rows/revision-times.ts';
 import { attachmentRange, attachmentTable, currentKey } from './rows/row-keys.ts';
 import { decodeCurrent, type Version } from './rows/row-values.ts';
 import { hashKeys } from './rows/state-hash.ts';
 import { StoredBlocks } from './rows/stored-blocks.ts';
-import { Unwritten } from './rows/unwritten.ts';
 import type { CacheLimits } from './rows/version-cache.ts';
-import { undoWrittenAhead } from './rows/written-ahead.ts';
+import { WriteBuffer } from './rows/write-buffer.ts';
 import type {
   CommittedEntry,
   Failed,
@@ -114,11 +114,11 @@ export class Store {
   readonly usage: PrefixUsage;
   readonly #engine: Engine;
   readonly #leases: Map<LeaseId, Lease>;
-  readonly #unwritten: Unwritten;
+  readonly #writeBuffer: WriteBuffer;
   readonly #compaction: Compaction;
   readonly #pointReads: PointReads;
   readonly #snapshotReads: SnapshotReads;
-  readonly #memory: EngineMemory;
+  readonly #memory: EngineCache;
   readonly #storedBlocks: StoredBlocks;
   readonly #blockSplitter: BlockSplitter;
   readonly #tombstones: RangeTombstones;
@@ -131,7 +131,7 @@ export class Store {
     engine: Engine,
     meta: Meta,
     leases: Map<LeaseId, Lease>,
-    unwritten: Unwritten,
+    writeBuffer: WriteBuffer,
     storedBlocks: StoredBlocks,
     tombstones: RangeTombstones,
     compaction: Compaction,
@@ -142,24 +142,24 @@ export class Store {
     this.#meta = meta;
     this.usage = new PrefixUsage(meta.limits, meta.applied.timeMs);
     this.#leases = leases;
-    this.#unwritten = unwritten;
+    this.#writeBuffer = writeBuffer;
     this.#compaction = compaction;
-    const absent = new AbsentRows(engine, unwritten, meta.applied);
-    this.#memory = new EngineMemory(absent, meta.applied.revision, options.recentVersions, (id) =>
+    const absent = new AbsentRows(engine, writeBuffer, meta.applied);
+    this.#memory = new EngineCache(absent, meta.applied.revision, options.recentVersions, (id) =>
       this.#readLeaseKeys(id),
     );
     this.#storedBlocks = storedBlocks;
     this.#tombstones = tombstones;
-    this.#blockSplitter = new BlockSplitter(engine, unwritten, storedBlocks.blocks);
-    this.#snapshotReads = new SnapshotReads(engine, unwritten, storedBlocks, tombstones);
-    this.#pointReads = new PointReads(unwritten.reader, {
+    this.#blockSplitter = new BlockSplitter(engine, writeBuffer, storedBlocks.blocks);
+    this.#snapshotReads = new SnapshotReads(engine, writeBuffer, storedBlocks, tombstones);
+    this.#pointReads = new PointReads(writeBuffer.reader, {
       readAlone: (range) => this.#rangeInSnapshot(range),
       isGone: (key, modRevision, revision) => this.#tombstones.isGone(key, modRevision, revision),
       found: (key, version, index) => {
         if (index === this.appliedIndex) this.#memory.versions.set(key.toString('latin1'), version);
       },
     });
-    const history = new History(unwritten.reader, tombstones);
+    const history = new History(writeBuffer.reader, tombstones);
     this.#hub = new WatchHub(history, meta.applied, {
       queuedBytes: options.maxQueuedBytesPerWatch,
       batch: options.watchBatch ?? WATCH_BATCH,
@@ -168,19 +168,19 @@ export class Store {
 
   /** @throws DamagedRecord where no state was ever made, or its own rows cannot be read */
   static async open(engine: Engine, options: StoreOptions): Promise<Store> {
-    await undoWrittenAhead(engine);
+    await undoPrewrittenRows(engine);
     const meta = await readMeta(engine);
     const leases = await loadLeases(engine);
     invariant(
       leases.size === meta.applied.leaseCount,
       `${leases.size} leases are stored where there should be ${meta.applied.leaseCount}`,
     );
-    const writes = new Exclusive();
+    const writes = new Mutex();
     const storedBlocks = await StoredBlocks.open(engine, meta.applied, options.blockSizes);
-    const unwritten = new Unwritten(engine, writes, meta.applied, (applied) => storedBlocks.operations(applied));
-    const compaction = new Compaction(engine, unwritten.reader, writes, await readCompactionProgress(engine));
-    const tombstones = await RangeTombstones.load(engine, unwritten);
-    return new Store(engine, meta, leases, unwritten, storedBlocks, tombstones, compaction, options);
+    const writeBuffer = new WriteBuffer(engine, writes, meta.applied, (applied) => storedBlocks.operations(applied));
+    const compaction = new Compaction(engine, writeBuffer.reader, writes, await readCompactionProgress(engine));
+    const tombstones = await RangeTombstones.load(engine, writeBuffer);
+    return new Store(engine, meta, leases, writeBuffer, storedBlocks, tombstones, compaction, options);
   }
 
   get appliedIndex(): number {
@@ -244,22 +244,22 @@ export class Store {
     this.#isApplying = true;
     try {
       this.#assertNext(offered);
-      await this.#unwritten.makeRoom();
+      await this.#writeBuffer.makeRoom();
       const entries = await this.#avoidRangeTombstones(offered);
       const { blocks } = this.#storedBlocks;
       blocks.joinIfMany();
-      const writeAhead = (rows: readonly EngineOperation[]): Promise<void> => this.#unwritten.writeAhead(rows);
+      const prewrite = (rows: readonly EngineOperation[]): Promise<void> => this.#writeBuffer.prewrite(rows);
       const stored = {
-        reader: this.#unwritten.reader,
+        reader: this.#writeBuffer.reader,
         blocks,
         tombstonedAt: this.#tombstones.inSnapshot(),
-        writeAhead,
+        prewrite,
       };
       const draft = new Draft(stored, this.#meta, this.#leases, ANSWER_LIMITS, this.#maxHeldEvents);
       await prefetch(draft, entries, {
         version: (keyText, key) => this.#known(keyText, key),
         answer: (rowKeyText) =>
-          this.#memory.absent.includes(rowKeyText) ? null : this.#unwritten.findAnswer(rowKeyText),
+          this.#memory.absent.includes(rowKeyText) ? null : this.#writeBuffer.findAnswer(rowKeyText),
         engine: this.#engine,
       });
       const results: (Result | null)[] = [];
@@ -280,16 +280,16 @@ export class Store {
       if (limits !== this.#meta.limits) this.usage.setLimits(limits, applied.timeMs);
       this.#meta = { applied, cluster, auth, corrupt, followed, noted, limits };
       blocks.change(draft.events);
-      const isLarge = draft.tombstoned.length > 0 || draft.deletedAhead !== null;
+      const isLarge = draft.tombstoned.length > 0 || draft.prewrittenDeletes !== null;
       if (isLarge) operations.push(...this.#forget(draft, applied));
-      this.#unwritten.add({ operations, versions, answers: draft.answers.added, applied });
+      this.#writeBuffer.add({ operations, versions, answers: draft.answers.added, applied });
       this.#memory.changed(draft, versions);
       this.usage.changed(draft, applied.timeMs);
       draft.leases.commitTo(this.#leases);
       if (isLarge) this.#hub.publishTombstoned(draft.events, applied, draft.tombstonedRanges);
       else this.#hub.publish(draft.events, applied);
       // What comes next asks the engine for the keys that were deleted ahead, and must not find them there.
-      if (draft.deletedAhead !== null) await this.#unwritten.write();
+      if (draft.prewrittenDeletes !== null) await this.#writeBuffer.write();
       return results;
     } finally {
       this.#isApplying = false;
@@ -302,7 +302,7 @@ export class Store {
    * @throws StoreError with `compacted` or `future_revision`
    */
   async range(range: Range): Promise<RangeResult> {
-    const recent = recentRange(this.#recent, range);
+    const recent = cachedRange(this.#recent, range);
     if (recent !== null) return recent;
     const isNewestOfOne = range.rangeEnd === null && range.revision === 0;
     return isNewestOfOne ? this.#pointReads.read(range) : this.#rangeInSnapshot(range);
@@ -314,7 +314,7 @@ export class Store {
    */
   read(txn: Txn): Promise<TxnResult | Failed> {
     invariant(isReadOnly(txn), 'only the log may carry a transaction that writes');
-    const recent = recentTxn(this.#recent, txn);
+    const recent = cachedTxn(this.#recent, txn);
     if (recent !== null) return Promise.resolve(recent);
     return this.#memory.filling((memory) =>
       this.#snapshotReads.read(0, async (_source, applied, stored) => {
@@ -344,14 +344,14 @@ export class Store {
    *
    * @returns what belongs into the batch for it
    */
-  #forget({ tombstoned, deletedAhead }: Draft, { revision }: Applied): EngineOperation[] {
+  #forget({ tombstoned, prewrittenDeletes }: Draft, { revision }: Applied): EngineOperation[] {
     const { blocks } = this.#storedBlocks;
     const begun = tombstoned.map(({ keys, first, ends, authorship }) => {
       const tombstone = rangeTombstoneOf(keys, first, blocks.counts, authorship);
       blocks.clear(keys, ends);
       return tombstone;
     });
-    if (deletedAhead !== null) blocks.remove(deletedAhead.removal);
+    if (prewrittenDeletes !== null) blocks.remove(prewrittenDeletes.removal);
     this.#memory.forget(revision);
     return this.#tombstones.begin(begun);
   }
@@ -361,12 +361,12 @@ export class Store {
   }
 
   get isWrittenOut(): boolean {
-    return this.#unwritten.isEmpty;
+    return this.#writeBuffer.isEmpty;
   }
 
   /** About how many bytes are applied and not in the engine yet. */
   get unwrittenBytes(): number {
-    return this.#unwritten.bytes;
+    return this.#writeBuffer.bytes;
   }
 
   /**
@@ -374,7 +374,7 @@ export class Store {
    * engine's `flush`. Rejects as the engine does, and then always: the member must end.
    */
   async writeBack(): Promise<void> {
-    await this.#unwritten.write();
+    await this.#writeBuffer.write();
   }
 
   watch(options: WatchOptions): Watch {
@@ -478,14 +478,14 @@ export class Store {
   async learnKeysStep(maxRows: number): Promise<boolean> {
     // Rows of keys that are gone would be looked at again and again: a filter that has them is soon made anew.
     if (!this.isSettled) return false;
-    if (await this.usage.countStep(this.#engine, this.#unwritten, maxRows)) return true;
+    if (await this.usage.countStep(this.#engine, this.#writeBuffer, maxRows)) return true;
     if (await this.#memory.absent.fillStep(this.#meta.applied, maxRows)) return true;
     if (!this.isSettled) return false;
     if (await this.#blockSplitter.step(maxRows)) return true;
     // Blocks that were cut are kept with the next write, which a store at rest does not have.
-    if (this.#storedBlocks.blocks.hasChanged && this.#unwritten.isEmpty) {
-      await this.#unwritten.writeBeside((written) =>
-        this.#unwritten.isEmpty ? this.#storedBlocks.operations(written) : [],
+    if (this.#storedBlocks.blocks.hasChanged && this.#writeBuffer.isEmpty) {
+      await this.#writeBuffer.writeBeside((written) =>
+        this.#writeBuffer.isEmpty ? this.#storedBlocks.operations(written) : [],
       );
     }
     return false;
@@ -516,7 +516,7 @@ export class Store {
   async newestVersions(keys: readonly Buffer[]): Promise<(Version | null)[]> {
     const known = keys.map((key) => this.#known(key.toString('latin1'), key));
     if (!known.includes(undefined)) return known as (Version | null)[];
-    const rows = await this.#unwritten.reader.getMany(keys.map(currentKey));
+    const rows = await this.#writeBuffer.reader.getMany(keys.map(currentKey));
     return keys.map((key, n) => {
       const row = rows[n] ?? null;
       return row === null || this.#tombstones.includes(key) ? null : decodeCurrent(key, row);
@@ -556,7 +556,7 @@ export class Store {
   #known(keyText: string, key: Buffer): Version | null | undefined {
     if (this.#tombstones.includes(key)) return null;
     const version = this.#memory.versions.get(keyText, key);
-    return version === undefined ? this.#unwritten.find(keyText) : version;
+    return version === undefined ? this.#writeBuffer.find(keyText) : version;
   }
 
   #assertNext(entries: readonly CommittedEntry[]): void {

@@ -7,9 +7,9 @@
 import { join } from 'node:path';
 import type { Entry } from '../../raft/types.ts';
 import type { DiskFile } from '../disk.ts';
-import type { Inventory, SegmentPlace } from './inventory.ts';
 import { readCommitted } from './read-committed.ts';
 import { type LogOptions, segmentPath } from './segment-file.ts';
+import type { Inventory, SegmentPlace } from './segment-inventory.ts';
 
 type KeptSegment = SegmentPlace & { readonly path: string; readonly sizeBytes: number };
 

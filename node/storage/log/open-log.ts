@@ -5,11 +5,11 @@
 import { DataDamaged, NewerFormat } from '../errors.ts';
 import type { RestoredLog } from '../types.ts';
 import { LOG_FORMAT } from './batch-codec.ts';
-import { Inventory } from './inventory.ts';
 import { Replay } from './replay.ts';
 import { lastNonZero, type SegmentScan, scanSegment } from './scan-segment.ts';
 import { type LogOptions, type OpenSegment, segmentNumber, segmentPath } from './segment-file.ts';
 import { batchSeed, decodeSegmentHeader, SEGMENT_HEADER_BYTES, type SegmentHeader } from './segment-header.ts';
+import { Inventory } from './segment-inventory.ts';
 import { SegmentLog } from './segment-log.ts';
 
 export type OpenedLog = { readonly log: SegmentLog; readonly restored: RestoredLog };

@@ -7,10 +7,10 @@ import type { Entry, HardState } from '../../raft/types.ts';
 import { LogFailed } from '../errors.ts';
 import type { DurableConfiguration, LogBatch, LogPosition, RaftLog } from '../types.ts';
 import { type Batch, measureBatch, writeBatch } from './batch-codec.ts';
-import type { Inventory } from './inventory.ts';
 import { LogArchive } from './log-archive.ts';
 import { type LogState, nextState } from './replay.ts';
 import { type LogOptions, makeLogDirectory, type OpenSegment, prepareSegment } from './segment-file.ts';
+import type { Inventory } from './segment-inventory.ts';
 
 /** What was found when the log was opened. */
 export type FoundLog = {

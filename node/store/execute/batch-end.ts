@@ -2,7 +2,7 @@
 import type { CommittedEntry } from '../types.ts';
 import type { Draft } from './draft.ts';
 import { isLargeDelete } from './execute-follow.ts';
-import { writesOf } from './writes-of.ts';
+import { writesOf } from './write-set.ts';
 
 /** The keys that an entry may put, whichever branches its transactions take. */
 export function keysPutBy(entry: CommittedEntry): Buffer[] {

@@ -15,10 +15,11 @@ import type { BlockCounts } from '../rows/block-counts.ts';
 import { amongMembers, putCorrupt } from '../rows/corrupt-members.ts';
 import { putFollowed } from '../rows/following.ts';
 import { isIndexed } from '../rows/indexed-events.ts';
+import { withoutRanges } from '../rows/masked-source.ts';
 import { type Applied, type Cluster, type Meta, putCluster } from '../rows/meta.ts';
-import type { NotedTime } from '../rows/noted-times.ts';
-import { Removal } from '../rows/removal.ts';
+import { RemovalCounts } from '../rows/removal-counts.ts';
 import { RevisionSource } from '../rows/revision-source.ts';
+import type { NotedTime } from '../rows/revision-times.ts';
 import { currentKey, currentRange, historyKey, indexKey } from '../rows/row-keys.ts';
 import { CurrentSource, loadValues, type RowSource } from '../rows/row-source.ts';
 import {
@@ -31,12 +32,11 @@ import {
   type StoredEvent,
   type Version,
 } from '../rows/row-values.ts';
-import { withoutRanges } from '../rows/source-without.ts';
-import type { NewestVersion } from '../rows/unwritten.ts';
+import type { NewestVersion } from '../rows/write-buffer.ts';
 import type { Authorship, Keys, KeyValue, Lease, LeaseId, Membership, PrefixLimit } from '../types.ts';
-import { Answers } from './answers.ts';
-import { DeletedAhead } from './deleted-ahead.ts';
 import type { AnswerLimits } from './idempotency.ts';
+import { IdempotentResults } from './idempotent-results.ts';
+import { PrewrittenDeletes } from './prewritten-deletes.ts';
 
 /** An event, with what is kept of it in memory only. */
 export type DraftEvent = {
@@ -67,8 +67,8 @@ export type Stored = {
   readonly blocks: { readonly counts: BlockCounts | null };
   /** Ranges that are cleared at a revision, though rows of their keys are still there: see range-tombstones.ts. */
   readonly tombstonedAt: (revision: number) => KeyRanges;
-  /** Writes rows of a batch that is not applied yet (see written-ahead.ts); null where nothing is to be written. */
-  readonly writeAhead: ((operations: readonly EngineOperation[]) => Promise<void>) | null;
+  /** Writes rows of a batch that is not applied yet (see prewritten-rows.ts); null where nothing is to be written. */
+  readonly prewrite: ((operations: readonly EngineOperation[]) => Promise<void>) | null;
 };
 
 /** A range that the batch has cleared. */
@@ -77,13 +77,13 @@ export type TombstonedRange = {
   /** The place of its first event. */
   readonly first: Position;
   /** Its keys at the ends, of which no whole blocks are made. */
-  readonly ends: Removal;
+  readonly ends: RemovalCounts;
   readonly authorship: Authorship | null;
 };
 
 export class Draft {
   readonly leases: LeaseDraft;
-  readonly answers: Answers;
+  readonly answers: IdempotentResults;
   readonly events: DraftEvent[] = [];
   /** The rows of times that were noted. */
   readonly times: EngineOperation[] = [];
@@ -101,7 +101,7 @@ export class Draft {
   /** All keys of these ranges are deleted, in the last revision of the batch, which has no events for them. */
   readonly tombstoned: TombstonedRange[] = [];
   /** What `deleteAhead` has done; null where it was not called. */
-  deletedAhead: DeletedAhead | null = null;
+  prewrittenDeletes: PrewrittenDeletes | null = null;
   readonly #eventRows: EngineOperation[] = [];
   readonly #stored: Stored;
   /** Ranges whose keys are gone, though the engine still has their rows. */
@@ -127,7 +127,7 @@ export class Draft {
     this.#gone = stored.tombstonedAt(applied.revision);
     this.#maxHeldEvents = maxHeldEvents;
     this.leases = new LeaseDraft(stored.reader, leases);
-    this.answers = new Answers(applied, limits);
+    this.answers = new IdempotentResults(applied, limits);
     this.revision = applied.revision;
     this.compactedRevision = applied.compactedRevision;
     this.timeMs = applied.timeMs;
@@ -183,7 +183,7 @@ export class Draft {
 
   /** Whether the batch ends with the command that was carried out last. */
   get isFull(): boolean {
-    return this.tombstoned.length > 0 || this.deletedAhead !== null || this.events.length >= this.#maxHeldEvents;
+    return this.tombstoned.length > 0 || this.prewrittenDeletes !== null || this.events.length >= this.#maxHeldEvents;
   }
 
   /** No range had more keys than this when the batch began. Tells it without a look at them. */
@@ -312,7 +312,7 @@ export class Draft {
     const count = await source.count(keys);
     // A range without keys would take the place of the next one, by which the row of that is found.
     if (count === 0) return 0;
-    const ends = new Removal(counts);
+    const ends = new RemovalCounts(counts);
     for (const part of counts.within(keys).parts) {
       for await (const page of source.pages(part, { descending: false, pageRows: PAGE_ROWS })) {
         ends.add(page.map(({ key }) => textOf(key)));
@@ -349,22 +349,22 @@ export class Draft {
    * its own: it calls this with all that it deletes, in order of key and some at a time.
    */
   async deleteAhead(keys: readonly Buffer[]): Promise<void> {
-    const { reader, writeAhead } = this.#stored;
+    const { reader, prewrite } = this.#stored;
     const counts = this.#counts;
-    invariant(counts !== null && writeAhead !== null, 'a draft that is only read from deletes nothing');
-    this.deletedAhead ??= new DeletedAhead(reader, counts, this.authorship);
-    const stored = await this.deletedAhead.find(keys);
+    invariant(counts !== null && prewrite !== null, 'a draft that is only read from deletes nothing');
+    this.prewrittenDeletes ??= new PrewrittenDeletes(reader, counts, this.authorship);
+    const stored = await this.prewrittenDeletes.find(keys);
     for (const [n, key] of keys.entries()) {
       const keyText = textOf(key);
       if (this.#keys.has(keyText)) {
         this.delete(key);
         continue;
       }
-      this.deletedAhead.add(stored[n]!, keyText, this.revision + 1, this.#sub);
+      this.prewrittenDeletes.add(stored[n]!, keyText, this.revision + 1, this.#sub);
       this.#sub += 1;
       this.#keyCount -= 1;
     }
-    await writeAhead(this.deletedAhead.takeRows());
+    await prewrite(this.prewrittenDeletes.takeRows());
   }
 
   /**
@@ -400,7 +400,7 @@ export class Draft {
   /** Where those keys lie that were deleted without an event among `events`. */
   get tombstonedRanges(): Keys[] {
     const ranges = this.tombstoned.map(({ keys }) => keys);
-    const span = this.deletedAhead?.span ?? null;
+    const span = this.prewrittenDeletes?.span ?? null;
     return span === null ? ranges : [...ranges, span];
   }
 
@@ -428,7 +428,8 @@ export class Draft {
    */
   operations(): EngineOperation[] {
     const operations = [...this.#eventRows];
-    if (this.deletedAhead !== null) for (const operation of this.deletedAhead.operations()) operations.push(operation);
+    if (this.prewrittenDeletes !== null)
+      for (const operation of this.prewrittenDeletes.operations()) operations.push(operation);
     this.leases.addOperations(operations);
     for (const operation of this.answers.operations) operations.push(operation);
     for (const operation of this.times) operations.push(operation);

@@ -5,8 +5,8 @@
  */
 
 import { invariant } from '../errors.ts';
-import { AnswerBytes } from '../reads/answer-bytes.ts';
 import { type ReadMemory, readRange } from '../reads/range-read.ts';
+import { ResultBudget } from '../reads/result-budget.ts';
 import { loadValues } from '../rows/row-source.ts';
 import type { Compare, Failed, Range, RangeResult, Txn, TxnOperation, TxnResult } from '../types.ts';
 import { satisfies } from './compare.ts';
@@ -21,7 +21,7 @@ const PAGE_ROWS = 1000;
 
 export async function executeTxn(draft: Draft, txn: Txn): Promise<TxnResult | Failed> {
   const path = await decide(draft, txn);
-  return (await refuse(draft, path, new AnswerBytes(draft))) ?? (await run(draft, path));
+  return (await refuse(draft, path, new ResultBudget(draft))) ?? (await run(draft, path));
 }
 
 /**
@@ -29,13 +29,13 @@ export async function executeTxn(draft: Draft, txn: Txn): Promise<TxnResult | Fa
  * be too much: that way each is read once.
  */
 export async function readTxn(draft: Draft, txn: Txn, memory: ReadMemory): Promise<TxnResult | Failed> {
-  return readPath(draft, await decide(draft, txn), new AnswerBytes(draft), memory);
+  return readPath(draft, await decide(draft, txn), new ResultBudget(draft), memory);
 }
 
 async function readPath(
   draft: Draft,
   path: Path,
-  answer: AnswerBytes,
+  answer: ResultBudget,
   memory: ReadMemory,
 ): Promise<TxnResult | Failed> {
   const results: TxnResult['results'][number][] = [];
@@ -54,7 +54,7 @@ async function readPath(
 async function readStep(
   draft: Draft,
   range: Range,
-  answer: AnswerBytes,
+  answer: ResultBudget,
   memory: ReadMemory,
 ): Promise<RangeResult | Failed> {
   const refusal = refuseRange(draft, range);
@@ -95,7 +95,7 @@ async function allSatisfy(draft: Draft, compare: Compare): Promise<boolean> {
   return isEmpty ? satisfies(compare, null) : true;
 }
 
-async function refuse(draft: Draft, path: Path, answer: AnswerBytes): Promise<Failed | null> {
+async function refuse(draft: Draft, path: Path, answer: ResultBudget): Promise<Failed | null> {
   for (const step of path.steps) {
     let refusal: Failed | null = null;
     if (step.kind === 'Put') refusal = refusePut(draft, step);

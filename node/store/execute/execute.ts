@@ -6,9 +6,9 @@ import { failsIfCorrupt, failsIfFollowing, isOfMembers } from '../commands.ts';
 import { failed, invariant } from '../errors.ts';
 import { AUTHORS_FORMAT } from '../formats.ts';
 import { withLimit } from '../quotas/prefix-quotas.ts';
-import { AnswerBytes } from '../reads/answer-bytes.ts';
+import { ResultBudget } from '../reads/result-budget.ts';
 import { marked } from '../rows/corrupt-members.ts';
-import { putNotedTime } from '../rows/noted-times.ts';
+import { putNotedTime } from '../rows/revision-times.ts';
 import type {
   Authorship,
   Command,
@@ -184,7 +184,7 @@ async function ifItFits(
   command: DeleteRange | Range,
   run: () => Result | Promise<Result>,
 ): Promise<Result> {
-  return (await new AnswerBytes(draft).refuse(command)) ?? run();
+  return (await new ResultBudget(draft).refuse(command)) ?? run();
 }
 
 /**

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { del, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
-import { Answers } from './answers.ts';
 import { ANSWER_LIMITS, ANSWER_PERIOD_MS, advanceWindow } from './idempotency.ts';
+import { IdempotentResults } from './idempotent-results.ts';
 
 const PERIOD = ANSWER_PERIOD_MS;
 const fingerprint = Buffer.alloc(32, 1);
@@ -98,7 +98,7 @@ test('answers are kept for ten minutes of leader time, gone after twenty, and ti
 test('an answer is never dropped early nor kept past two periods', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(PERIOD / 2), { maxLength: 80 }), (gapsMs) => {
-      const answers = new Answers(
+      const answers = new IdempotentResults(
         {
           generation: 0,
           answers: [
@@ -132,7 +132,7 @@ test('over the limit new keys are refused and old ones still answered, until a p
     { keys: 2, sizeBytes: 1e9 },
     { keys: 1e9, sizeBytes: 80 },
   ]) {
-    const answers = new Answers({ generation: 0, answers: [empty, empty] }, limits);
+    const answers = new IdempotentResults({ generation: 0, answers: [empty, empty] }, limits);
     for (const key of ['k', 'l']) answers.add({ key, fingerprint }, { kind: 'Format', format: 1 });
     const refusal = answers.find({ key: 'm', fingerprint });
     assert.equal(refusal?.kind === 'Failed' && refusal.code, 'too_many_idempotency_keys');

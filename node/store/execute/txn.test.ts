@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
-import { MAX_ANSWER_BYTES } from '../reads/answer-bytes.ts';
+import { MAX_ANSWER_BYTES } from '../reads/result-budget.ts';
 import { keyCommands, txns } from '../testing/arbitraries.ts';
 import { del, put, range, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import type { Compare, Result, Txn, TxnOperation } from '../types.ts';

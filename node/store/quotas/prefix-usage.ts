@@ -8,7 +8,7 @@ import { keyAfter, overlap } from '../key-range.ts';
 import { appliedRowKey, decodeApplied } from '../rows/meta.ts';
 import { currentRange, keyOfCurrent } from '../rows/row-keys.ts';
 import { decodeCurrent } from '../rows/row-values.ts';
-import type { Unwritten } from '../rows/unwritten.ts';
+import type { WriteBuffer } from '../rows/write-buffer.ts';
 import type { PrefixLimit } from '../types.ts';
 import { CountedPrefix } from './counted-prefix.ts';
 
@@ -60,12 +60,12 @@ export class PrefixUsage {
    * Reads up to `maxRows` keys that are not counted yet. True when there is more to do. Called one at a time, and only while the
    * engine has no rows of keys that are gone.
    */
-  async countStep(engine: Engine, unwritten: Pick<Unwritten, 'write'>, maxRows: number): Promise<boolean> {
+  async countStep(engine: Engine, writeBuffer: Pick<WriteBuffer, 'write'>, maxRows: number): Promise<boolean> {
     const prefix = this.#prefixes.find(({ usage }) => usage === null);
     const page = prefix?.beginPage() ?? null;
     if (prefix === undefined || page === null) return false;
     // What was applied before this moment is read from the engine, and the page knows what came after it.
-    await unwritten.write();
+    await writeBuffer.write();
     const snapshot = engine.snapshot();
     try {
       const { revision } = decodeApplied((await snapshot.get(appliedRowKey))!);

@@ -1,7 +1,7 @@
 /** What was done to a key, by whom and when: newest first and some at a time, as far as history goes back. */
 import type { EngineReader } from '../engine.ts';
 import type { Applied } from '../rows/meta.ts';
-import { firstNotedSince, newestNotedTime } from '../rows/noted-times.ts';
+import { firstNotedSince, newestNotedTime } from '../rows/revision-times.ts';
 import { currentKey, historyKey, indexRangeOfKey, revisionOfIndex } from '../rows/row-keys.ts';
 import {
   decodeAuthorship,

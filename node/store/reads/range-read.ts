@@ -5,15 +5,15 @@ import type { Applied } from '../rows/meta.ts';
 import { loadValues, type RowSource, withSmallValues } from '../rows/row-source.ts';
 import { toKeyValue, type Version } from '../rows/row-values.ts';
 import type { Range, RangeResult, SortTarget } from '../types.ts';
-import type { Filling, RecentRanges } from './recent-ranges.ts';
-import type { RememberedCounts } from './remembered-counts.ts';
+import type { CountCache } from './count-cache.ts';
+import type { Filling, RangeCache } from './range-cache.ts';
 
 const PAGE_ROWS = 1000;
 
 /** Where reads of a store leave what they found, so that the next one need not ask the engine. */
 export type ReadMemory = {
-  readonly counts: RememberedCounts;
-  readonly ranges: RecentRanges;
+  readonly counts: CountCache;
+  readonly ranges: RangeCache;
   /** The record of changes since this read, which must have begun no later than the moment that is read. */
   readonly filling: Filling;
 };
@@ -98,10 +98,10 @@ async function selectPage(
   const isKept = memory !== null && !descending && isNewest(range, revision) && range.rangeEnd !== null;
   const pageRows = range.limit === null ? PAGE_ROWS : Math.min(range.limit + 1, PAGE_ROWS);
   const versions: Version[] = [];
-  const room = new Room(range);
+  const budget = new PageBudget(range);
   for await (const page of source.pages(range, { descending, pageRows })) {
     for (const version of page) {
-      if (room.isFull) {
+      if (budget.isFull) {
         const last = versions.at(-1)!.key;
         const rest = descending ? rangeBefore(range, last) : rangeAfter(range, last);
         // The number of all keys is known without counting.
@@ -115,7 +115,7 @@ async function selectPage(
         const kept = await remember(memory, source, range, [...versions, version], keyAfter(version.key));
         return { versions: kept.slice(0, -1), count, more: true };
       }
-      room.take(version);
+      budget.take(version);
       versions.push(version);
     }
   }
@@ -165,18 +165,18 @@ async function selectAll(source: RowSource, range: Range): Promise<Selection> {
     const sign = range.sort.descending ? -1 : 1;
     versions.sort((a, b) => sign * order(a, b));
   }
-  const room = new Room(range);
+  const budget = new PageBudget(range);
   const fitting: Version[] = [];
   for (const version of versions) {
-    if (room.isFull) break;
-    room.take(version);
+    if (budget.isFull) break;
+    budget.take(version);
     fitting.push(version);
   }
   return { versions: fitting, count, more: fitting.length < versions.length };
 }
 
 /** How many items and bytes a page has left. */
-export class Room {
+export class PageBudget {
   #items: number;
   #sizeBytes: number;
   readonly #keysOnly: boolean;

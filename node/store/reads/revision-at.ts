@@ -1,5 +1,5 @@
 /** Finds the revision that the store had when the leader's wall clock showed a certain time. */
-import type { NotedTime } from '../rows/noted-times.ts';
+import type { NotedTime } from '../rows/revision-times.ts';
 
 export type RevisionAt =
   | {

@@ -4,32 +4,32 @@
  */
 import type { Engine, KeyRange } from '../engine.ts';
 import type { Stored } from '../execute/draft.ts';
+import { withoutRanges } from '../rows/masked-source.ts';
 import { type Applied, appliedRowKey, decodeApplied } from '../rows/meta.ts';
 import type { RangeTombstones } from '../rows/range-tombstones.ts';
 import { RevisionSource } from '../rows/revision-source.ts';
 import { keyOfAttachment } from '../rows/row-keys.ts';
 import { CurrentSource, type RowSource } from '../rows/row-source.ts';
-import { withoutRanges } from '../rows/source-without.ts';
 import type { StoredBlocks } from '../rows/stored-blocks.ts';
-import type { Unwritten } from '../rows/unwritten.ts';
+import type { WriteBuffer } from '../rows/write-buffer.ts';
 import { assertReadable } from './range-read.ts';
 
 const ATTACHED_KEYS_PER_PAGE = 1000;
 
 export class SnapshotReads {
   readonly #engine: Engine;
-  readonly #unwritten: Pick<Unwritten, 'write'>;
+  readonly #writeBuffer: Pick<WriteBuffer, 'write'>;
   readonly #storedBlocks: StoredBlocks;
   readonly #tombstones: RangeTombstones;
 
   constructor(
     engine: Engine,
-    unwritten: Pick<Unwritten, 'write'>,
+    writeBuffer: Pick<WriteBuffer, 'write'>,
     storedBlocks: StoredBlocks,
     tombstones: RangeTombstones,
   ) {
     this.#engine = engine;
-    this.#unwritten = unwritten;
+    this.#writeBuffer = writeBuffer;
     this.#storedBlocks = storedBlocks;
     this.#tombstones = tombstones;
   }
@@ -42,7 +42,7 @@ export class SnapshotReads {
     revision: number,
     read: (source: RowSource, applied: Applied, stored: Stored) => Promise<T>,
   ): Promise<T> {
-    await this.#unwritten.write();
+    await this.#writeBuffer.write();
     const snapshot = this.#engine.snapshot();
     const countsFor = this.#storedBlocks.inSnapshot();
     const tombstonedAt = this.#tombstones.inSnapshot();
@@ -58,7 +58,7 @@ export class SnapshotReads {
         reader: snapshot,
         blocks: { counts },
         tombstonedAt,
-        writeAhead: null,
+        prewrite: null,
       });
     } finally {
       await snapshot.close();

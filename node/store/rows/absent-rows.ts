@@ -8,7 +8,7 @@ import { keyAfter } from '../key-range.ts';
 import { BloomFilter } from './bloom-filter.ts';
 import type { Applied } from './meta.ts';
 import { answerTable, currentTable, keyOfCurrent } from './row-keys.ts';
-import type { Unwritten } from './unwritten.ts';
+import type { WriteBuffer } from './write-buffer.ts';
 
 /** 32 KiB: a small store stays small. */
 const MIN_CAPACITY = 1 << 14;
@@ -30,7 +30,7 @@ type Filling = { readonly filter: BloomFilter; readonly left: readonly Part[] };
 
 export class AbsentRows {
   readonly #engine: Engine;
-  readonly #unwritten: Pick<Unwritten, 'write'>;
+  readonly #writeBuffer: Pick<WriteBuffer, 'write'>;
   readonly #minCapacity: number;
   /** Has all rows there are; null while there is no such filter. */
   #filter: BloomFilter | null;
@@ -38,12 +38,12 @@ export class AbsentRows {
 
   constructor(
     engine: Engine,
-    unwritten: Pick<Unwritten, 'write'>,
+    writeBuffer: Pick<WriteBuffer, 'write'>,
     counts: RowCounts,
     minCapacity: number = MIN_CAPACITY,
   ) {
     this.#engine = engine;
-    this.#unwritten = unwritten;
+    this.#writeBuffer = writeBuffer;
     this.#minCapacity = minCapacity;
     this.#filter = rowCount(counts) === 0 ? new BloomFilter(minCapacity) : null;
   }
@@ -71,7 +71,7 @@ export class AbsentRows {
       const capacity = Math.max(this.#minCapacity, 2 ** Math.ceil(Math.log2(rows)));
       this.#filling = { filter: new BloomFilter(capacity), left: ALL };
       // What was applied before this moment is read from the engine.
-      await this.#unwritten.write();
+      await this.#writeBuffer.write();
     }
     const { filter, left } = this.#filling;
     const [{ range, textOf }, ...others] = left as [Part, ...Part[]];

@@ -3,7 +3,7 @@ import type { Engine } from '../engine.ts';
 import type { KeyBlocks } from './key-blocks.ts';
 import { appliedRowKey, decodeApplied } from './meta.ts';
 import { currentKeyOf, currentTable, keyOfCurrent } from './row-keys.ts';
-import type { Unwritten } from './unwritten.ts';
+import type { WriteBuffer } from './write-buffer.ts';
 
 /** A key may be as large as a request. */
 const STEP_BYTES = 1 << 20;
@@ -12,12 +12,12 @@ const EMPTY = Buffer.alloc(0);
 
 export class BlockSplitter {
   readonly #engine: Engine;
-  readonly #unwritten: Pick<Unwritten, 'write'>;
+  readonly #writeBuffer: Pick<WriteBuffer, 'write'>;
   readonly #blocks: KeyBlocks;
 
-  constructor(engine: Engine, unwritten: Pick<Unwritten, 'write'>, blocks: KeyBlocks) {
+  constructor(engine: Engine, writeBuffer: Pick<WriteBuffer, 'write'>, blocks: KeyBlocks) {
     this.#engine = engine;
-    this.#unwritten = unwritten;
+    this.#writeBuffer = writeBuffer;
     this.#blocks = blocks;
   }
 
@@ -26,7 +26,7 @@ export class BlockSplitter {
     const split = this.#blocks.beginSplit();
     if (split === null) return false;
     // What was applied before this moment is read from the engine, and the cut knows what came after it.
-    await this.#unwritten.write();
+    await this.#writeBuffer.write();
     const snapshot = this.#engine.snapshot();
     try {
       const { revision } = decodeApplied((await snapshot.get(appliedRowKey))!);

@@ -9,8 +9,8 @@
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import type { Engine, EngineOperation, EngineReader, Row } from '../engine.ts';
-import type { Exclusive } from '../exclusive.ts';
-import { forgetTimes } from './noted-times.ts';
+import type { Mutex } from '../mutex.ts';
+import { forgetTimes } from './revision-times.ts';
 import { historyKey, indexKey, metaKey, positionOfHistory } from './row-keys.ts';
 import { decodeEvent, type Position } from './row-values.ts';
 
@@ -27,7 +27,7 @@ const NOTHING_YET: CompactionProgress = { target: 0, next: { revision: 0, sub: 0
 export class Compaction {
   readonly #engine: Engine;
   readonly #reader: EngineReader;
-  readonly #writes: Exclusive;
+  readonly #writes: Mutex;
   #progress: CompactionProgress;
   #erasedEvents = 0;
   /**
@@ -37,7 +37,7 @@ export class Compaction {
   #pageRows = Number.POSITIVE_INFINITY;
 
   /** @param reader sees everything that is applied, also what the engine does not have yet */
-  constructor(engine: Engine, reader: EngineReader, writes: Exclusive, progress: CompactionProgress) {
+  constructor(engine: Engine, reader: EngineReader, writes: Mutex, progress: CompactionProgress) {
     this.#engine = engine;
     this.#reader = reader;
     this.#writes = writes;

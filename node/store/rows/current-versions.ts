@@ -1,11 +1,11 @@
 /** The newest versions as far as memory tells: of single keys, of whole ranges, and which keys there are certainly not. */
-import { RecentRanges } from '../reads/recent-ranges.ts';
+import { RangeCache } from '../reads/range-cache.ts';
 import type { AbsentRows } from './absent-rows.ts';
 import type { Version } from './row-values.ts';
 import { type CacheLimits, VersionCache } from './version-cache.ts';
 
 export class CurrentVersions {
-  readonly ranges: RecentRanges;
+  readonly ranges: RangeCache;
   readonly #keys: VersionCache;
   readonly #absent: AbsentRows;
 
@@ -13,7 +13,7 @@ export class CurrentVersions {
   constructor(limits: CacheLimits, maxRangeBytes: number, absent: AbsentRows) {
     this.#absent = absent;
     this.#keys = new VersionCache(limits);
-    this.ranges = new RecentRanges(maxRangeBytes);
+    this.ranges = new RangeCache(maxRangeBytes);
   }
 
   /** The newest version of a key, perhaps without its value. Null: there is no such key. Undefined: ask the engine. */

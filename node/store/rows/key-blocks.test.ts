@@ -8,7 +8,7 @@ import { anyKeys, keyCommands } from '../testing/arbitraries.ts';
 import { del, put, range, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import type { Command, Keys } from '../types.ts';
 import { KeyBlocks } from './key-blocks.ts';
-import { Removal } from './removal.ts';
+import { RemovalCounts } from './removal-counts.ts';
 import { blocksTable } from './row-keys.ts';
 
 const ALL = span('\0', '\0');
@@ -193,7 +193,7 @@ test('ranges that are cleared together have no keys any more, and others keep th
           const { counts } = blocks;
           const tombstoned = ranges.slice(n, n + 2).map(([start, length]) => {
             const keys = span(String(start), String(start + length));
-            const ends = new Removal(counts);
+            const ends = new RemovalCounts(counts);
             for (const part of counts.within(keys).parts) {
               ends.add(left.filter((key) => isInSpan(textSpan(part), key)));
             }

@@ -6,7 +6,7 @@
 import type { DraftEvent } from '../execute/draft.ts';
 import type { Keys } from '../types.ts';
 import { BlockCounts, blockAt, firstBlockFrom, type KeyBlock, wholeBlocks } from './block-counts.ts';
-import type { Removal } from './removal.ts';
+import type { RemovalCounts } from './removal-counts.ts';
 
 /** How many keys blocks have. */
 export type BlockSizes = {
@@ -76,7 +76,7 @@ export class KeyBlocks {
    *
    * @param ends those of the range's keys that `counts.within` did not count
    */
-  clear(keys: Keys, ends: Removal): void {
+  clear(keys: Keys, ends: RemovalCounts): void {
     this.#subtract(ends);
     const { start, end } = wholeBlocks(this.#blocks, keys);
     for (let at = start; at < end; at += 1) {
@@ -87,12 +87,12 @@ export class KeyBlocks {
   }
 
   /** Takes away keys that need not lie together, in the same moment as `clear`. */
-  remove(removal: Removal): void {
+  remove(removal: RemovalCounts): void {
     this.#subtract(removal);
     this.#split = null;
   }
 
-  #subtract({ parts }: Removal): void {
+  #subtract({ parts }: RemovalCounts): void {
     if (parts.length === 0) return;
     const blocks = this.#writable();
     for (const { from, to, count } of parts) {

@@ -13,7 +13,7 @@ import { readLimits } from '../quotas/prefix-quotas.ts';
 import type { Membership, PrefixLimit } from '../types.ts';
 import { readCorrupt } from './corrupt-members.ts';
 import { readFollowed } from './following.ts';
-import { type NotedTime, newestNotedTime } from './noted-times.ts';
+import { type NotedTime, newestNotedTime } from './revision-times.ts';
 import { metaKey } from './row-keys.ts';
 
 /** How many answers of one period of leader time are remembered, and their size. */
@@ -51,7 +51,7 @@ export type Meta = {
 const VERSION = 1;
 /**
  * Of the row while a large delete is under way. Earlier releases, which refuse it, would take what ranges that are cleared have
- * left for keys (range-tombstones.ts), and would not undo what was written ahead (written-ahead.ts).
+ * left for keys (range-tombstones.ts), and would not undo what was written ahead (prewritten-rows.ts).
  */
 const VERSION_WHILE_DELETING = 2;
 const APPLIED = metaKey('applied');

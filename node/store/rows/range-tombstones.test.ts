@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
-import { Exclusive } from '../exclusive.ts';
+import { Mutex } from '../mutex.ts';
 import { bootstrappedEngine, span } from '../testing/store-under-test.ts';
 import { BlockCounts } from './block-counts.ts';
 import { readMeta } from './meta.ts';
 import { RangeTombstones, rangeTombstoneOf } from './range-tombstones.ts';
-import { Unwritten } from './unwritten.ts';
+import { WriteBuffer } from './write-buffer.ts';
 
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
@@ -15,7 +15,7 @@ const collectGarbage = runInNewContext('gc') as () => void;
 test('nothing holds the counts of a range that is cleared, which may be megabytes', async () => {
   const engine = await bootstrappedEngine();
   const { applied } = await readMeta(engine);
-  const tombstones = await RangeTombstones.load(engine, new Unwritten(engine, new Exclusive(), applied));
+  const tombstones = await RangeTombstones.load(engine, new WriteBuffer(engine, new Mutex(), applied));
   const counts = new WeakRef(begin(tombstones));
   await tombstones.settle();
   assert.equal(tombstones.isGone(Buffer.from('b'), 1, 2), true);

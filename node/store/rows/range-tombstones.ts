@@ -11,9 +11,9 @@ import { readAuthorship, writeAuthorship } from '../codec/authorship-codec.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import type { Engine, EngineOperation, EngineReader } from '../engine.ts';
-import { Exclusive } from '../exclusive.ts';
 import { includes, keyAfter } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
+import { Mutex } from '../mutex.ts';
 import type { Authorship, Keys } from '../types.ts';
 import { BlockCounts, encodeBlocks, readBlocks } from './block-counts.ts';
 import {
@@ -31,7 +31,7 @@ import {
 } from './row-keys.ts';
 import { CurrentSource, type RowSource } from './row-source.ts';
 import { decodeCurrent, deleteEvent, encodeEvent, encodeIndex, type Position, type Version } from './row-values.ts';
-import type { Unwritten } from './unwritten.ts';
+import type { WriteBuffer } from './write-buffer.ts';
 
 export type RangeTombstone = {
   /** The range that was deleted, or what is left of it. */
@@ -60,8 +60,8 @@ type Tombstoned = { readonly revision: number; readonly keys: KeyRanges };
 
 export class RangeTombstones {
   readonly #engine: Engine;
-  readonly #unwritten: Unwritten;
-  readonly #steps = new Exclusive();
+  readonly #writeBuffer: WriteBuffer;
+  readonly #steps = new Mutex();
   /** In the order of their events. */
   #open: readonly RangeTombstone[];
   #openKeys: KeyRanges;
@@ -69,17 +69,17 @@ export class RangeTombstones {
   #remembered: readonly Tombstoned[];
   #ended = Promise.withResolvers<void>();
 
-  private constructor(engine: Engine, unwritten: Unwritten, open: readonly RangeTombstone[]) {
+  private constructor(engine: Engine, writeBuffer: WriteBuffer, open: readonly RangeTombstone[]) {
     this.#engine = engine;
-    this.#unwritten = unwritten;
+    this.#writeBuffer = writeBuffer;
     this.#open = open;
     this.#openKeys = keysOf(open);
     this.#remembered = open.map(({ keys, first }) => ({ revision: first.revision, keys: new KeyRanges([keys]) }));
-    unwritten.hasRangeTombstones = open.length > 0;
+    writeBuffer.hasRangeTombstones = open.length > 0;
   }
 
-  static async load(engine: Engine, unwritten: Unwritten): Promise<RangeTombstones> {
-    return new RangeTombstones(engine, unwritten, await readRangeTombstones(engine));
+  static async load(engine: Engine, writeBuffer: WriteBuffer): Promise<RangeTombstones> {
+    return new RangeTombstones(engine, writeBuffer, await readRangeTombstones(engine));
   }
 
   get isEmpty(): boolean {
@@ -140,7 +140,7 @@ export class RangeTombstones {
     const revision = begun[0]?.first.revision;
     if (revision === undefined) return [];
     this.#setOpen([...this.#open, ...begun]);
-    this.#unwritten.hasRangeTombstones = true;
+    this.#writeBuffer.hasRangeTombstones = true;
     const { completeRevision } = this;
     const finished = this.#remembered.filter((one) => one.revision <= completeRevision);
     const unfinished = this.#remembered.filter((one) => one.revision > completeRevision);
@@ -154,7 +154,7 @@ export class RangeTombstones {
       const [tombstone] = this.#open;
       if (tombstone === undefined) return false;
       // The row of the clearing must be there before its first step is.
-      await this.#unwritten.write();
+      await this.#writeBuffer.write();
       const { keys, next, nextSub } = tombstone;
       const range = currentRange({ key: next, rangeEnd: keys.rangeEnd });
       const rows = await this.#engine.scan(range, { limit: maxKeys, maxBytes: STEP_BYTES });
@@ -177,7 +177,7 @@ export class RangeTombstones {
    */
   splitAround(key: Buffer, leastKeys: number): Promise<void> {
     return this.#steps.run(async () => {
-      await this.#unwritten.write();
+      await this.#writeBuffer.write();
       // A range may have been deleted, filled again in a part, and deleted once more.
       while (this.includes(key)) {
         const at = this.#open.findIndex(({ keys }) => includes(keys, key));
@@ -231,9 +231,9 @@ export class RangeTombstones {
     const areCountsNeeded =
       left.length > 0 || this.#open.some((one) => one !== tombstone && one.counts === tombstone.counts);
     if (!areCountsNeeded) operations.push({ kind: 'Delete', key: tombstoneCountsKey(tombstone.counts.first) });
-    await this.#unwritten.writeBeside((written) => {
-      this.#unwritten.hasRangeTombstones = this.#open.length > 1 || left.length > 0;
-      return left.length > 0 ? operations : [...operations, this.#unwritten.putApplied(written)];
+    await this.#writeBuffer.writeBeside((written) => {
+      this.#writeBuffer.hasRangeTombstones = this.#open.length > 1 || left.length > 0;
+      return left.length > 0 ? operations : [...operations, this.#writeBuffer.putApplied(written)];
     });
     const { completeRevision } = this;
     this.#setOpen(this.#open.flatMap((one) => (one === tombstone ? left : [one])));

@@ -11,7 +11,7 @@
  *   l  leases              l lease(8)                         -> lease
  *   m  the store's own     m name                             -> see meta.ts
  *   r  ranges to clear     r revision(8) sub(4)               -> see range-tombstones.ts
- *   t  times of day        t revision(8) entry's index(8)     -> see noted-times.ts
+ *   t  times of day        t revision(8) entry's index(8)     -> see revision-times.ts
  *
  * A current read is one get, a range one scan, a watch's catch-up one scan of history. How the past is read is in
  * revision-source.ts.

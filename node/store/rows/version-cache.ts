@@ -7,8 +7,8 @@
  * and what was still in the old one is forgotten. That is nearly as good as least recently used, without its cost on each hit.
  */
 import { KeyTable } from './key-table.ts';
-import { RecentValues } from './recent-values.ts';
 import { MAX_KEPT_VALUE_BYTES, type Version } from './row-values.ts';
+import { ValueRingBuffer } from './value-ring-buffer.ts';
 
 export type CacheLimits = {
   /** How many keys a generation has at most: a power of two. */
@@ -26,12 +26,12 @@ const MAX_KEY_BYTES = 4096;
 
 export class VersionCache {
   readonly #maxKeys: number;
-  readonly #values: RecentValues;
+  readonly #values: ValueRingBuffer;
   #young: Generation;
   #old: Generation;
 
   constructor({ keysPerGeneration, valueBytes }: CacheLimits) {
-    this.#values = new RecentValues(valueBytes);
+    this.#values = new ValueRingBuffer(valueBytes);
     this.#maxKeys = keysPerGeneration;
     const firstKeys = Math.min(FIRST_KEYS, keysPerGeneration);
     this.#young = new Generation(firstKeys);
@@ -147,7 +147,7 @@ class Generation {
     this.#valueAt[number] = from.#valueAt[at]!;
   }
 
-  version(number: number, key: Buffer, values: RecentValues): Version | null {
+  version(number: number, key: Buffer, values: ValueRingBuffer): Version | null {
     const version = this.#version[number]!;
     if (version === 0) return null;
     const valueBytes = this.#valueBytes[number]!;

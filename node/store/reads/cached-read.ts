@@ -8,19 +8,19 @@ import type { CurrentVersions } from '../rows/current-versions.ts';
 import type { Applied } from '../rows/meta.ts';
 import { toKeyValue } from '../rows/row-values.ts';
 import type { Keys, Range, RangeResult, Txn, TxnResult } from '../types.ts';
-import { MAX_ANSWER_BYTES } from './answer-bytes.ts';
-import { isOneByOne, pointResult, Room } from './range-read.ts';
-import type { RememberedCounts } from './remembered-counts.ts';
+import type { CountCache } from './count-cache.ts';
+import { isOneByOne, PageBudget, pointResult } from './range-read.ts';
+import { MAX_ANSWER_BYTES } from './result-budget.ts';
 import { textSpan } from './text-span.ts';
 
 /** What memory holds, all of one moment. */
 export type Recent = {
   readonly versions: CurrentVersions;
-  readonly counts: RememberedCounts;
+  readonly counts: CountCache;
   readonly applied: Pick<Applied, 'revision' | 'keyCount'>;
 };
 
-export function recentRange(recent: Recent, range: Range): RangeResult | null {
+export function cachedRange(recent: Recent, range: Range): RangeResult | null {
   const { versions, applied } = recent;
   const { revision } = applied;
   if (range.revision !== 0 && range.revision !== revision) return null;
@@ -38,7 +38,7 @@ export function recentRange(recent: Recent, range: Range): RangeResult | null {
 }
 
 /** @returns null also where too much is asked for: only the engine's way of reading tells exactly how much that is */
-export function recentTxn(recent: Recent, txn: Txn): TxnResult | null {
+export function cachedTxn(recent: Recent, txn: Txn): TxnResult | null {
   return runTxn(recent, txn, { leftBytes: MAX_ANSWER_BYTES });
 }
 
@@ -48,15 +48,15 @@ function recentPage({ versions, counts, applied }: Recent, range: Range): RangeR
   const found = versions.ranges.find(from, to, range.limit === null ? Number.POSITIVE_INFINITY : range.limit + 1);
   if (found === null) return null;
   const items: RangeResult['items'][number][] = [];
-  const room = new Room(range);
+  const budget = new PageBudget(range);
   for (let n = found.start; n < found.end; n += 1) {
     const version = found.versions[n]!;
-    if (room.isFull) {
+    if (budget.isFull) {
       const count = recentCount({ versions, counts, applied }, range);
       return count === null ? null : { kind: 'Range', revision, items, count, more: true };
     }
     if (version.value === null && !range.keysOnly) return null;
-    room.take(version);
+    budget.take(version);
     items.push(toKeyValue(version, range.keysOnly ? null : version.value));
   }
   return { kind: 'Range', revision, items, count: items.length, more: false };
@@ -91,7 +91,7 @@ function runTxn(recent: Recent, txn: Txn, answer: Answer): TxnResult | null {
 
 function readStep(recent: Recent, operation: Exclude<Txn['success'][number], Txn>, answer: Answer): RangeResult | null {
   if (operation.kind !== 'Range') return null;
-  const result = recentRange(recent, operation);
+  const result = cachedRange(recent, operation);
   if (result === null) return null;
   for (const { key, value } of result.items) answer.leftBytes -= key.length + value.length;
   return answer.leftBytes < 0 ? null : result;

@@ -27,7 +27,7 @@ export type Found = { readonly versions: readonly Version[]; readonly start: num
 /** About how much memory a version takes beside its key and value, and a stretch beside its bounds. */
 const OVERHEAD_BYTES = 400;
 
-export class RecentRanges {
+export class RangeCache {
   readonly #maxBytes: number;
   /** The stretches in order of key; none overlaps another. */
   readonly #stretches: Stretch[] = [];

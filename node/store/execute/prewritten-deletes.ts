@@ -1,11 +1,12 @@
 /**
  * Keys that one entry deletes and that need not lie together, as those of a lease: too many for their events to be held. Their events
- * go to the engine in pieces while the entry is carried out (written-ahead.ts), and the keys themselves with its batch.
+ * go to the engine in pieces while the entry is carried out (prewritten-rows.ts), and the keys themselves with its batch.
  */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import type { BlockCounts } from '../rows/block-counts.ts';
-import { Removal } from '../rows/removal.ts';
+import { forgetPrewrittenRows, type PrewrittenRows, putPrewrittenRows, spanning } from '../rows/prewritten-rows.ts';
+import { RemovalCounts } from '../rows/removal-counts.ts';
 import {
   attachmentKey,
   currentKey,
@@ -16,25 +17,24 @@ import {
   keyOfCurrent,
 } from '../rows/row-keys.ts';
 import { decodeCurrent, deleteEvent, encodeEvent, encodeIndex, type Version } from '../rows/row-values.ts';
-import { forgetWrittenAhead, putWrittenAhead, spanning, type WrittenAhead } from '../rows/written-ahead.ts';
 import type { Authorship, Keys } from '../types.ts';
 
-export class DeletedAhead {
+export class PrewrittenDeletes {
   /** Counts the keys by their blocks. */
-  readonly removal: Removal;
+  readonly removal: RemovalCounts;
   readonly #reader: EngineReader;
   readonly #authorship: Authorship | null;
   /** All keys in them are deleted. */
   readonly #ranges: Keys[] = [];
   /** Those that lie between others. */
   readonly #keyTexts: string[] = [];
-  #written: WrittenAhead | null = null;
+  #written: PrewrittenRows | null = null;
   #rows: EngineOperation[] = [];
 
   constructor(reader: EngineReader, counts: BlockCounts, authorship: Authorship | null) {
     this.#reader = reader;
     this.#authorship = authorship;
-    this.removal = new Removal(counts);
+    this.removal = new RemovalCounts(counts);
   }
 
   /** A range that has all these keys; null where there are none. */
@@ -72,14 +72,14 @@ export class DeletedAhead {
   takeRows(): EngineOperation[] {
     const rows = this.#rows;
     this.#rows = [];
-    if (this.#written !== null) rows.push(putWrittenAhead(this.#written));
+    if (this.#written !== null) rows.push(putPrewrittenRows(this.#written));
     return rows;
   }
 
   /** What belongs into the batch itself. */
   operations(): EngineOperation[] {
     return [
-      forgetWrittenAhead,
+      forgetPrewrittenRows,
       ...this.#ranges.map((keys) => ({ kind: 'DeleteRange' as const, ...currentRange(keys) })),
       ...this.#keyTexts.map((keyText) => ({ kind: 'Delete' as const, key: currentKeyOf(keyText) })),
     ];

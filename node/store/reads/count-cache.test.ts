@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { DraftEvent } from '../execute/draft.ts';
 import { deleteEvent, putEvent, type Version } from '../rows/row-values.ts';
-import { RememberedCounts } from './remembered-counts.ts';
+import { CountCache } from './count-cache.ts';
 
 const ALL = { key: Buffer.from('a'), rangeEnd: Buffer.from('b') };
 
@@ -21,7 +21,7 @@ function del(keyText: string, revision: number): DraftEvent {
 }
 
 test('a count follows keys that come and go, also those of before it was made', () => {
-  const counts = new RememberedCounts(1);
+  const counts = new CountCache(1);
   counts.changed([put('a1', 2), put('a2', 3), put('c', 4), del('a1', 5), put('a1', 6)]);
   counts.setNewest(ALL, 3, 2);
   assert.equal(counts.get(ALL, 6), 2);
@@ -33,7 +33,7 @@ test('a count follows keys that come and go, also those of before it was made', 
 });
 
 test('of the time before a restart nothing is known', () => {
-  const counts = new RememberedCounts(50);
+  const counts = new CountCache(50);
   counts.setNewest(ALL, 50, 7);
   counts.changed([put('a1', 51)]);
   assert.deepEqual(
@@ -43,7 +43,7 @@ test('of the time before a restart nothing is known', () => {
 });
 
 test('large keys that come and go are not kept for long', () => {
-  const counts = new RememberedCounts(1);
+  const counts = new CountCache(1);
   counts.setNewest(ALL, 1, 0);
   for (let revision = 2; revision <= 40; revision += 1) counts.changed([put(`a${revision}`.padEnd(100_000), revision)]);
   const known = Array.from({ length: 40 }, (_, n) => counts.get(ALL, n + 1));
@@ -59,7 +59,7 @@ test('large keys that come and go are not kept for long', () => {
 });
 
 test('ranges with bounds as large as requests are not remembered', () => {
-  const counts = new RememberedCounts(1);
+  const counts = new CountCache(1);
   const long = { key: Buffer.alloc(1_000_000, 'a'), rangeEnd: Buffer.from('b') };
   counts.set(long, 7, 1);
   counts.setNewest(long, 7, 1);

@@ -6,7 +6,7 @@
  */
 const SLAB_BYTES = 64 * 1024;
 
-export class RecentValues {
+export class ValueRingBuffer {
   readonly #slabs: (Buffer | undefined)[];
   #end = 0;
 

@@ -1,6 +1,6 @@
 /** Lets one action run at a time, in the order of the calls. */
 
-export class Exclusive {
+export class Mutex {
   #last: Promise<unknown> = Promise.resolve();
 
   run<T>(action: () => Promise<T>): Promise<T> {

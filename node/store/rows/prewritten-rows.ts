@@ -19,14 +19,14 @@ import { attachmentKey, historyKey, indexKey, metaKey } from './row-keys.ts';
 import { CurrentSource } from './row-source.ts';
 
 /** The keys from `first` through `last` may have rows of `revision`, which the store has not reached. */
-export type WrittenAhead = { readonly revision: number; readonly first: Buffer; readonly last: Buffer };
+export type PrewrittenRows = { readonly revision: number; readonly first: Buffer; readonly last: Buffer };
 
 const ROW = metaKey('ahead');
 const PAGE_ROWS = 1000;
 
-export const forgetWrittenAhead: EngineOperation = { kind: 'Delete', key: ROW };
+export const forgetPrewrittenRows: EngineOperation = { kind: 'Delete', key: ROW };
 
-export function putWrittenAhead({ revision, first, last }: WrittenAhead): EngineOperation {
+export function putPrewrittenRows({ revision, first, last }: PrewrittenRows): EngineOperation {
   const writer = new ByteWriter(24 + first.length + last.length);
   writer.varint(revision);
   writer.bytes(first);
@@ -35,7 +35,7 @@ export function putWrittenAhead({ revision, first, last }: WrittenAhead): Engine
 }
 
 /** Both together, with the keys between them. */
-export function spanning(earlier: WrittenAhead | null, later: WrittenAhead): WrittenAhead {
+export function spanning(earlier: PrewrittenRows | null, later: PrewrittenRows): PrewrittenRows {
   if (earlier === null) return later;
   return {
     revision: later.revision,
@@ -45,7 +45,7 @@ export function spanning(earlier: WrittenAhead | null, later: WrittenAhead): Wri
 }
 
 /** Brings the engine back to what it held before the pieces. To be called before anything reads from it. */
-export async function undoWrittenAhead(engine: Engine): Promise<void> {
+export async function undoPrewrittenRows(engine: Engine): Promise<void> {
   const row = await engine.get(ROW);
   if (row === null) return;
   const reader = new ByteReader(row);
@@ -65,5 +65,5 @@ export async function undoWrittenAhead(engine: Engine): Promise<void> {
   const history = { from: historyKey(revision, 0), to: historyKey(revision + 1, 0) };
   const applied = decodeApplied((await engine.get(appliedRowKey))!);
   const own = putApplied(applied, !tombstoned.isEmpty);
-  await engine.write([{ kind: 'DeleteRange', ...history }, forgetWrittenAhead, own]);
+  await engine.write([{ kind: 'DeleteRange', ...history }, forgetPrewrittenRows, own]);
 }

@@ -4,7 +4,7 @@
  * is replaced meanwhile is never written.
  */
 import type { Engine, EngineOperation, EngineReader, KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
-import type { Exclusive } from '../exclusive.ts';
+import type { Mutex } from '../mutex.ts';
 import { type Applied, putApplied } from './meta.ts';
 import { currentKeyOf } from './row-keys.ts';
 import { encodeCurrent, type Version } from './row-values.ts';
@@ -36,15 +36,15 @@ type Gathered = {
   applied: Applied | null;
 };
 
-export class Unwritten {
+export class WriteBuffer {
   /** Reads rows, and sees everything that was applied before the call. */
   readonly reader: EngineReader;
   /** Whether the engine has rows of keys that are gone, or is about to: see range-tombstones.ts. */
   hasRangeTombstones = false;
-  /** Whether the engine has rows of the next batch: see written-ahead.ts. */
+  /** Whether the engine has rows of the next batch: see prewritten-rows.ts. */
   #isAhead = false;
   readonly #engine: Engine;
-  readonly #writes: Exclusive;
+  readonly #writes: Mutex;
   readonly #alongWith: (applied: Applied) => readonly EngineOperation[];
   /** What the engine has. */
   #written: Applied;
@@ -64,7 +64,7 @@ export class Unwritten {
    */
   constructor(
     engine: Engine,
-    writes: Exclusive,
+    writes: Mutex,
     written: Applied,
     alongWith: (applied: Applied) => readonly EngineOperation[] = () => [],
   ) {
@@ -126,7 +126,7 @@ export class Unwritten {
   }
 
   /** Writes rows of the next batch, before which nothing else may be left to write. */
-  writeAhead(operations: readonly EngineOperation[]): Promise<void> {
+  prewrite(operations: readonly EngineOperation[]): Promise<void> {
     return this.writeBeside((written) => {
       this.#isAhead = true;
       return [...operations, this.putApplied(written)];
@@ -174,30 +174,30 @@ const NOTHING = nothing();
 
 class AppliedReader implements EngineReader {
   readonly #engine: Engine;
-  readonly #unwritten: Unwritten;
+  readonly #writeBuffer: WriteBuffer;
 
-  constructor(engine: Engine, unwritten: Unwritten) {
+  constructor(engine: Engine, writeBuffer: WriteBuffer) {
     this.#engine = engine;
-    this.#unwritten = unwritten;
+    this.#writeBuffer = writeBuffer;
   }
 
   async get(key: Uint8Array): Promise<Buffer | null> {
-    await this.#unwritten.write();
+    await this.#writeBuffer.write();
     return this.#engine.get(key);
   }
 
   async getMany(keys: readonly Uint8Array[]): Promise<(Buffer | null)[]> {
-    await this.#unwritten.write();
+    await this.#writeBuffer.write();
     return this.#engine.getMany(keys);
   }
 
   async scan(range: KeyRange, options: ScanOptions): Promise<Row[]> {
-    await this.#unwritten.write();
+    await this.#writeBuffer.write();
     return this.#engine.scan(range, options);
   }
 
   async *pages(range: KeyRange, options: PageOptions): AsyncGenerator<Row[], void, undefined> {
-    await this.#unwritten.write();
+    await this.#writeBuffer.write();
     yield* this.#engine.pages(range, options);
   }
 }

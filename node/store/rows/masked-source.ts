@@ -6,10 +6,10 @@ import type { RowSource } from './row-source.ts';
 import type { Version } from './row-values.ts';
 
 export function withoutRanges(source: RowSource, ranges: KeyRanges): RowSource {
-  return ranges.isEmpty ? source : new SourceWithout(source, ranges);
+  return ranges.isEmpty ? source : new MaskedSource(source, ranges);
 }
 
-class SourceWithout implements RowSource {
+class MaskedSource implements RowSource {
   readonly reader: EngineReader;
   readonly #source: RowSource;
   readonly #ranges: KeyRanges;

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { Exclusive } from '../exclusive.ts';
+import { Mutex } from '../mutex.ts';
 import { MemoryEngine } from '../testing/memory-engine.ts';
 import { type Applied, appliedRowKey, decodeApplied } from './meta.ts';
 import { currentKey } from './row-keys.ts';
 import type { Version } from './row-values.ts';
-import { Unwritten } from './unwritten.ts';
+import { WriteBuffer } from './write-buffer.ts';
 
 const NONE = { keys: 0, sizeBytes: 0 };
 
@@ -23,7 +23,7 @@ function versionOf(key: string, revision: number, bytes = 1): Version {
 /** An engine whose writes begin, and do not end before `goOn`. */
 class Stalled {
   readonly engine = new MemoryEngine();
-  readonly unwritten = new Unwritten(this.engine, new Exclusive(), appliedAt(0));
+  readonly writeBuffer = new WriteBuffer(this.engine, new Mutex(), appliedAt(0));
   writes = 0;
   #waiting = Promise.withResolvers<void>();
 
@@ -36,7 +36,7 @@ class Stalled {
 
   add(index: number, ...changed: readonly (readonly [string, Version | null])[]): void {
     const versions = changed.map(([keyText, version]) => ({ keyText, version }));
-    this.unwritten.add({ operations: [], versions, answers: [], applied: appliedAt(index) });
+    this.writeBuffer.add({ operations: [], versions, answers: [], applied: appliedAt(index) });
   }
 
   goOn(): void {
@@ -56,27 +56,27 @@ class Stalled {
 
 test('what is on its way to the engine is found until it is there, and what has come since before it', async () => {
   const stalled = new Stalled();
-  const { unwritten } = stalled;
+  const { writeBuffer } = stalled;
   stalled.add(1, ['a', versionOf('a', 1)], ['b', versionOf('b', 1)], ['c', versionOf('c', 1)]);
-  const first = unwritten.write();
+  const first = writeBuffer.write();
   await new Promise(setImmediate);
   stalled.add(2, ['b', versionOf('b', 2)], ['c', null]);
   assert.deepEqual(
-    ['a', 'b', 'c', 'd'].map((key) => unwritten.find(key)?.modRevision ?? unwritten.find(key)),
+    ['a', 'b', 'c', 'd'].map((key) => writeBuffer.find(key)?.modRevision ?? writeBuffer.find(key)),
     [1, 2, null, undefined],
   );
   stalled.goOn();
   await first;
   assert.equal(await stalled.appliedIndex(), 1);
   assert.deepEqual(
-    ['a', 'b', 'c'].map((key) => unwritten.find(key)?.modRevision ?? unwritten.find(key)),
+    ['a', 'b', 'c'].map((key) => writeBuffer.find(key)?.modRevision ?? writeBuffer.find(key)),
     [undefined, 2, null],
   );
-  const second = unwritten.write();
+  const second = writeBuffer.write();
   await new Promise(setImmediate);
   stalled.goOn();
   await second;
-  assert.ok(unwritten.isEmpty && unwritten.write() === null);
+  assert.ok(writeBuffer.isEmpty && writeBuffer.write() === null);
   assert.equal(await stalled.appliedIndex(), 2);
   assert.equal(await stalled.engine.get(currentKey(Buffer.from('c'))), null);
 });
@@ -84,11 +84,11 @@ test('what is on its way to the engine is found until it is there, and what has 
 test('all that ask while a write is under way are served by the next one', async () => {
   const stalled = new Stalled();
   stalled.add(1);
-  const asked = [stalled.unwritten.write()];
+  const asked = [stalled.writeBuffer.write()];
   await new Promise(setImmediate);
   for (let index = 2; index < 10; index += 1) {
     stalled.add(index);
-    asked.push(stalled.unwritten.write());
+    asked.push(stalled.writeBuffer.write());
   }
   stalled.goOn();
   await asked[0];
@@ -104,7 +104,7 @@ test('an engine that stalls stops what is applied before memory grows', async ()
   let index = 0;
   const pour = async (): Promise<void> => {
     while (index < 1000) {
-      await stalled.unwritten.makeRoom();
+      await stalled.writeBuffer.makeRoom();
       stalled.add(++index, [`k${index}`, versionOf('k', index, 100_000)]);
     }
   };
@@ -115,24 +115,24 @@ test('an engine that stalls stops what is applied before memory grows', async ()
   stalled.engine.beforeWrite = async () => {};
   stalled.goOn();
   await poured;
-  await stalled.unwritten.write();
+  await stalled.writeBuffer.write();
   assert.equal(await stalled.appliedIndex(), 1000);
 });
 
 test('after a write that failed nothing is written any more, and everyone is told', async () => {
   const stalled = new Stalled();
-  const { unwritten } = stalled;
+  const { writeBuffer } = stalled;
   stalled.add(1, ['a', versionOf('a', 1, 1 << 20)]);
-  const first = unwritten.write();
+  const first = writeBuffer.write();
   await new Promise(setImmediate);
   stalled.add(2, ['b', versionOf('b', 2, 1 << 20)]);
-  const next = unwritten.write();
+  const next = writeBuffer.write();
   stalled.fail(new Error('no space'));
   await assert.rejects(first!, /no space/);
   await assert.rejects(next!, /no space/);
-  await assert.rejects(unwritten.write()!, /no space/);
-  await assert.rejects(unwritten.makeRoom(), /no space/);
-  await assert.rejects(unwritten.reader.get(Buffer.from('a')), /no space/);
+  await assert.rejects(writeBuffer.write()!, /no space/);
+  await assert.rejects(writeBuffer.makeRoom(), /no space/);
+  await assert.rejects(writeBuffer.reader.get(Buffer.from('a')), /no space/);
   assert.equal(stalled.writes, 1);
-  assert.equal(unwritten.find('a')?.modRevision, 1);
+  assert.equal(writeBuffer.find('a')?.modRevision, 1);
 });

@@ -20,7 +20,7 @@ const MAX_BOUNDS_BYTES = 4096;
 type Current = { readonly span: TextSpan; count: number };
 type Change = { readonly keyText: string; readonly revision: number; readonly difference: 1 | -1 };
 
-export class RememberedCounts {
+export class CountCache {
   readonly #counts = new Map<string, number>();
   /** Counts of the newest revision; those that were asked for lately come last. */
   readonly #current = new Map<string, Current>();

@@ -5,21 +5,21 @@
  */
 import type { Draft } from './execute/draft.ts';
 import { LeaseKeys } from './leases/lease-keys.ts';
+import { CountCache } from './reads/count-cache.ts';
 import type { ReadMemory } from './reads/range-read.ts';
-import { RememberedCounts } from './reads/remembered-counts.ts';
 import type { AbsentRows } from './rows/absent-rows.ts';
 import { CurrentVersions } from './rows/current-versions.ts';
-import type { NewestVersion } from './rows/unwritten.ts';
 import type { CacheLimits } from './rows/version-cache.ts';
+import type { NewestVersion } from './rows/write-buffer.ts';
 import type { LeaseId } from './types.ts';
 
 const CACHE_LIMITS: CacheLimits = { keysPerGeneration: 1 << 16, valueBytes: 4 << 20 };
 const RANGE_CACHE_BYTES = 4 << 20;
 
-export class EngineMemory {
+export class EngineCache {
   readonly absent: AbsentRows;
   versions: CurrentVersions;
-  counts: RememberedCounts;
+  counts: CountCache;
   leaseKeys: LeaseKeys;
   readonly #limits: CacheLimits;
   readonly #readLeaseKeys: (id: LeaseId) => Promise<readonly Buffer[]>;
@@ -34,14 +34,14 @@ export class EngineMemory {
     this.#limits = limits;
     this.#readLeaseKeys = readLeaseKeys;
     this.versions = this.#noVersions();
-    this.counts = new RememberedCounts(revision);
+    this.counts = new CountCache(revision);
     this.leaseKeys = new LeaseKeys(readLeaseKeys);
   }
 
   /** Begins anew but for absent rows: keys have gone that nobody has a list of. */
   forget(revision: number): void {
     this.versions = this.#noVersions();
-    this.counts = new RememberedCounts(revision);
+    this.counts = new CountCache(revision);
     this.leaseKeys = new LeaseKeys(this.#readLeaseKeys);
   }
 

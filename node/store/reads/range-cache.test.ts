@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import type { Version } from '../rows/row-values.ts';
-import { RecentRanges } from './recent-ranges.ts';
+import { RangeCache } from './range-cache.ts';
 
 type Step =
   | { readonly kind: 'Set'; readonly key: string; readonly value: string | null }
@@ -64,7 +64,7 @@ test('what memory says of ranges and keys is what a sorted map has, whatever cha
       fc.array(steps, { minLength: 20, maxLength: 60 }),
       fc.constantFrom(1500, 3000, 100_000),
       (list, maxBytes) => {
-        const ranges = new RecentRanges(maxBytes);
+        const ranges = new RangeCache(maxBytes);
         const model = new Model();
         const set = ({ key, value }: { key: string; value: string | null }): void => {
           model.set(key, value);
@@ -101,7 +101,7 @@ test('what memory says of ranges and keys is what a sorted map has, whatever cha
 });
 
 test('memory is bounded: what was not read for longest is forgotten, too much is not taken', () => {
-  const ranges = new RecentRanges(100_000);
+  const ranges = new RangeCache(100_000);
   const fill = (prefix: string, count: number): void => {
     const filling = ranges.beginFilling();
     const versions = Array.from({ length: count }, (_, n) => versionOf(`${prefix}${String(n).padStart(4, '0')}`, 'x'));
@@ -123,7 +123,7 @@ test('memory is bounded: what was not read for longest is forgotten, too much is
 
 test('memory that versions share counts until all of it is free', () => {
   const maxBytes = 100_000;
-  const ranges = new RecentRanges(maxBytes);
+  const ranges = new RangeCache(maxBytes);
   const isKnown = (n: number): boolean => ranges.find(`${n}/`, `${n}0`, 1) !== null;
   for (let n = 1000; n < 1200; n += 1) {
     const filling = ranges.beginFilling();
@@ -143,7 +143,7 @@ test('memory that versions share counts until all of it is free', () => {
 });
 
 test('a large value is left to the engine', () => {
-  const ranges = new RecentRanges(100_000);
+  const ranges = new RangeCache(100_000);
   ranges.fill(ranges.beginFilling(), 'a', 'b', []);
   ranges.set('a1', versionOf('a1', 'x'.repeat(2000)));
   const found = ranges.find('a', 'b', 10)!;
@@ -153,7 +153,7 @@ test('a large value is left to the engine', () => {
 });
 
 test('ranges without any key are forgotten too', () => {
-  const ranges = new RecentRanges(100_000);
+  const ranges = new RangeCache(100_000);
   for (let n = 1000; n < 2000; n += 1) {
     const filling = ranges.beginFilling();
     ranges.fill(filling, `${n}/`, `${n}0`, []);
@@ -166,7 +166,7 @@ test('ranges without any key are forgotten too', () => {
 });
 
 test('what changes while a slow read is under way is kept no further than memory allows', () => {
-  const ranges = new RecentRanges(100_000);
+  const ranges = new RangeCache(100_000);
   const filling = ranges.beginFilling();
   let most = 0;
   for (let n = 0; n < 10_000; n += 1) {

@@ -19,7 +19,7 @@ type Idempotency = NonNullable<Proposal['idempotency']>;
 
 const FINGERPRINT_BYTES = 32;
 
-export class Answers {
+export class IdempotentResults {
   readonly operations: EngineOperation[] = [];
   /** Rows of the answers that were given in this batch, by the text of their key. */
   readonly added: Map<string, Buffer> = new Map();

@@ -19,7 +19,7 @@ import { resultBytes } from './result-bytes.ts';
 export const MAX_ANSWER_BYTES: number = 16 << 20;
 
 /** Counts what the operations of one command will answer, before any of them is carried out. */
-export class AnswerBytes {
+export class ResultBudget {
   readonly #draft: Draft;
   /** The puts among the operations so far: reads that follow will see them. */
   readonly #puts: Put[] = [];

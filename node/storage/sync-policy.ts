@@ -16,7 +16,7 @@ const HANDOVER_MS = 0.05;
 /** More than this is not the disk's: a virtual machine was paused, and perhaps for hours. */
 const MAX_OWED_MS = 5_000;
 
-export class DiskPace {
+export class SyncPolicy {
   /** For how much longer than allowed the main thread was held up, and not paid back. */
   #owedMs = 0;
   #isPayingBack = false;

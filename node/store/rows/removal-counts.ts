@@ -1,7 +1,7 @@
 import { type BlockCounts, blockAt } from './block-counts.ts';
 
 /** Counts keys that are about to go by their blocks, in memory that does not grow with them. */
-export class Removal {
+export class RemovalCounts {
   readonly parts: { readonly from: string; readonly to: string | null; count: number }[] = [];
   readonly #counts: BlockCounts;
 
