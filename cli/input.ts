@@ -1,6 +1,6 @@
 /** Reads the input of commands: a file, or standard input under the name `-`. */
 import { readFile } from 'node:fs/promises';
-import { reasonOf } from '../node/system-reason.ts';
+import { reasonOf } from '../node/file-error-reason.ts';
 import { documentText, NotUtf8 } from '../node/utf8.ts';
 import { UserError } from './user-error.ts';
 

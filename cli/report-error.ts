@@ -1,6 +1,6 @@
 /** Tells the user of an error, in one line where it can be mended, and sets the exit code. */
 import { CommanderError } from 'commander';
-import { reasonOf } from '../node/system-reason.ts';
+import { reasonOf } from '../node/file-error-reason.ts';
 
 export type ErrorWords = {
   /** Names of errors whose message is meant for users, besides those that all programs know. */

@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { InvalidArgumentError } from 'commander';
-import { mistakeInPath } from '../node/config/mistaken-path.ts';
+import { unexpandedPathProblem } from '../node/config/unexpanded-path.ts';
 import { readSize } from '../node/config/values.ts';
 
 /** The milliseconds in `500ms`, `5s` or `2m`. */
@@ -55,7 +55,7 @@ export function parseLease(text: string): string {
  * already.
  */
 export function parseDataDirectory(directory: string): string {
-  const mistake = mistakeInPath(directory);
+  const mistake = unexpandedPathProblem(directory);
   if (mistake === null || existsSync(join(directory, 'cluster.json'))) return directory;
   throw new InvalidArgumentError(`It ${mistake}.`);
 }

@@ -3,7 +3,7 @@
  * filling memory.
  */
 import { createParser, type EventSourceMessage } from 'eventsource-parser';
-import { readUnlessHung } from './silence.ts';
+import { readWithIdleTimeout } from './idle-timeout.ts';
 
 export type ServerEvent = EventSourceMessage;
 
@@ -45,7 +45,11 @@ export class EventStream {
     const close = () => void this.close();
     signal?.addEventListener('abort', close, { once: true });
     try {
-      const { done, value } = await readUnlessHung(this.#reader.read(), this.#isMemberAlive, LONGEST_QUIET_PERIODS);
+      const { done, value } = await readWithIdleTimeout(
+        this.#reader.read(),
+        this.#isMemberAlive,
+        LONGEST_QUIET_PERIODS,
+      );
       return done ? null : value;
     } catch {
       return null;

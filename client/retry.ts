@@ -1,6 +1,7 @@
 /** Decides which failures may be tried again, and when. Pure: the decisions of `caller.ts`. */
+
+import { describeConnectionFailure } from './connection-errors.ts';
 import { QuorateError, type QuorateErrorCode } from './errors.ts';
-import { whyNoAnswer } from './no-answer.ts';
 
 /**
  * How much a failure says about the request. `Refused`: it was not carried out, so anything may be sent again.
@@ -48,7 +49,7 @@ export function failureOfAnswer(error: QuorateError, retryAfter: string | null):
 
 /** The failure behind what `fetch` threw, or behind an answer's body that broke off. */
 export function failureOfException(exception: unknown, url: string): Failure {
-  const { wasConnected, why } = whyNoAnswer(exception, url);
+  const { wasConnected, why } = describeConnectionFailure(exception, url);
   return {
     certainty: wasConnected ? 'Unknown' : 'Refused',
     isClusterWide: false,

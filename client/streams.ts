@@ -1,6 +1,7 @@
 /** Answers that are received bit by bit: a backup, and the log. */
+
+import { readWithIdleTimeout } from './idle-timeout.ts';
 import { failureOfException } from './retry.ts';
-import { readUnlessHung } from './silence.ts';
 import { apiHeaders } from './types.ts';
 
 export type Snapshot = {
@@ -68,7 +69,7 @@ async function* readChunks(
   try {
     for (;;) {
       signal?.throwIfAborted();
-      const { done, value } = await readUnlessHung(reader.read(), isAlive);
+      const { done, value } = await readWithIdleTimeout(reader.read(), isAlive);
       signal?.throwIfAborted();
       if (done) return;
       yield value;

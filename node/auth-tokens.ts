@@ -3,10 +3,10 @@ import { createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { AuthTokenSetting } from './config/auth-token-setting.ts';
 import { ConfigError } from './config/parse-config.ts';
+import { reasonOf } from './file-error-reason.ts';
 import { type JwtMethodName, jwtMethods } from './server/auth/jwt-method.ts';
 import { JwtTokens } from './server/auth/jwt-tokens.ts';
 import { SimpleTokens, type Tokens } from './server/auth/user-tokens.ts';
-import { reasonOf } from './system-reason.ts';
 import { privateKeyIn } from './transport/pem-files.ts';
 
 type JwtSetting = Extract<AuthTokenSetting, { kind: 'Jwt' }>;

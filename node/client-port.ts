@@ -11,7 +11,7 @@ import type { HealthServer } from './api/health-server.ts';
 import { createHttpApi } from './api/http-api.ts';
 import { type HttpServer, startHttpServer } from './api/http-server.ts';
 import { type ApiLimits, defaultApiLimits } from './api/limits.ts';
-import { assertSameOrigin } from './api/origin.ts';
+import { assertSameOrigin } from './api/same-origin.ts';
 import { statusOverHttp } from './api/status-over-http.ts';
 import type { Config } from './config/config.ts';
 import { type EtcdLimits, fixedLimits } from './etcd/context.ts';

@@ -13,17 +13,17 @@ import type { HttpServer } from './api/http-server.ts';
 import { authTokens } from './auth-tokens.ts';
 import { startClientPort } from './client-port.ts';
 import type { Config } from './config/config.ts';
-import { mistakeInPath } from './config/mistaken-path.ts';
 import { ConfigError, type Environment, type Flags, parseConfig } from './config/parse-config.ts';
+import { unexpandedPathProblem } from './config/unexpanded-path.ts';
 import { memberOptions } from './member-options.ts';
 import { createMetrics, type Metrics } from './metrics/metrics.ts';
 import { metricsObserver } from './metrics/observer.ts';
 import { openDirectory } from './open-data-directory.ts';
-import { assertCanListen } from './process/can-listen.ts';
-import { collectAfterStart } from './process/collect-after-start.ts';
+import { BufferGc } from './process/buffer-gc.ts';
 import { containerMemoryBytes } from './process/container-memory.ts';
 import { createLogger, type Logger } from './process/logging.ts';
-import { RoomForBuffers } from './process/room-for-buffers.ts';
+import { assertCanListen } from './process/port-check.ts';
+import { collectAfterStart } from './process/startup-gc.ts';
 import { clientCredentials, reloadingTls } from './process/tls-files.ts';
 import { transportLog } from './process/transport-log.ts';
 import { VERSION } from './process/version.ts';
@@ -81,7 +81,7 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
   process.once('SIGINT', onSignal);
 
   const dataDirectory = resolve(config.dataDir);
-  const mistake = mistakeInPath(config.dataDir);
+  const mistake = unexpandedPathProblem(config.dataDir);
   if (mistake !== null)
     logger.log('warn', 'data_dir_as_typed', { data_dir: dataDirectory, why: `the setting ${mistake}` });
   const lock = await lockOwnDirectory(dataDirectory);
@@ -210,17 +210,17 @@ async function startMember(parts: MemberParts): Promise<LocalMember> {
 
 function createObserver(log: Log, metrics: Metrics): Observer {
   const counting = metricsObserver(metrics);
-  const room = new RoomForBuffers(systemClock, containerMemoryBytes());
+  const bufferGc = new BufferGc(systemClock, containerMemoryBytes());
   return {
     ...counting,
     log,
     logAppended: (seconds, entries, bytes) => {
       counting.logAppended(seconds, entries, bytes);
-      room.appended(entries, bytes);
+      bufferGc.appended(entries, bytes);
     },
     snapshotBytes: (direction, bytes) => {
       counting.snapshotBytes(direction, bytes);
-      room.chunkPassed(bytes);
+      bufferGc.chunkPassed(bytes);
     },
   };
 }

@@ -20,7 +20,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   'node/raft/': { may: [], packages: [] },
   'node/store/': { may: [], packages: pureNode },
   'node/storage/': { may: ['node/store/', 'node/raft/types.ts'] },
-  'node/transport/': { may: ['node/raft/types.ts', 'node/storage/types.ts', 'node/system-reason.ts'] },
+  'node/transport/': { may: ['node/raft/types.ts', 'node/storage/types.ts', 'node/file-error-reason.ts'] },
   'node/server/': {
     may: ['node/raft/', 'node/store/', 'node/storage/', 'node/transport/', 'client/types.ts'],
   },
@@ -58,7 +58,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   'node/etcd/proto/': { may: ['node/store/types.ts', 'node/store/auth/state.ts'] },
   'node/etcd/snapshot-file/': { may: ['node/etcd/proto/', 'node/storage/', 'node/store/'] },
-  'node/config/': { may: ['node/system-reason.ts'] },
+  'node/config/': { may: ['node/file-error-reason.ts'] },
   'node/metrics/': {
     may: [
       'node/server/',
@@ -70,7 +70,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   'node/process/logging.ts': { may: ['node/server/observer.ts', 'node/process/standard-error.ts'] },
   'node/process/standard-error.ts': { may: [] },
-  'node/system-reason.ts': { may: [], packages: [] },
+  'node/file-error-reason.ts': { may: [], packages: [] },
   'node/time-of-day.ts': { may: [], packages: [] },
   'node/utf8.ts': { may: [], packages: ['node:buffer'] },
   'node/process/version.ts': { may: ['client/types.ts', 'package.json'] },
@@ -145,7 +145,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       'node/process/container-memory.ts',
       'node/main.ts',
       'node/bootstrap/restore-snapshot.ts',
-      'node/system-reason.ts',
+      'node/file-error-reason.ts',
       'node/time-of-day.ts',
       'node/utf8.ts',
       'node/process/version.ts',

@@ -3,7 +3,7 @@ import type { ApiStatus, ApiVersion } from '../../client/types.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
 import type { Member } from '../server/types.ts';
 import type { AdminAuth } from './admin-auth.ts';
-import type { Admission } from './admission.ts';
+import type { Admission } from './admission-control.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { Drain } from './drain.ts';
 import type { ApiLimits } from './limits.ts';

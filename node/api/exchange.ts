@@ -14,8 +14,8 @@ import type { Member } from '../server/types.ts';
 import { bearerToken } from './admin-auth.ts';
 import type { ApiContext } from './context.ts';
 import { ClientGone, errorBody, httpStatusOf, isPassing } from './errors.ts';
-import { assertSameOrigin } from './origin.ts';
 import { parseQuery, type Query } from './query.ts';
+import { assertSameOrigin } from './same-origin.ts';
 import { awaitsContinue, DRAINABLE_BYTES } from './unread-body.ts';
 
 /** Up to this size of body it costs less to join head and body into one text than to have Node write two pieces. */

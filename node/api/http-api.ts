@@ -2,13 +2,13 @@
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import express, { type ErrorRequestHandler, type Request, type Response } from 'express';
 import { assertAdmin, bearerToken, hasAdminToken } from './admin-auth.ts';
-import { Admission } from './admission.ts';
+import { Admission } from './admission-control.ts';
 import { ClusterView } from './cluster-view.ts';
 import type { ApiContext, HttpApiOptions } from './context.ts';
 import { invalid } from './errors.ts';
 import { Exchange } from './exchange.ts';
+import { keyPathPrefix, serveKeyInPath } from './kv-key.ts';
 import { MemberEvents } from './member-events.ts';
-import { keyPathPrefix, serveKeyInPath } from './one-key.ts';
 import { OpenStreams } from './open-streams.ts';
 import { optionDefaults } from './request-options.ts';
 import { type Method, type Route, routes } from './routes.ts';

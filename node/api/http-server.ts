@@ -13,7 +13,7 @@ import type { TlsOptions } from 'node:tls';
 import type { ApiErrorCode } from '../../client/types.ts';
 import {
   alpnOptions,
-  type Http2Door,
+  type Http2Acceptor,
   shareByAlpn,
   shareByFirstBytes,
   takeListener,
@@ -21,7 +21,7 @@ import {
 } from '../http2/port-sharing.ts';
 import { errorBody, errorTable } from './errors.ts';
 import type { HttpApi } from './http-api.ts';
-import { type Refusal, RefusedClients } from './refused-clients.ts';
+import { type Refusal, TlsRejectionLog } from './tls-rejection-log.ts';
 import { markAwaitingContinue } from './unread-body.ts';
 
 /** Certificates that may change while the server runs (`ReloadingTls` of node/transport). */
@@ -47,7 +47,7 @@ export type HttpServerOptions = {
   readonly listen: { readonly host: string; readonly port: number };
   readonly tls: ServerTls | null;
   /** Takes the connections of clients that speak HTTP/2; absent when none are served. */
-  readonly http2?: Http2Door;
+  readonly http2?: Http2Acceptor;
 };
 
 export type HttpServer = {
@@ -109,7 +109,7 @@ type SharedServer = {
   readonly connections: ReadonlyMap<Duplex, ServerResponse | null>;
 };
 
-function createPlainServer(api: HttpApi, http2: Http2Door | undefined): SharedServer {
+function createPlainServer(api: HttpApi, http2: Http2Acceptor | undefined): SharedServer {
   const server = createHttpServer(settings, api.listener);
   const connections = listConnections(server, 'connection');
   return {
@@ -122,13 +122,13 @@ function createPlainServer(api: HttpApi, http2: Http2Door | undefined): SharedSe
 function createTlsServer(
   api: HttpApi,
   { files, clientCertificates, onRefused }: ServerTls,
-  http2: Http2Door | undefined,
+  http2: Http2Acceptor | undefined,
 ): SharedServer {
   const alpn = http2 ? alpnOptions : {};
   const server = createHttpsServer({ ...settings, ...alpn, ...files.serverOptions(clientCertificates) }, api.listener);
   const connections = listConnections(server, 'secureConnection');
   if (http2) shareByAlpn(server, http2);
-  if (onRefused) new RefusedClients(onRefused).watch(server);
+  if (onRefused) new TlsRejectionLog(onRefused).watch(server);
   files.keepFresh(server);
   return { server, undecided: null, connections };
 }
@@ -153,7 +153,7 @@ async function closeServer(
   { server, undecided, connections }: SharedServer,
   sockets: ReadonlySet<Socket>,
   api: HttpApi,
-  http2: Http2Door | undefined,
+  http2: Http2Acceptor | undefined,
   deadlineMs: number,
 ): Promise<void> {
   // The close of Node's HTTP servers, and `closeIdleConnections`, also break off an answer that is whole and still on its way to

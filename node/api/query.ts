@@ -4,7 +4,7 @@
  */
 import { NotUtf8, textOf } from '../utf8.ts';
 import { invalid } from './errors.ts';
-import { decodeQueryValue } from './percent.ts';
+import { decodeQueryValue } from './percent-encoding.ts';
 
 /** Matches text that stands for itself, because nothing in it is encoded. */
 const isPlain = /^[\w.~-]*$/;

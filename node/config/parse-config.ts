@@ -1,11 +1,11 @@
 /** Flags, variables and a file, in this order of precedence, become one `Config`. Pure: the file's text is given. */
 import { parse as parseYaml, YAMLParseError } from 'yaml';
 import type { z } from 'zod';
-import { reasonOf } from '../system-reason.ts';
+import { reasonOf } from '../file-error-reason.ts';
 import { type Config, configSchema } from './config.ts';
-import { mistakeInPath } from './mistaken-path.ts';
-import { nearest } from './nearest.ts';
 import { aboutSetting, configFile, type SettingName, settingNames, variableOf } from './settings.ts';
+import { suggestName } from './suggest-name.ts';
+import { unexpandedPathProblem } from './unexpanded-path.ts';
 
 /** Thrown at mistakes of the user: the message has one line for each, and is complete without a stack. */
 export class ConfigError extends Error {
@@ -63,7 +63,7 @@ const excludedBy: { readonly [Name in SettingName]?: readonly SettingName[] } = 
 function mistakenPaths(found: ReadonlyMap<string, Found>, isInUse: (path: string) => boolean): string[] {
   return settingNames.filter(isPath).flatMap((name) => {
     const { text, where } = found.get(name) ?? { text: '', where: '' };
-    const mistake = mistakeInPath(text.trim());
+    const mistake = unexpandedPathProblem(text.trim());
     return mistake === null || isInUse(text.trim()) ? [] : [`${where}: '${text}' ${mistake}`];
   });
 }
@@ -99,7 +99,7 @@ function refuseAlmostKnown(env: Environment): void {
   const known = [...settingNames.map((name) => variableOf(aboutSetting(name).flag)), variableOf(configFile.flag)];
   for (const variable of Object.keys(env)) {
     if (!variable.startsWith('QUORATE_') || known.includes(variable)) continue;
-    const meant = nearest(variable, known, 2);
+    const meant = suggestName(variable, known, 2);
     if (meant !== null) throw new ConfigError([`${variable} is not a setting; did you mean ${meant}?`]);
   }
 }
@@ -118,7 +118,7 @@ function readSettingsFile(
   for (const [key, value] of Object.entries(content)) {
     if (value === null) continue;
     if (!known.includes(key)) {
-      const meant = nearest(key, known, Math.max(2, Math.floor(key.length / 2)));
+      const meant = suggestName(key, known, Math.max(2, Math.floor(key.length / 2)));
       problems.push(`${file.text}: '${key}' is not a setting${meant === null ? '' : `; did you mean '${meant}'?`}`);
     } else if (typeof value === 'object' && !isListOfTexts(value)) {
       problems.push(`${file.text}: '${key}' must be a text, a number or a list of texts; ${QUOTES}`);

@@ -1,7 +1,8 @@
 /** Ends connections that flood us with frames which each cost us more than their sender (ENHANCE_YOUR_CALM). */
-import { Allowance } from './allowance.ts';
+
 import { ConnectionError } from './errors.ts';
 import { ErrorCode } from './protocol.ts';
+import { RateLimit } from './rate-limit.ts';
 
 /**
  * How often a client may reset streams. Callers that give up on calls are common; a flood of resets (CVE-2023-44487) is
@@ -22,15 +23,15 @@ const EARNED = 4;
 export class AbuseLimits {
   readonly #sender: { readonly dataPieces: number };
   readonly #now: () => number;
-  readonly #resets: Allowance;
-  readonly #control: Allowance;
+  readonly #resets: RateLimit;
+  readonly #control: RateLimit;
   #seenDataPieces = 0;
 
   constructor(sender: { readonly dataPieces: number }, now: () => number = () => performance.now()) {
     this.#sender = sender;
     this.#now = now;
-    this.#resets = new Allowance(RESETS.burst, RESETS.perSecond, now());
-    this.#control = new Allowance(CONTROL.burst, CONTROL.perSecond, now());
+    this.#resets = new RateLimit(RESETS.burst, RESETS.perSecond, now());
+    this.#control = new RateLimit(CONTROL.burst, CONTROL.perSecond, now());
   }
 
   /** Allows more frames that ask for nothing, because a stream was opened. */

@@ -8,6 +8,7 @@ import type { Socket } from 'node:net';
 import type { BufferedResponse, ResponseBudget } from '../server/response-budget.ts';
 import { AbuseLimits } from './abuse-limits.ts';
 import { ConnectionError, StreamError } from './errors.ts';
+import type { FlushScheduler } from './flush-scheduler.ts';
 import { assertOnConnection, assertOnStream, assertSize } from './frame-checks.ts';
 import { type Frame, FrameReader } from './frame-reader.ts';
 import { HeaderBlock } from './header-block.ts';
@@ -22,13 +23,12 @@ import { Sender } from './sender.ts';
 import { encodeSettings, parseSettings } from './settings.ts';
 import { type Receiver, STREAM_WINDOW_BYTES, Stream, type StreamOwner } from './stream.ts';
 import { StreamTable } from './stream-table.ts';
-import type { Turn } from './turn.ts';
 
 export type ConnectionOptions = {
   /** Begins to answer a request. It returns null when it wants none of what the client sends. */
   readonly onStream: (stream: Stream) => Receiver | null;
   readonly onClose: (connection: Connection) => void;
-  readonly turn: Turn;
+  readonly turn: FlushScheduler;
   /** The answers that are held for all connections. */
   readonly answers: ResponseBudget;
   readonly maxStreams?: number;

@@ -7,10 +7,10 @@ import { connect as connectTls } from 'node:tls';
 import { startTestApi, type TestApiOptions } from '../api/testing/start-test-api.ts';
 import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
 import { ReloadingTls } from '../transport/tls.ts';
-import type { Http2Door } from './port-sharing.ts';
+import type { Http2Acceptor } from './port-sharing.ts';
 
 /** A door for HTTP/2 that answers every request with `two`, but for `/never`. */
-function doorThatSaysTwo(t: TestContext): Http2Door & { readonly accepted: Socket[] } {
+function doorThatSaysTwo(t: TestContext): Http2Acceptor & { readonly accepted: Socket[] } {
   const server = createHttp2Server();
   const accepted: Socket[] = [];
   server.on('stream', (stream: ServerHttp2Stream, headers) => {

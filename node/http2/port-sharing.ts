@@ -7,10 +7,10 @@ import type { Server as HttpsServer } from 'node:https';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
-import type { Http1Server } from './as-http1.ts';
+import type { Http1Server } from './http1-bridge.ts';
 
 /** The server of HTTP/2. */
-export type Http2Door = {
+export type Http2Acceptor = {
   /**
    * Takes over a connection from which nothing was read yet.
    * @param http1 serves HTTP/1.1 on a connection, which may lie in memory
@@ -38,7 +38,7 @@ export function clientConnectionOf({ socket }: { readonly socket: unknown }): un
 export type Undecided = { destroyAll(): void };
 
 /** Looks at the first bytes of each accepted connection, before the server's HTTP/1.1 does. */
-export function shareByFirstBytes(server: Server, http2: Http2Door, decideWithinMs: number): Undecided {
+export function shareByFirstBytes(server: Server, http2: Http2Acceptor, decideWithinMs: number): Undecided {
   const serveHttp1 = takeListener(server, 'connection');
   const undecided = new Set<Socket>();
   server.on('connection', (socket: Socket) => {
@@ -77,7 +77,7 @@ export function shareByFirstBytes(server: Server, http2: Http2Door, decideWithin
 }
 
 /** Gives each connection to the protocol that was agreed on with TLS. The server needs `alpnOptions`. */
-export function shareByAlpn(server: HttpsServer, http2: Http2Door): void {
+export function shareByAlpn(server: HttpsServer, http2: Http2Acceptor): void {
   const serveHttp1 = takeListener(server, 'secureConnection');
   server.on('secureConnection', (socket: TLSSocket) => {
     if (socket.alpnProtocol === 'h2') http2.accept(socket, carriedBy(socket, server, serveHttp1));

@@ -5,6 +5,7 @@
 import type { Socket } from 'node:net';
 import type { BufferedResponse } from '../server/response-budget.ts';
 import { LARGE_RESPONSE_BYTES } from '../server/response-budget.ts';
+import type { FlushScheduler } from './flush-scheduler.ts';
 import { FORGET_TABLE } from './hpack/encode.ts';
 import { Output } from './output.ts';
 import {
@@ -17,7 +18,6 @@ import {
 } from './protocol.ts';
 import type { SettingsChange } from './settings.ts';
 import { NO_TRAILERS, type Stream } from './stream.ts';
-import type { Turn } from './turn.ts';
 
 /** The most bytes of one write; more waits until the socket has taken it. */
 const MAX_WRITE_BYTES = 256 * 1024;
@@ -28,7 +28,7 @@ export class Sender {
   /** Frames that no window holds back. Whoever adds to it calls `schedule`. */
   readonly output: Output = new Output();
   readonly #socket: Socket;
-  readonly #turn: Turn;
+  readonly #turn: FlushScheduler;
   /** Called when all of a stream was sent. */
   readonly #onFinished: (stream: Stream) => void;
   /** Counts the answer of a stream whose client takes its time. */
@@ -44,7 +44,7 @@ export class Sender {
 
   constructor(
     socket: Socket,
-    turn: Turn,
+    turn: FlushScheduler,
     onFinished: (stream: Stream) => void,
     hold: (stream: Stream, bytes: number) => BufferedResponse,
   ) {

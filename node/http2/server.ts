@@ -1,21 +1,21 @@
 /**
  * HTTP/2 on connections that someone else has accepted (port-sharing.ts). A service such as gRPC answers the requests
- * that are its own, and a server of HTTP/1.1 all others (as-http1.ts).
+ * that are its own, and a server of HTTP/1.1 all others (http1-bridge.ts).
  *
  *     const server = new Http2Server({ service, answers, isDraining, limits: http2Limits });
  *     server.accept(socket, http1);
  */
 import type { Socket } from 'node:net';
 import type { ResponseBudget } from '../server/response-budget.ts';
-import { AsHttp1, type Http1Server } from './as-http1.ts';
 import { Connection } from './connection.ts';
 import { StreamError } from './errors.ts';
+import { FlushScheduler } from './flush-scheduler.ts';
 import { encodeHeaders } from './hpack/encode.ts';
-import type { Http2Door } from './port-sharing.ts';
+import { Http1Bridge, type Http1Server } from './http1-bridge.ts';
+import type { Http2Acceptor } from './port-sharing.ts';
 import { ErrorCode } from './protocol.ts';
 import type { RequestHead } from './request-head.ts';
 import type { Receiver, Stream } from './stream.ts';
-import { Turn } from './turn.ts';
 
 export type Http2Limits = {
   /**
@@ -49,10 +49,10 @@ export type Http2ServerOptions = {
 
 const NO_TUNNELS = encodeHeaders([[':status', '501']]);
 
-export class Http2Server implements Http2Door {
+export class Http2Server implements Http2Acceptor {
   readonly #options: Http2ServerOptions;
   readonly #connections = new Set<Connection>();
-  readonly #turn = new Turn();
+  readonly #turn = new FlushScheduler();
   readonly #pings: NodeJS.Timeout;
   #http1Requests = 0;
   #isClosing = false;
@@ -97,7 +97,7 @@ export class Http2Server implements Http2Door {
       throw new StreamError(ErrorCode.RefusedStream, 'too many requests');
     }
     this.#http1Requests += 1;
-    return new AsHttp1(stream, http1, isDraining, this.#http1RequestClosed);
+    return new Http1Bridge(stream, http1, isDraining, this.#http1RequestClosed);
   }
 
   readonly #http1RequestClosed = (): void => {

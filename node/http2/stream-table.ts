@@ -4,13 +4,13 @@
  */
 import { ConnectionError } from './errors.ts';
 import { ErrorCode } from './protocol.ts';
-import { RecentIds } from './recent-ids.ts';
+import { RecentlyResetStreams } from './recently-reset-streams.ts';
 import type { Stream } from './stream.ts';
 
 export class StreamTable {
   readonly #open = new Map<number, Stream>();
   /** Streams that we have closed while the client may still have been sending. */
-  readonly #reset = new RecentIds();
+  readonly #reset = new RecentlyResetStreams();
   #lastId = 0;
   #isLeaving = false;
 

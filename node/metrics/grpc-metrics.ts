@@ -1,8 +1,8 @@
 /** The part of the metrics that the etcd API fills. */
-import type { CountSeries } from './counts.ts';
+import type { CountSeries } from './fast-counter.ts';
+import type { TimingSeries } from './fast-histogram.ts';
 import type { Metrics } from './metrics.ts';
-import { series } from './series.ts';
-import type { TimingSeries } from './timings.ts';
+import { series } from './series-cache.ts';
 
 export type ObserveCall = (path: string, code: string, seconds: number) => void;
 

@@ -1,9 +1,9 @@
 /** The part of the metrics that the API fills, and the text of `GET /metrics`. */
 import { collect, type MetricSources } from './collect.ts';
-import type { CountSeries } from './counts.ts';
+import type { CountSeries } from './fast-counter.ts';
+import type { TimingSeries } from './fast-histogram.ts';
 import type { Metrics } from './metrics.ts';
-import { series } from './series.ts';
-import type { TimingSeries } from './timings.ts';
+import { series } from './series-cache.ts';
 
 export type HttpMetrics = {
   /** Counts a request. `route` is a template such as `/v1/kv/:key`, so that the number of series stays bounded. */

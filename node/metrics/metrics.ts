@@ -3,8 +3,8 @@
  * the API through `observeRequest`, and at each scrape by `collect`, which reads the member's present state.
  */
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
-import { Counts } from './counts.ts';
-import { Timings } from './timings.ts';
+import { FastCounter } from './fast-counter.ts';
+import { FastHistogram } from './fast-histogram.ts';
 
 /**
  * How often the event loop's delay is measured. Each measurement wakes an idle process; the measured delay includes
@@ -34,11 +34,12 @@ function declareMetrics(registry: Registry) {
     new Gauge({ name: `quorate_${name}`, help, labelNames, registers });
   const counter = <L extends string = string>(name: string, help: string, labelNames: L[] = []): Counter<L> =>
     new Counter({ name: `quorate_${name}`, help, labelNames, registers });
-  const counts = <L extends string>(name: string, help: string, labelNames: readonly L[]): Counts<L> =>
-    new Counts<L>(registry, `quorate_${name}`, help, labelNames);
-  const seconds = (name: string, help: string): Timings => new Timings(registry, `quorate_${name}`, help, []);
-  const labelledSeconds = <L extends string>(name: string, help: string, labelNames: readonly L[]): Timings<L> =>
-    new Timings<L>(registry, `quorate_${name}`, help, labelNames);
+  const counts = <L extends string>(name: string, help: string, labelNames: readonly L[]): FastCounter<L> =>
+    new FastCounter<L>(registry, `quorate_${name}`, help, labelNames);
+  const seconds = (name: string, help: string): FastHistogram =>
+    new FastHistogram(registry, `quorate_${name}`, help, []);
+  const labelledSeconds = <L extends string>(name: string, help: string, labelNames: readonly L[]): FastHistogram<L> =>
+    new FastHistogram<L>(registry, `quorate_${name}`, help, labelNames);
 
   return {
     info: gauge('info', 'Always 1; the labels say what runs here.', ['version', 'format']),

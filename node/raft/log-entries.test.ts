@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { exposeCollector } from '../process/collector.ts';
+import { exposeCollector } from '../process/garbage-collector.ts';
 import { LogEntries } from './log-entries.ts';
 import { type Entry, EntryKind } from './types.ts';
 

@@ -5,7 +5,7 @@
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { createSecureContext, type SecureContext } from 'node:tls';
-import { reasonOf } from '../system-reason.ts';
+import { reasonOf } from '../file-error-reason.ts';
 import { certificatesIn, joined, trusted } from './pem-certificates.ts';
 
 export type TlsPaths = {

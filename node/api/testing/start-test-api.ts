@@ -1,7 +1,7 @@
 /** The whole API on a port of its own over a `StoreMember`, with everything that a test may want to look at. */
 import type { TestContext } from 'node:test';
 import type { ApiErrorBody } from '../../../client/types.ts';
-import type { Http2Door } from '../../http2/port-sharing.ts';
+import type { Http2Acceptor } from '../../http2/port-sharing.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
 import type { StoreOptions } from '../../store/store.ts';
 import type { HttpApiOptions } from '../context.ts';
@@ -29,7 +29,7 @@ export type TestApiOptions = Partial<Omit<HttpApiOptions, 'limits'>> & {
   readonly limits?: Partial<ApiLimits>;
   readonly store?: Partial<StoreOptions>;
   readonly tls?: ServerTls;
-  readonly http2?: (member: StoreMember) => Http2Door;
+  readonly http2?: (member: StoreMember) => Http2Acceptor;
   /** Wraps the API, to take requests before it does; called after `http2`. */
   readonly before?: (api: HttpApi) => HttpApi;
 };

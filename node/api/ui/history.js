@@ -2,7 +2,7 @@
 import { fromBase64, readBytes } from './bytes-text.js';
 import { byId, element, messageOf, setText } from './dom.js';
 import { readHistory } from './keys-api.js';
-import { clockOf } from './moments.js';
+import { clockOf } from './revision-times.js';
 import { bytes as sizeText } from './text.js';
 
 /** @typedef {import('./keys-api.js').Value} Value */

@@ -5,9 +5,9 @@ import { drawFolder, drawKey } from './key-row.js';
 import { keyText } from './key-text.js';
 import { Refusal, waitForChange } from './keys-api.js';
 import { listFolder, searchKeys } from './listing.js';
+import { clusterHash, folderAbove, hashOf, placeOf } from './location.js';
 import { lineOf } from './locks.js';
-import { LogIn } from './log-in.js';
-import { clusterHash, folderAbove, hashOf, placeOf } from './place.js';
+import { LogIn } from './login.js';
 import { count } from './text.js';
 
 /** A page is read again at most for this part of the time, however often its keys change. */
@@ -56,7 +56,7 @@ export class KeyList {
     void this.#follow(this.#place, this.#left.signal);
   }
 
-  async #follow(/** @type {import('./place.js').KeysPlace} */ place, /** @type {AbortSignal} */ signal) {
+  async #follow(/** @type {import('./location.js').KeysPlace} */ place, /** @type {AbortSignal} */ signal) {
     while (!signal.aborted) {
       let pauseMs = retryMs;
       try {
@@ -78,7 +78,7 @@ export class KeyList {
     }
   }
 
-  #read(/** @type {import('./place.js').KeysPlace} */ place, /** @type {AbortSignal} */ signal) {
+  #read(/** @type {import('./location.js').KeysPlace} */ place, /** @type {AbortSignal} */ signal) {
     if (place.contains === '') return listFolder(place, signal);
     return searchKeys(place, signal, (searched, of) => this.#say(`searched ${count(searched)} of ${count(of)} keys …`));
   }

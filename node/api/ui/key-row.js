@@ -2,9 +2,9 @@
 import { preview } from './bytes-text.js';
 import { element } from './dom.js';
 import { keyText } from './key-text.js';
+import { hashOf } from './location.js';
 import { lineOf } from './locks.js';
-import { momentOf } from './moments.js';
-import { hashOf } from './place.js';
+import { momentOf } from './revision-times.js';
 import { count } from './text.js';
 
 /** @typedef {import('./keys-api.js').KeyValue} KeyValue */

@@ -26,7 +26,7 @@ const searchedAtOnce = 5000;
 
 /** @returns {Promise<Page>} */
 export async function listFolder(
-  /** @type {import('./place.js').KeysPlace} */ { prefix, from },
+  /** @type {import('./location.js').KeysPlace} */ { prefix, from },
   /** @type {AbortSignal} */ signal,
 ) {
   /** @type {Row[]} */
@@ -82,7 +82,7 @@ function startAfter(/** @type {Row[]} */ rows) {
  * @returns {Promise<Page>}
  */
 export async function searchKeys(
-  /** @type {import('./place.js').KeysPlace} */ { prefix, contains, from },
+  /** @type {import('./location.js').KeysPlace} */ { prefix, contains, from },
   /** @type {AbortSignal} */ signal,
   /** @type {(searched: number, count: number) => void} */ progress,
 ) {

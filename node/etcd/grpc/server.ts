@@ -10,14 +10,14 @@ import type { Http2Service } from '../../http2/server.ts';
 import type { Receiver, Stream } from '../../http2/stream.ts';
 import { BufferBudget } from './buffer-budget.ts';
 import { Call } from './call.ts';
-import { EachMessage, type EachMessageHandler } from './each-message.ts';
 import { HttpRefusal } from './http-refusal.ts';
-import { ManyMessages } from './many-messages.ts';
 import type { Method, Methods } from './method.ts';
-import { OneMessage, type OneMessageHandler } from './one-message.ts';
+import { type PipelinedRequestHandler, PipelinedRequests } from './pipelined-requests.ts';
 import { encodeTrailers, replyFailure, replyOnce, StreamReply } from './reply.ts';
 import { Code, GrpcError } from './status.ts';
+import { StreamingRequests } from './streaming-requests.ts';
 import { parseTimeout } from './timeout.ts';
+import { UnaryRequest, type UnaryRequestHandler } from './unary-request.ts';
 
 export type GrpcLimits = {
   readonly maxMessageBytes: number;
@@ -57,8 +57,8 @@ export class GrpcServer implements Http2Service {
   readonly #methods: ReadonlyMap<string, Method>;
   readonly #streamingCalls = new Set<StreamReply>();
   readonly #budget: BufferBudget;
-  readonly #unary: OneMessageHandler<Unary>;
-  readonly #each: EachMessageHandler;
+  readonly #unary: UnaryRequestHandler<Unary>;
+  readonly #each: PipelinedRequestHandler;
   readonly #brokenOff: Buffer;
   #calls = 0;
   #isClosing = false;
@@ -104,9 +104,9 @@ export class GrpcServer implements Http2Service {
       return refuse(stream, errorOf(error, call));
     }
     this.#calls += 1;
-    if (method.kind === 'Unary') return new OneMessage(stream, call, method, this.#unary);
+    if (method.kind === 'Unary') return new UnaryRequest(stream, call, method, this.#unary);
     if (method.kind === 'AnswerEach') {
-      return new EachMessage(stream, call, method, this.#startReply(stream, call), this.#each);
+      return new PipelinedRequests(stream, call, method, this.#startReply(stream, call), this.#each);
     }
     if (method.kind === 'ServerStream') return this.#serveServerStream(stream, call, method);
     return this.#serveBidi(stream, call, method);
@@ -153,19 +153,19 @@ export class GrpcServer implements Http2Service {
       const reply = this.#startReply(stream, call);
       this.#endReplyAfter(run(message, call, reply.send), reply, call);
     });
-    return new OneMessage(stream, call, method, handler);
+    return new UnaryRequest(stream, call, method, handler);
   }
 
   #serveBidi(stream: Stream, call: Call, method: Bidi): Receiver {
     const { maxMessageBytes } = this.#options.limits;
-    const messages = new ManyMessages(stream, maxMessageBytes, call.encoding, this.#budget, this.#callClosed);
+    const messages = new StreamingRequests(stream, maxMessageBytes, call.encoding, this.#budget, this.#callClosed);
     call.onAbort(() => messages.inbox.discard());
     const reply = this.#startReply(stream, call);
     this.#endReplyAfter(method.run(messages.inbox, call, reply.send), reply, call);
     return messages;
   }
 
-  #handlerOf<M>(take: OneMessageHandler<M>['take']): OneMessageHandler<M> {
+  #handlerOf<M>(take: UnaryRequestHandler<M>['take']): UnaryRequestHandler<M> {
     return {
       maxMessageBytes: this.#options.limits.maxMessageBytes,
       budget: this.#budget,

@@ -4,11 +4,11 @@ import { connect, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { ResponseBudget } from '../../server/response-budget.ts';
 import { Connection, type ConnectionOptions } from '../connection.ts';
+import { FlushScheduler } from '../flush-scheduler.ts';
 import { FrameReader } from '../frame-reader.ts';
 import { encodeHeaders } from '../hpack/encode.ts';
 import { Flag, FrameType, PREFACE } from '../protocol.ts';
 import type { Receiver, Stream } from '../stream.ts';
-import { Turn } from '../turn.ts';
 
 export type SeenFrame = {
   readonly type: number;
@@ -46,7 +46,7 @@ export type TestServer = {
 export async function serve(t: TestContext, options: Partial<ConnectionOptions> = {}): Promise<TestServer> {
   const connections: Connection[] = [];
   const closed = { count: 0 };
-  const turn = new Turn();
+  const turn = new FlushScheduler();
   const answers = new ResponseBudget(() => performance.now(), 256 << 20);
   const server = createServer((socket) => {
     const onClose = (): void => {

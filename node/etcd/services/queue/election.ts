@@ -12,7 +12,7 @@ import { Code, GrpcError } from '../../grpc/status.ts';
 import { type HeaderMessage, headerMessage } from '../../proto/header.ts';
 import { reflected } from '../../proto/reflected.ts';
 import { write } from '../write.ts';
-import { head, leavePlace, type Place, prefixOf, takePlace, underPrefix, waitForHead } from './place.ts';
+import { dequeue, enqueue, head, prefixOf, type QueueEntry, underPrefix, waitForHead } from './queue-entry.ts';
 
 type HeaderOnly = { readonly header: HeaderMessage };
 type LeaderKey = {
@@ -73,26 +73,32 @@ export function electionMethods(etcd: EtcdContext): Methods {
         observe(etcd, prefixOf(name), call, (revision, kv) => send({ ...headerAt(revision), kv: messageOf(kv) })),
     ),
     '/v3electionpb.Election/Resign': unary(resignRequest.decode, resignResponse.encode, async ({ leader }, call) => {
-      const { revision } = await leavePlace(etcd, placeOf(leader), call);
+      const { revision } = await dequeue(etcd, placeOf(leader), call);
       return headerAt(revision);
     }),
   };
 }
 
-async function campaign(etcd: EtcdContext, name: Buffer, lease: LeaseId, value: Buffer, call: Call): Promise<Place> {
-  const place = await takePlace(etcd, name, lease, value, call);
+async function campaign(
+  etcd: EtcdContext,
+  name: Buffer,
+  lease: LeaseId,
+  value: Buffer,
+  call: Call,
+): Promise<QueueEntry> {
+  const place = await enqueue(etcd, name, lease, value, call);
   try {
     // A second campaign of the same lease goes on from the first one's place, with its own value.
     if (place.present !== null && !place.present.value.equals(value)) await proclaim(etcd, place, value, call);
     await waitForHead(etcd, place, call);
     return place;
   } catch (error) {
-    await leavePlace(etcd, place, call).catch(() => undefined);
+    await dequeue(etcd, place, call).catch(() => undefined);
     throw error;
   }
 }
 
-type Held = Pick<Place, 'key' | 'revision' | 'lease'>;
+type Held = Pick<QueueEntry, 'key' | 'revision' | 'lease'>;
 
 function proclaim(etcd: EtcdContext, { key, revision, lease }: Held, value: Buffer, call: Call): Promise<TxnResult> {
   const command: Txn = {

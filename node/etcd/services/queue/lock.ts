@@ -9,7 +9,7 @@ import { Code, GrpcError } from '../../grpc/status.ts';
 import { type HeaderMessage, headerMessage } from '../../proto/header.ts';
 import { reflected } from '../../proto/reflected.ts';
 import { write } from '../write.ts';
-import { leavePlace, takePlace, waitForHead } from './place.ts';
+import { dequeue, enqueue, waitForHead } from './queue-entry.ts';
 
 type LockRequest = { readonly name: Buffer; readonly lease: LeaseId };
 type LockResponse = { readonly header: HeaderMessage; readonly key: Buffer };
@@ -33,12 +33,12 @@ export function lockMethods(etcd: EtcdContext): Methods {
 }
 
 async function lock(etcd: EtcdContext, { name, lease }: LockRequest, call: Call): Promise<LockResponse> {
-  const place = await takePlace(etcd, name, lease, NOTHING, call);
+  const place = await enqueue(etcd, name, lease, NOTHING, call);
   try {
     await waitForHead(etcd, place, call);
   } catch (error) {
     // The place is given up, because nobody else would ever do so, and all behind it would wait for its lease to end.
-    await leavePlace(etcd, place, call).catch(() => undefined);
+    await dequeue(etcd, place, call).catch(() => undefined);
     throw error;
   }
   const { key } = place;

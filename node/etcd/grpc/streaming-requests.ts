@@ -8,7 +8,7 @@ import { type Encoding, MessageReader } from './message-reader.ts';
 const MAX_WAITING_MESSAGES = 128;
 const MAX_WAITING_BYTES = 1 << 20;
 
-export class ManyMessages implements Receiver {
+export class StreamingRequests implements Receiver {
   readonly inbox: Inbox;
   readonly #stream: Stream;
   readonly #reader: MessageReader;

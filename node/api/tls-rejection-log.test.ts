@@ -6,8 +6,8 @@ import { connect } from 'node:tls';
 import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
 import { ReloadingTls } from '../transport/tls.ts';
 import type { ClientCertificates } from './http-server.ts';
-import type { Refusal } from './refused-clients.ts';
 import { startTestApi } from './testing/start-test-api.ts';
+import type { Refusal } from './tls-rejection-log.ts';
 
 async function startPort(t: TestContext, clientCertificates: ClientCertificates) {
   const files = makeTlsPaths(t);

@@ -7,7 +7,7 @@ import type { Method } from './method.ts';
 import type { StreamReply } from './reply.ts';
 
 /** What all such calls need of the server. */
-export type EachMessageHandler = {
+export type PipelinedRequestHandler = {
   readonly maxMessageBytes: number;
   readonly budget: BufferBudget;
   /** @param error null when all messages are answered, or nobody is there any more to be answered */
@@ -18,12 +18,12 @@ export type EachMessageHandler = {
 /** How many messages of one call are handled at once; its caller is held back meanwhile. */
 const MAX_RUNNING = 128;
 
-export class EachMessage implements Receiver {
+export class PipelinedRequests implements Receiver {
   readonly #stream: Stream;
   readonly #call: Call;
   readonly #run: (Method & { readonly kind: 'AnswerEach' })['run'];
   readonly #reply: StreamReply;
-  readonly #handler: EachMessageHandler;
+  readonly #handler: PipelinedRequestHandler;
   #reader: MessageReader | null = null;
   #running = 0;
   /** Whether the caller has sent its last message. */
@@ -35,7 +35,7 @@ export class EachMessage implements Receiver {
     call: Call,
     { run }: Method & { readonly kind: 'AnswerEach' },
     reply: StreamReply,
-    handler: EachMessageHandler,
+    handler: PipelinedRequestHandler,
   ) {
     this.#stream = stream;
     this.#call = call;

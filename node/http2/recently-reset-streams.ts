@@ -2,7 +2,7 @@
 
 const KEPT = 1024;
 
-export class RecentIds {
+export class RecentlyResetStreams {
   /** Ids, oldest first. */
   readonly #ids = new Set<number>();
 

@@ -4,7 +4,7 @@
  * the member for 0.1 to 0.2 s, so it is made once, and not while clients wait.
  */
 import type { Member } from '../server/types.ts';
-import { exposeCollector } from './collector.ts';
+import { exposeCollector } from './garbage-collector.ts';
 
 /** How long to wait until everything that runs only once is over. */
 const DELAY_MS = 500;

@@ -7,7 +7,7 @@ import { assertWithin, decodeCursor, encodeCursor, type PagedRange } from './cur
 import { ClientGone, invalid } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import { deleteToJson, rangeToJson } from './json.ts';
-import { deleteKey, getKey, inQuery, putKey } from './one-key.ts';
+import { deleteKey, getKey, inQuery, putKey } from './kv-key.ts';
 import { preconditions } from './preconditions.ts';
 import { propose } from './propose.ts';
 import type { Query } from './query.ts';

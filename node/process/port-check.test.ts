@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import { test } from 'node:test';
 import { freePorts } from '../../test/harness/free-ports.ts';
-import { assertCanListen } from './can-listen.ts';
+import { assertCanListen } from './port-check.ts';
 
 test('one place for two listeners is refused, whatever the two call it', async () => {
   const port = await freePorts(2);

@@ -6,7 +6,7 @@ import { MessageReader, soleMessage } from './message-reader.ts';
 import { Code, GrpcError } from './status.ts';
 
 /** What all such calls need of the server. */
-export type OneMessageHandler<M> = {
+export type UnaryRequestHandler<M> = {
   readonly maxMessageBytes: number;
   readonly budget: BufferBudget;
   take(stream: Stream, call: Call, method: M, message: Buffer): void;
@@ -14,15 +14,15 @@ export type OneMessageHandler<M> = {
   closed(): void;
 };
 
-export class OneMessage<M> implements Receiver {
+export class UnaryRequest<M> implements Receiver {
   readonly #stream: Stream;
   readonly #call: Call;
   readonly #method: M;
-  readonly #handler: OneMessageHandler<M>;
+  readonly #handler: UnaryRequestHandler<M>;
   #reader: MessageReader | null = null;
   #isTaken = false;
 
-  constructor(stream: Stream, call: Call, method: M, handler: OneMessageHandler<M>) {
+  constructor(stream: Stream, call: Call, method: M, handler: UnaryRequestHandler<M>) {
     this.#stream = stream;
     this.#call = call;
     this.#method = method;

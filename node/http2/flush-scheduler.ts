@@ -5,7 +5,7 @@
 
 export type Flushable = { flush(): void };
 
-export class Turn {
+export class FlushScheduler {
   #waiting: Flushable[] = [];
 
   /** Has `flush` called at the end of this turn. To be called once in a turn for each connection. */

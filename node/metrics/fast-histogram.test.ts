@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Histogram, Registry } from 'prom-client';
-import { Timings } from './timings.ts';
+import { FastHistogram } from './fast-histogram.ts';
 
 const SECONDS = [0, 0.000_05, 0.000_07, 0.003, 0.01, 9.9, 10, 11, 1e6];
 const BUCKETS = [
@@ -14,7 +14,7 @@ async function texts(
 ): Promise<{ readonly own: string; readonly usual: string }> {
   const own = new Registry();
   const usual = new Registry();
-  const timings = new Timings<'method'>(own, 'took_seconds', 'Time.', labelNames);
+  const timings = new FastHistogram<'method'>(own, 'took_seconds', 'Time.', labelNames);
   const histogram = new Histogram({
     name: 'took_seconds',
     help: 'Time.',
@@ -24,7 +24,7 @@ async function texts(
   });
   for (const method of ['A', 'B']) {
     const series: { observe(seconds: number): void } =
-      labelNames.length > 0 ? timings.addSeries({ method }) : (timings as unknown as Timings);
+      labelNames.length > 0 ? timings.addSeries({ method }) : (timings as unknown as FastHistogram);
     const labelled = labelNames.length > 0 ? histogram.labels({ method }) : histogram;
     fill((seconds) => series.observe(seconds), method);
     fill((seconds) => labelled.observe(seconds), method);

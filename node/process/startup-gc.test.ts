@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { collectAfterStart } from './collect-after-start.ts';
+import { collectAfterStart } from './startup-gc.ts';
 
 test('what a start has left is freed once the member serves', { timeout: 60_000 }, async () => {
   const left = new WeakRef({});

@@ -16,7 +16,7 @@ import { write } from '../write.ts';
  */
 const OWN_LEASE_SECONDS = 60;
 
-export type Place = {
+export type QueueEntry = {
   readonly prefix: Buffer;
   readonly key: Buffer;
   readonly lease: LeaseId;
@@ -31,13 +31,13 @@ export function prefixOf(name: Buffer): Buffer {
 }
 
 /** Takes a place in the queue: the one that this lease has already, or the last one. */
-export async function takePlace(
+export async function enqueue(
   etcd: EtcdContext,
   name: Buffer,
   givenLease: LeaseId,
   value: Buffer,
   call: Call,
-): Promise<Place> {
+): Promise<QueueEntry> {
   const lease = givenLease === 0n ? await ownLease(etcd, call) : givenLease;
   if (lease < 0n) throw etcdError('leaseNotFound');
   const prefix = prefixOf(name);
@@ -58,7 +58,7 @@ export async function takePlace(
  *
  * @throws GrpcError, RequestError, also when the caller gives up
  */
-export async function waitForHead(etcd: EtcdContext, { prefix, revision }: Place, call: Call): Promise<void> {
+export async function waitForHead(etcd: EtcdContext, { prefix, revision }: QueueEntry, call: Call): Promise<void> {
   for (;;) {
     const older = await oldestOrNewest(etcd, prefix, call, { descending: true, maxCreateRevision: revision - 1 });
     const next = older.items[0];
@@ -76,9 +76,9 @@ export function head(etcd: EtcdContext, prefix: Buffer, call: Call): Promise<Ran
  * Gives the place up, unless it is another one by now. It does so even for a caller that has gone: then it matters
  * most.
  */
-export async function leavePlace(
+export async function dequeue(
   etcd: EtcdContext,
-  { key, revision }: Pick<Place, 'key' | 'revision'>,
+  { key, revision }: Pick<QueueEntry, 'key' | 'revision'>,
   call: Call,
 ): Promise<TxnResult> {
   const leave: Txn = {

@@ -19,14 +19,14 @@ const UNTRUSTED: ReadonlySet<string> = new Set([
   'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
 ]);
 
-export type NoAnswer = {
+export type ConnectionFailure = {
   /** Whether the request may have reached the member. */
   readonly wasConnected: boolean;
   readonly why: string;
 };
 
 /** @param exception what `fetch` threw, or what broke off an answer's body */
-export function whyNoAnswer(exception: unknown, url: string): NoAnswer {
+export function describeConnectionFailure(exception: unknown, url: string): ConnectionFailure {
   const errors = errorsWithin(exception);
   const code = errors.findLast((error) => typeof error.code === 'string')?.code;
   const notConnected = NOT_CONNECTED.get(code ?? '');

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import { Allowance } from './allowance.ts';
+import { RateLimit } from './rate-limit.ts';
 
 test('a burst at once, then so many a second', () => {
   let nowMs = 0;
-  const allowance = new Allowance(10, 100, nowMs);
+  const allowance = new RateLimit(10, 100, nowMs);
   const spend = (): boolean => allowance.spend(() => nowMs);
   for (let n = 0; n < 10; n += 1) assert.ok(spend());
   assert.ok(!spend());
@@ -19,7 +19,7 @@ test('a burst at once, then so many a second', () => {
 });
 
 test('what is earned can be spent, up to the burst', () => {
-  const allowance = new Allowance(2, 0, 0);
+  const allowance = new RateLimit(2, 0, 0);
   const spend = (): boolean => allowance.spend(() => 0);
   allowance.earn(100);
   assert.deepEqual([spend(), spend(), spend()], [true, true, false]);

@@ -5,7 +5,7 @@
  */
 
 /** What is wrong with the path, in words that follow it in a sentence; null when nothing is. */
-export function mistakeInPath(path: string): string | null {
+export function unexpandedPathProblem(path: string): string | null {
   if (/^["'\u2018-\u201f]|["'\u2018-\u201f]$/.test(path))
     return 'has quotes, which would be part of the path: leave them out';
   if (path.startsWith('~')) return "begins with '~', which nothing has filled in here: write the whole path";

@@ -12,7 +12,7 @@ export type Refusal = { readonly address: string; readonly reason: string };
 const QUIET_MS = 60_000;
 const MOST_A_MINUTE = 100;
 
-export class RefusedClients {
+export class TlsRejectionLog {
   readonly #log: (refusal: Refusal) => void;
   /** When each refusal was logged, the oldest first. */
   readonly #logged = new Map<string, number>();

@@ -1,6 +1,6 @@
 /** Limits how often something may happen: so many times at once, and so many a second after that. */
 
-export class Allowance {
+export class RateLimit {
   readonly #burst: number;
   readonly #perMs: number;
   #left: number;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../test/fast-check.ts';
-import { decodePercent, decodeQueryValue } from './percent.ts';
+import { decodePercent, decodeQueryValue } from './percent-encoding.ts';
 
 const path = (text: string) => decodePercent(text, 'the key').toString('latin1');
 

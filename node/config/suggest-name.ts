@@ -1,7 +1,7 @@
 /** Finds the name that someone meant. */
 
 /** The known name with the fewest edits, at most `maxEdits`; the first of several. */
-export function nearest(name: string, known: readonly string[], maxEdits: number): string | null {
+export function suggestName(name: string, known: readonly string[], maxEdits: number): string | null {
   let best: string | null = null;
   let fewest = maxEdits + 1;
   for (const candidate of known) {

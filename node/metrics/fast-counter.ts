@@ -4,7 +4,7 @@
  */
 import type { Metric, Registry } from 'prom-client';
 
-export class Counts<L extends string> {
+export class FastCounter<L extends string> {
   readonly name: string;
   readonly help: string;
   readonly labelNames: readonly L[];

@@ -15,7 +15,7 @@ const OF_CONNECTION: ReadonlySet<string> = new Set(['connection', 'keep-alive', 
 const CONTINUE = encodeHeaders([[':status', '100']]);
 const MALFORMED = encodeHeaders([[':status', '400']]);
 
-export class AsHttp1 implements Receiver {
+export class Http1Bridge implements Receiver {
   readonly #stream: Stream;
   readonly #serve: Http1Server;
   readonly #isDraining: () => boolean;

@@ -6,7 +6,7 @@
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import type { Clock } from '../server/clock.ts';
-import { type Collector, exposeCollector } from './collector.ts';
+import { type Collector, exposeCollector } from './garbage-collector.ts';
 
 /** More would be of no use: after so many bytes of buffers V8 collects, whatever the heap may grow by. */
 const ROOM_BYTES = 64 << 20;
@@ -29,7 +29,7 @@ export type Heap = {
   collectYoung(): void;
 };
 
-export class RoomForBuffers {
+export class BufferGc {
   readonly #clock: Clock;
   readonly #containerBytes: number;
   readonly #heap: Heap;

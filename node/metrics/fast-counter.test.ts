@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Counter, Registry } from 'prom-client';
-import { Counts } from './counts.ts';
+import { FastCounter } from './fast-counter.ts';
 
 test('is shown as prom-client shows a counter', async () => {
   const own = new Registry();
-  const counts = new Counts<'method' | 'code'>(own, 'requests_total', 'Requests.', ['method', 'code']);
+  const counts = new FastCounter<'method' | 'code'>(own, 'requests_total', 'Requests.', ['method', 'code']);
   const usual = new Registry();
   const counter = new Counter({
     name: 'requests_total',

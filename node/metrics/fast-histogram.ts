@@ -15,7 +15,7 @@ type Value = {
   readonly value: number;
 };
 
-export class Timings<L extends string = never> {
+export class FastHistogram<L extends string = never> {
   readonly name: string;
   readonly help: string;
   readonly labelNames: readonly L[];
@@ -32,7 +32,7 @@ export class Timings<L extends string = never> {
     registry.registerMetric(this as unknown as Metric<string>);
   }
 
-  observe(this: Timings<never>, seconds: number): void {
+  observe(this: FastHistogram<never>, seconds: number): void {
     this.#unlabelled?.observe(seconds);
   }
 

@@ -16,7 +16,7 @@ const QUIET_MS = 6_000;
  *   that may be another member
  * @throws {Error} when it hangs; the caller has to end the reading then
  */
-export function readUnlessHung<T>(
+export function readWithIdleTimeout<T>(
   reading: Promise<T>,
   isMemberAlive: () => Promise<boolean>,
   longestPeriods: number = Number.POSITIVE_INFINITY,

@@ -6,7 +6,7 @@ import type { DeleteRange, DeleteRangeResult, Keys, Put, PutResult } from '../st
 import { readBody } from './body.ts';
 import type { Exchange } from './exchange.ts';
 import { deleteToJson, parseLeaseId, putToJson } from './json.ts';
-import { decodePercent } from './percent.ts';
+import { decodePercent } from './percent-encoding.ts';
 import { conditionalWrite, judgeRead, outcomeOf, type Preconditions, preconditions } from './preconditions.ts';
 import { propose } from './propose.ts';
 import type { Query } from './query.ts';

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { GCProfiler } from 'node:v8';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
-import { RoomForBuffers } from './room-for-buffers.ts';
+import { BufferGc } from './buffer-gc.ts';
 
 const MIB = 1 << 20;
 
@@ -17,7 +17,7 @@ function subject(containerBytes: number, usedBytes: number) {
     },
     collectYoung: () => {},
   };
-  return { clock, heap, room: new RoomForBuffers(clock, containerBytes, heap) };
+  return { clock, heap, room: new BufferGc(clock, containerBytes, heap) };
 }
 
 test('the heap has room for as long as large entries come in a row, and again when they come again', () => {
@@ -57,7 +57,7 @@ test('the chunks of a snapshot make room as large entries do', () => {
 });
 
 test('what is young is collected every few megabytes of chunks, in a small container too', () => {
-  const room = new RoomForBuffers(new ManualClock(), 256 * MIB);
+  const room = new BufferGc(new ManualClock(), 256 * MIB);
   const profiler = new GCProfiler();
   profiler.start();
   for (let chunks = 0; chunks < 80; chunks++) room.chunkPassed(MIB);
