@@ -414,8 +414,8 @@ export class LocalMember implements Member {
   }
 
   /** When the caller of a read gives up. */
-  #deadlineOf({ timeoutMs, patienceMs = timeoutMs }: RequestOptions): number {
-    return this.#with.clock.nowMs() + patienceMs;
+  #deadlineOf({ timeoutMs, maxWaitMs = timeoutMs }: RequestOptions): number {
+    return this.#with.clock.nowMs() + maxWaitMs;
   }
 
   async #read<T>(replica: Replica, options: RequestOptions, read: (store: Store) => Promise<T>): Promise<T> {

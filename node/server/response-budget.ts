@@ -8,7 +8,7 @@ import { RequestError } from './request-error.ts';
 /** Smaller answers are not worth counting one by one; larger ones count until their last byte has left. */
 export const LARGE_RESPONSE_BYTES: number = 64 * 1024;
 /** A client that reads is never broken off: it takes its answer within this time, and then at least a MiB a second. */
-const PATIENCE_MS = 5000;
+const MAX_WAIT_MS = 5000;
 const SLOWEST_BYTES_PER_MS = 1024;
 /** How often the list of all held answers is looked through, at the most. */
 const LOOK_EVERY_MS = 100;
@@ -47,7 +47,7 @@ export class ResponseBudget {
    */
   hold(bytes: number, breakOff: () => void, { isWhole }: { readonly isWhole: boolean }): BufferedResponse {
     const takesMs = isWhole ? bytes / SLOWEST_BYTES_PER_MS : 0;
-    const held = new Held(this.#nowMs() + PATIENCE_MS + takesMs, breakOff, (change) => {
+    const held = new Held(this.#nowMs() + MAX_WAIT_MS + takesMs, breakOff, (change) => {
       this.#bytes += change;
       if (held.isOver) this.#held.delete(held);
     });

@@ -34,7 +34,7 @@ export type RequestOptions = {
    * How long the caller itself waits. A request that only waits for its turn, while others get theirs, is not refused
    * before that. Default: `timeoutMs`.
    */
-  readonly patienceMs?: number;
+  readonly maxWaitMs?: number;
   /** Asked when the request's turn comes: false when whoever asked is gone. Default: the request is wanted. */
   readonly isWanted?: () => boolean;
   /**

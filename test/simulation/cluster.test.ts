@@ -5,7 +5,7 @@ import { quietPlan } from './scenario.ts';
 import { synchronously } from './scheduler.ts';
 import { World } from './world.ts';
 
-const PATIENCE_MS = 60_000;
+const MAX_WAIT_MS = 60_000;
 
 test('forming ends, though a founder loses its disk just after it has accepted the record', () =>
   synchronously(() => {
@@ -16,11 +16,11 @@ test('forming ends, though a founder loses its disk just after it has accepted t
     void cluster.form().then(() => {
       hasFormed = true;
     });
-    assert.ok(cluster.run(PATIENCE_MS, () => initialMember.lastMemberId !== null));
+    assert.ok(cluster.run(MAX_WAIT_MS, () => initialMember.lastMemberId !== null));
     initialMember.wipe();
     initialMember.start();
     assert.ok(
-      cluster.run(2 * PATIENCE_MS, () => hasFormed),
+      cluster.run(2 * MAX_WAIT_MS, () => hasFormed),
       world.failure ?? 'it is asked for ever',
     );
   }));

@@ -2,8 +2,8 @@
 import type { Replica } from '../../node/server/replica.ts';
 import type { Membership } from '../../node/store/types.ts';
 import { call, sleep } from './actors/calls.ts';
-import type { Step } from './judges/history.ts';
-import { Observers } from './judges/observers.ts';
+import type { Step } from './checkers/history.ts';
+import { Observers } from './checkers/observers.ts';
 import { Machine } from './machine/machine.ts';
 import { SimulatedNetwork } from './machine/network.ts';
 import type { Plan } from './plan.ts';

@@ -4,9 +4,9 @@ import { test } from 'node:test';
 import { rangeOf } from '../../node/store/reads/range-of.ts';
 import type { RangeResult } from '../../node/store/types.ts';
 import { call } from './actors/calls.ts';
+import { DiskLossBudget } from './actors/disk-loss-budget.ts';
 import { Faults } from './actors/faults.ts';
 import { ForeignHistory } from './actors/foreign-history.ts';
-import { Losses } from './actors/losses.ts';
 import { Cluster } from './cluster.ts';
 import { drawPlan, type Plan } from './plan.ts';
 import { synchronously } from './scheduler.ts';
@@ -14,7 +14,7 @@ import { World } from './world.ts';
 
 const ZERO = Buffer.from([0]);
 const SEEDS = 12;
-const PATIENCE_MS = 120_000;
+const MAX_WAIT_MS = 120_000;
 const READ = { timeoutMs: 3_000, consistency: 'linearizable' } as const;
 
 test('a history that is followed arrives whole, through crashes at any step', async () => {
@@ -23,7 +23,7 @@ test('a history that is followed arrives whole, through crashes at any step', as
       const world = new World(`following ${seed}`);
       const cluster = new Cluster(world, planOf(world));
       const history = new ForeignHistory(cluster);
-      const faults = new Faults(cluster, new Losses(cluster));
+      const faults = new Faults(cluster, new DiskLossBudget(cluster));
       const fail = (error: unknown): void => world.fail((error as Error).stack!);
       const because = (): string => `seed ${seed}: ${world.failure}\n${world.trace.lastLines(40).join('\n')}`;
       faults.start();
@@ -35,7 +35,7 @@ test('a history that is followed arrives whole, through crashes at any step', as
       assert.equal(world.failure, null, because());
       faults.stop();
       assert.ok(
-        cluster.run(world.nowMs + PATIENCE_MS, () => history.isOver),
+        cluster.run(world.nowMs + MAX_WAIT_MS, () => history.isOver),
         because(),
       );
       assert.equal(cluster.observers.oracle.model.revision, history.lastRevision, because());
@@ -45,13 +45,13 @@ test('a history that is followed arrives whole, through crashes at any step', as
         while (answers.length < cluster.machines.length) {
           const machine = cluster.machines[answers.length]!;
           const range = rangeOf({ key: ZERO, rangeEnd: ZERO });
-          const answer = await call(world, machine, PATIENCE_MS, (member) => member.range(range, READ));
+          const answer = await call(world, machine, MAX_WAIT_MS, (member) => member.range(range, READ));
           if (answer.kind === 'Answered') answers.push(answer.value);
         }
       };
       readAll().catch(fail);
       assert.ok(
-        cluster.run(world.nowMs + PATIENCE_MS, () => answers.length === cluster.machines.length),
+        cluster.run(world.nowMs + MAX_WAIT_MS, () => answers.length === cluster.machines.length),
         because(),
       );
       for (const { items } of answers) {
@@ -78,5 +78,5 @@ function planOf(world: World): Plan {
     membership: null,
     diskFull: null,
   };
-  return { ...plan, initialMemberCount: 3, machineCount: 3, ordeal: 'None', durationMs: 6_000, faults };
+  return { ...plan, initialMemberCount: 3, machineCount: 3, disaster: 'None', durationMs: 6_000, faults };
 }

@@ -75,12 +75,12 @@ export type Plan = {
   readonly disk: DiskSettings;
   readonly faults: FaultRates;
   /** The ordeal that the user goes through, at most once. */
-  readonly ordeal: Ordeal;
-  readonly crowds: Crowds;
+  readonly disaster: Disaster;
+  readonly bursts: Bursts;
 };
 
 /** What comes in large numbers; 0 of each in most runs, which stay quick by that. */
-export type Crowds = {
+export type Bursts = {
   /** The most keys under each of the prefixes that are filled and deleted as a whole. */
   readonly keysPerPrefix: number;
   /** The most leases that are granted together, and end at the same moment. */
@@ -94,7 +94,7 @@ export type Crowds = {
  * - `Restore`: a backup is taken under load, and at the end a cluster made of it.
  * - `BareMajority`: at the end the power fails, and only just a majority comes back.
  */
-export type Ordeal = 'None' | 'QuorumLoss' | 'Restore' | 'BareMajority';
+export type Disaster = 'None' | 'QuorumLoss' | 'Restore' | 'BareMajority';
 
 /**
  * - `Lossy`: many single messages are lost and little else happens: what goes wrong between two messages is covered up
@@ -105,17 +105,18 @@ export type Ordeal = 'None' | 'QuorumLoss' | 'Restore' | 'BareMajority';
  */
 const EMPHASES = ['None', 'None', 'None', 'Lossy', 'Contested', 'Deposed'] as const;
 
-const ORDEALS = ['None', 'BareMajority', 'BareMajority', 'QuorumLoss', 'Restore'] as const;
+const DISASTERS = ['None', 'BareMajority', 'BareMajority', 'QuorumLoss', 'Restore'] as const;
 
 export function drawPlan(random: Random): Plan {
   const plan = drawMixture(random);
-  const ordeal = random.pick(ORDEALS);
-  if (ordeal !== 'QuorumLoss' && ordeal !== 'BareMajority') return { ...plan, ordeal };
-  const initialMemberCount = ordeal === 'QuorumLoss' ? Math.max(2, plan.initialMemberCount) : random.pick([2, 4, 4, 5]);
-  return { ...plan, ordeal, initialMemberCount, machineCount: Math.max(initialMemberCount, plan.machineCount) };
+  const disaster = random.pick(DISASTERS);
+  if (disaster !== 'QuorumLoss' && disaster !== 'BareMajority') return { ...plan, disaster };
+  const initialMemberCount =
+    disaster === 'QuorumLoss' ? Math.max(2, plan.initialMemberCount) : random.pick([2, 4, 4, 5]);
+  return { ...plan, disaster, initialMemberCount, machineCount: Math.max(initialMemberCount, plan.machineCount) };
 }
 
-function drawMixture(random: Random): Omit<Plan, 'ordeal'> {
+function drawMixture(random: Random): Omit<Plan, 'disaster'> {
   const emphasis = random.pick(EMPHASES);
   const isLossy = emphasis === 'Lossy';
   const isContested = emphasis === 'Contested';
@@ -163,7 +164,7 @@ function drawMixture(random: Random): Omit<Plan, 'ordeal'> {
       Compact: random.pick([0, 2]),
     },
     restartMs: isContested ? 5 : random.pick([5, 50, 400]),
-    crowds: drawCrowds(random.fork('crowds')),
+    bursts: drawBursts(random.fork('crowds')),
     network: {
       leastDelayMs: random.pick([0.05, 0.5]),
       mostDelayMs: random.pick(isContested ? [2, 15, 40] : [0.5, 2, 15]),
@@ -202,7 +203,7 @@ function drawMixture(random: Random): Omit<Plan, 'ordeal'> {
   };
 }
 
-function drawCrowds(random: Random): Crowds {
+function drawBursts(random: Random): Bursts {
   return {
     keysPerPrefix: random.pick([0, 0, 0, 10, 50]),
     leases: random.pick([0, 0, 0, 0, 6, 30]),

@@ -9,7 +9,7 @@ import { synchronously } from './scheduler.ts';
 import { World } from './world.ts';
 
 /** The longest time for one step of a scenario, in simulated time. */
-const PATIENCE_MS = 60_000;
+const MAX_WAIT_MS = 60_000;
 export const ELECTION_TIMEOUT_MS = 300;
 const LOOK_EVERY_MS = 0.2;
 
@@ -40,7 +40,7 @@ export function scenario(size: ScenarioSize, script: (scenario: Scenario) => Pro
           outcome = { error };
         },
       );
-    cluster.run(10 * PATIENCE_MS, () => outcome !== null);
+    cluster.run(10 * MAX_WAIT_MS, () => outcome !== null);
     assert.equal(world.failure, null, world.trace.lastLines(40).join('\n'));
     const ended = outcome as 'Done' | { readonly error: unknown } | null;
     if (ended === null) throw new Error('the scenario did not end');
@@ -72,16 +72,16 @@ export class Scenario {
     machine: Machine,
     question: (member: LocalMember) => Promise<T>,
   ): Promise<{ readonly answer: T } | { readonly code: string }> {
-    const answer = await call(this.cluster.world, machine, PATIENCE_MS, question);
+    const answer = await call(this.cluster.world, machine, MAX_WAIT_MS, question);
     return answer.kind === 'Answered' ? { answer: answer.value } : { code: answer.code };
   }
 
   async until(what: string, holds: () => boolean): Promise<void> {
     const { world } = this.cluster;
-    const untilMs = world.nowMs + PATIENCE_MS;
+    const untilMs = world.nowMs + MAX_WAIT_MS;
     while (!holds()) {
       if (world.nowMs > untilMs)
-        throw new Error(`not within ${PATIENCE_MS} ms: ${what}\n${world.trace.lastLines(40).join('\n')}`);
+        throw new Error(`not within ${MAX_WAIT_MS} ms: ${what}\n${world.trace.lastLines(40).join('\n')}`);
       await sleep(world, LOOK_EVERY_MS);
     }
   }

@@ -3,18 +3,18 @@
  * nothing goes wrong any more, and it must get going again. Everything follows from the seed.
  */
 import { Admin } from './actors/admin.ts';
-import { Archivist } from './actors/archivist.ts';
 import { Backup } from './actors/backup.ts';
 import { BareMajority } from './actors/bare-majority.ts';
 import { sleep } from './actors/calls.ts';
+import { DiskLossBudget } from './actors/disk-loss-budget.ts';
 import { Faults } from './actors/faults.ts';
-import { LeaseCrowd } from './actors/lease-crowd.ts';
-import { Losses } from './actors/losses.ts';
+import { LeaseBurst } from './actors/lease-burst.ts';
+import { LogArchiver } from './actors/log-archiver.ts';
+import { replayAndCheck } from './actors/point-in-time-restores.ts';
 import { PrefixClient } from './actors/prefixes.ts';
 import { QuorumLoss } from './actors/quorum-loss.ts';
-import { replayAndJudge } from './actors/replays.ts';
 import { restoredCluster } from './actors/restored-cluster.ts';
-import { watchCrowd } from './actors/watch-crowd.ts';
+import { watchBurst } from './actors/watch-burst.ts';
 import { Watcher } from './actors/watcher.ts';
 import { Client } from './actors/workload.ts';
 import { Cluster } from './cluster.ts';
@@ -68,7 +68,7 @@ export function simulate(seed: string, listener: ((line: string) => void) | null
 
 function run(cluster: Cluster): void {
   const { world, plan } = cluster;
-  const backup = plan.ordeal === 'Restore' ? new Backup(cluster) : null;
+  const backup = plan.disaster === 'Restore' ? new Backup(cluster) : null;
   live(cluster, () => cluster.form(), backup);
   if (world.failure !== null || backup === null) return;
   cluster.end();
@@ -79,27 +79,27 @@ function run(cluster: Cluster): void {
 /** @param form resolves when the cluster may be used */
 function live(cluster: Cluster, form: () => Promise<void>, backup: Backup | null): void {
   const { world, plan } = cluster;
-  const losses = new Losses(cluster);
+  const losses = new DiskLossBudget(cluster);
   const faults = new Faults(cluster, losses);
   const admin = new Admin(cluster, losses);
   const clients = [
     ...Array.from({ length: plan.clientCount }, (_, at) => new Client(cluster, `c${at}`)),
     ...Array.from(
-      { length: plan.crowds.keysPerPrefix > 0 ? 2 : 0 },
+      { length: plan.bursts.keysPerPrefix > 0 ? 2 : 0 },
       (_, at) => new PrefixClient(cluster, `p${at}`, faults),
     ),
-    ...(plan.crowds.leases > 0 ? [new LeaseCrowd(cluster, faults)] : []),
+    ...(plan.bursts.leases > 0 ? [new LeaseBurst(cluster, faults)] : []),
   ];
   const watchers = [
     ...Array.from({ length: plan.watcherCount }, (_, at) => new Watcher(cluster, `w${at}`)),
-    ...watchCrowd(cluster),
+    ...watchBurst(cluster),
   ];
-  const archivist = new Archivist(cluster);
+  const logArchiver = new LogArchiver(cluster);
   const quorumLoss = new QuorumLoss(cluster, faults, losses);
-  const others = [backup, plan.ordeal === 'QuorumLoss' ? quorumLoss : null].filter((actor) => actor !== null);
+  const others = [backup, plan.disaster === 'QuorumLoss' ? quorumLoss : null].filter((actor) => actor !== null);
   faults.start();
   void form().then(() => {
-    for (const actor of [...clients, ...watchers, archivist, admin, ...others]) void actor.run();
+    for (const actor of [...clients, ...watchers, logArchiver, admin, ...others]) void actor.run();
   });
   cluster.run(world.nowMs + plan.durationMs, () => false);
   if (world.failure !== null) return;
@@ -112,26 +112,26 @@ function live(cluster: Cluster, form: () => Promise<void>, backup: Backup | null
   if (!demand(cluster, 'a backup gets to its end', () => backup === null || backup.content !== null)) return;
   if (!demand(cluster, 'a lost quorum is recovered', () => quorumLoss.isSettled)) return;
   if (!demand(cluster, 'whoever comes back is turned away', () => quorumLoss.areLeftOversGone)) return;
-  if (plan.ordeal === 'BareMajority' && !demandFromMajority(cluster, losses)) return;
-  demandProgress(cluster, admin, clients, watchers, archivist);
+  if (plan.disaster === 'BareMajority' && !demandFromMajority(cluster, losses)) return;
+  demandProgress(cluster, admin, clients, watchers, logArchiver);
   if (world.failure !== null || backup === null) return;
-  let isJudged = false;
-  void replayAndJudge(cluster, backup.content!, archivist).then(() => {
-    isJudged = true;
+  let isChecked = false;
+  void replayAndCheck(cluster, backup.content!, logArchiver).then(() => {
+    isChecked = true;
   });
-  demand(cluster, 'what was archived is restored', () => isJudged);
+  demand(cluster, 'what was archived is restored', () => isChecked);
 }
 
 /** How long a healthy cluster may take for each step, in simulated time. */
-const PATIENCE_ELECTION_TIMEOUTS = 40;
-const PATIENCE_MS = 20_000;
+const CLIENT_ELECTION_TIMEOUTS = 40;
+const MAX_WAIT_MS = 20_000;
 /** How many times as long leases may take where leaders are lost in quiet times, too. */
-const LEASE_PATIENCE_FACTOR = 20;
+const LEASE_TIMEOUT_FACTOR = 20;
 
-function demand(cluster: Cluster, what: string, isDone: () => boolean, patienceFactor = 1): boolean {
+function demand(cluster: Cluster, what: string, isDone: () => boolean, timeoutFactor = 1): boolean {
   const { world, plan } = cluster;
-  const patienceMs = PATIENCE_MS + PATIENCE_ELECTION_TIMEOUTS * plan.electionTimeoutMs;
-  if (cluster.run(world.nowMs + patienceFactor * patienceMs, isDone)) return true;
+  const maxWaitMs = MAX_WAIT_MS + CLIENT_ELECTION_TIMEOUTS * plan.electionTimeoutMs;
+  if (cluster.run(world.nowMs + timeoutFactor * maxWaitMs, isDone)) return true;
   if (world.failure === null) world.fail(`no progress in quiet times: ${what}`);
   return false;
 }
@@ -144,11 +144,11 @@ function demandEndOfLeases(cluster: Cluster): boolean {
   const { plan, observers } = cluster;
   const mayLoseLeaders = longestDelayMs(plan.network) >= plan.electionTimeoutMs;
   const haveEnded = (): boolean => observers.oracle.model.leases.size === 0;
-  const patienceFactor = mayLoseLeaders ? LEASE_PATIENCE_FACTOR : 1;
-  return demand(cluster, 'leases that nobody keeps alive expire', haveEnded, patienceFactor);
+  const timeoutFactor = mayLoseLeaders ? LEASE_TIMEOUT_FACTOR : 1;
+  return demand(cluster, 'leases that nobody keeps alive expire', haveEnded, timeoutFactor);
 }
 
-function demandFromMajority(cluster: Cluster, losses: Losses): boolean {
+function demandFromMajority(cluster: Cluster, losses: DiskLossBudget): boolean {
   const hasLeader = (): boolean => cluster.machines.some(({ member }) => member?.replica?.leadership.duties != null);
   if (!demand(cluster, 'somebody leads', hasLeader)) return false;
   const majority = new BareMajority(cluster, losses);
@@ -163,7 +163,7 @@ function demandProgress(
   admin: Admin,
   clients: readonly { isStopped: boolean }[],
   watchers: readonly Watcher[],
-  archivist: Archivist,
+  logArchiver: LogArchiver,
 ): void {
   const { observers } = cluster;
   const members = (): readonly { readonly applied: number; readonly isMember: boolean }[] => {
@@ -193,8 +193,8 @@ function demandProgress(
   const isAllApplied = (): boolean => new Set(members().map(({ applied }) => applied)).size === 1;
   if (!demand(cluster, 'all members apply everything', isAllApplied)) return;
   // A write that was on its way may be committed even now, and its revision be restored.
-  demand(cluster, 'the archive has everything', () => archivist.nextIndex > observers.oracle.history.lastIndex);
-  archivist.isStopped = true;
+  demand(cluster, 'the archive has everything', () => logArchiver.nextIndex > observers.oracle.history.lastIndex);
+  logArchiver.isStopped = true;
 }
 
 /**

@@ -85,7 +85,7 @@ export class Call {
   }
 
   /** The time that is left until the caller gives up; infinite when it waits for ever. */
-  get patienceMs(): number {
+  get maxWaitMs(): number {
     return this.deadlineMs === null ? Number.POSITIVE_INFINITY : this.deadlineMs - performance.now();
   }
 

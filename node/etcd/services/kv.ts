@@ -86,8 +86,8 @@ async function txn(etcd: EtcdContext, request: TxnRequest, call: Call): Promise<
 }
 
 function readOptions(call: Call, consistency: ReadOptions['consistency']): ReadOptions {
-  const { timeoutMs, patienceMs } = call;
-  return { timeoutMs, patienceMs, consistency, isWanted: () => !call.isOver };
+  const { timeoutMs, maxWaitMs } = call;
+  return { timeoutMs, maxWaitMs, consistency, isWanted: () => !call.isOver };
 }
 
 async function compact(etcd: EtcdContext, request: CompactionRequest, call: Call): Promise<Header> {

@@ -20,9 +20,9 @@ export async function write<K extends Kind>(
   kind: K,
   call: Call,
 ): Promise<ResultOf<K>> {
-  const { timeoutMs, patienceMs } = call;
+  const { timeoutMs, maxWaitMs } = call;
   const isWanted = (): boolean => !call.isOver;
-  const result = await etcd.memberOf(call).propose(command, { timeoutMs, patienceMs, isWanted });
+  const result = await etcd.memberOf(call).propose(command, { timeoutMs, maxWaitMs, isWanted });
   if (result.kind === 'Failed') throw errorOfCode(result.code, result.message);
   if (result.kind !== kind) throw new Error(`a ${command.kind} was answered with ${result.kind}`);
   return result as ResultOf<K>;

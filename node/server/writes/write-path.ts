@@ -243,7 +243,7 @@ export class WritePath {
     return {
       sequence,
       data: encodeProposal({ origin, sequence, timeMs: 0, idempotency, ...auth, ...user, command }),
-      deadlineMs: nowMs + (options.patienceMs ?? options.timeoutMs),
+      deadlineMs: nowMs + (options.maxWaitMs ?? options.timeoutMs),
       timeoutMs: options.timeoutMs,
       sinceMs: nowMs,
       isWanted: options.isWanted ?? isAlwaysWanted,

@@ -7,9 +7,9 @@ import { synchronously } from '../scheduler.ts';
 import { World } from '../world.ts';
 import { Admin } from './admin.ts';
 import { call, sleep } from './calls.ts';
-import { Losses } from './losses.ts';
+import { DiskLossBudget } from './disk-loss-budget.ts';
 
-const PATIENCE_MS = 60_000;
+const MAX_WAIT_MS = 60_000;
 
 test('a learner whose emptied machine was told to be its old self is removed, and added once more', () =>
   synchronously(() => {
@@ -18,7 +18,7 @@ test('a learner whose emptied machine was told to be its old self is removed, an
     const [first, second] = cluster.machines as [Machine, Machine];
     const change = async (wanted: MembershipChange): Promise<void> => {
       const ask = () =>
-        call(world, first, PATIENCE_MS, (member) => member.changeMembership(wanted, null, { timeoutMs: PATIENCE_MS }));
+        call(world, first, MAX_WAIT_MS, (member) => member.changeMembership(wanted, null, { timeoutMs: MAX_WAIT_MS }));
       while ((await ask()).kind !== 'Answered') await sleep(world, 20);
     };
     const confuse = async (): Promise<void> => {
@@ -31,17 +31,17 @@ test('a learner whose emptied machine was told to be its old self is removed, an
       await change({ kind: 'AddLearner', name, peerAddress, incarnation });
       const peers = [{ id: 1, peerAddress: first.address, incarnation: first.incarnation! }];
       const record = { clusterId: cluster.clusterId, memberId: 2, incarnation, peers };
-      await call(world, second, PATIENCE_MS, (member) => member.join(record));
+      await call(world, second, MAX_WAIT_MS, (member) => member.join(record));
     };
     void confuse();
-    cluster.run(PATIENCE_MS, () => second.lastMemberId === 2 && cluster.newestMembership()?.lastMemberId === 4);
+    cluster.run(MAX_WAIT_MS, () => second.lastMemberId === 2 && cluster.newestMembership()?.lastMemberId === 4);
 
-    const admin = new Admin(cluster, new Losses(cluster));
+    const admin = new Admin(cluster, new DiskLossBudget(cluster));
     admin.isQuiet = true;
     void admin.run();
     restartWhatEnds(cluster);
     const isRepaired = (): boolean => admin.isContent() && cluster.newestMembership()?.members.length === 3;
-    assert.ok(cluster.run(2 * PATIENCE_MS, isRepaired), world.failure ?? 'not repaired');
+    assert.ok(cluster.run(2 * MAX_WAIT_MS, isRepaired), world.failure ?? 'not repaired');
     assert.deepEqual(cluster.newestMembership()?.voters, [1, 3, 5]);
   }));
 

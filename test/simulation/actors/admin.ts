@@ -7,19 +7,19 @@ import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Random } from '../random.ts';
 import { type Answer, call, sleep } from './calls.ts';
-import type { Losses } from './losses.ts';
+import type { DiskLossBudget } from './disk-loss-budget.ts';
 
 const TIMEOUT_MS = 3_000;
-const PATIENCE_MS = 8_000;
+const MAX_WAIT_MS = 8_000;
 
 export class Admin {
   /** Whether the administrator only repairs. */
   isQuiet = false;
   readonly #cluster: Cluster;
-  readonly #losses: Losses;
+  readonly #losses: DiskLossBudget;
   readonly #random: Random;
 
-  constructor(cluster: Cluster, losses: Losses) {
+  constructor(cluster: Cluster, losses: DiskLossBudget) {
     this.#cluster = cluster;
     this.#losses = losses;
     this.#random = cluster.random.fork('admin');
@@ -45,7 +45,7 @@ export class Admin {
 
   async #view(): Promise<Membership | null> {
     const machine = this.#cluster.someMachine(this.#random);
-    const answer = await call(this.#cluster.world, machine, PATIENCE_MS, (member) =>
+    const answer = await call(this.#cluster.world, machine, MAX_WAIT_MS, (member) =>
       member.cluster({ timeoutMs: TIMEOUT_MS }),
     );
     return answer.kind === 'Answered' ? answer.value.membership : null;
@@ -113,7 +113,7 @@ export class Admin {
     const { id, incarnation } = view.members.find((member) => member.incarnation === machine.incarnation)!;
     const peers = view.members.filter((member) => member.id !== id);
     const record = { clusterId: this.#cluster.clusterId, memberId: id, incarnation, peers };
-    await call(this.#cluster.world, machine, PATIENCE_MS, (member) => member.join(record));
+    await call(this.#cluster.world, machine, MAX_WAIT_MS, (member) => member.join(record));
   }
 
   async #shuffle(view: Membership): Promise<void> {
@@ -132,7 +132,7 @@ export class Admin {
     const { clusterId } = this.#cluster;
     this.#losses.isChanging = true;
     world.trace.add(`admin ${machine.name} ${JSON.stringify(change)}`);
-    const answer = await call(world, machine, PATIENCE_MS, (member) =>
+    const answer = await call(world, machine, MAX_WAIT_MS, (member) =>
       member.changeMembership(change, view.configIndex, { timeoutMs: TIMEOUT_MS }),
     );
     world.trace.add(`admin ${change.kind} ${describe(answer)}`);

@@ -4,7 +4,7 @@ import type { Cluster } from '../cluster.ts';
 import type { Random } from '../random.ts';
 import { call, sleep } from './calls.ts';
 
-const PATIENCE_MS = 6_000;
+const MAX_WAIT_MS = 6_000;
 
 export class Backup {
   content: { readonly header: SnapshotHeader; readonly bytes: Buffer } | null = null;
@@ -21,7 +21,7 @@ export class Backup {
     await sleep(world, this.#random.between(0.2, 0.9) * plan.durationMs);
     while (this.content === null) {
       const machine = this.#cluster.someMachine(this.#random);
-      const answer = await call(world, machine, PATIENCE_MS, async (member) => {
+      const answer = await call(world, machine, MAX_WAIT_MS, async (member) => {
         const source = await member.openSnapshot();
         try {
           const chunks: Buffer[] = [];

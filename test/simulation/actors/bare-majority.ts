@@ -7,28 +7,28 @@ import { EntryKind } from '../../../node/raft/types.ts';
 import { membershipAfter } from '../../../node/server/pending-membership.ts';
 import { configurationOf } from '../../../node/store/execute/membership.ts';
 import type { Membership, MembershipChange } from '../../../node/store/types.ts';
+import { isQuorum } from '../checkers/invariants.ts';
 import type { Cluster } from '../cluster.ts';
-import { isQuorum } from '../judges/invariants.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Random } from '../random.ts';
 import { call, sleep } from './calls.ts';
-import type { Losses } from './losses.ts';
+import type { DiskLossBudget } from './disk-loss-budget.ts';
 import { Client } from './workload.ts';
 
 const TIMEOUT_MS = 3_000;
 /** How long a change of membership takes, or a little longer. */
 const CHANGE_MS = 30;
 /** How long a change may take that meets slow disks and links. */
-const PATIENCE_MS = 1_000;
+const MAX_WAIT_MS = 1_000;
 
 export class BareMajority {
   /** Whether the members that came back have acknowledged a write. */
   hasGoneOn = false;
   readonly #cluster: Cluster;
-  readonly #losses: Losses;
+  readonly #losses: DiskLossBudget;
   readonly #random: Random;
 
-  constructor(cluster: Cluster, losses: Losses) {
+  constructor(cluster: Cluster, losses: DiskLossBudget) {
     this.#cluster = cluster;
     this.#losses = losses;
     this.#random = cluster.random.fork('bare majority');
@@ -42,8 +42,8 @@ export class BareMajority {
     const before = this.#inUse();
     // The power fails either at any step of the change, or at the moment that a leader acts by it and may have
     // answered.
-    const forMs = this.#random.chance(0.5) ? this.#random.between(0, CHANGE_MS) : PATIENCE_MS;
-    this.#cluster.run(world.nowMs + forMs, () => forMs === PATIENCE_MS && this.#inUse() !== before);
+    const forMs = this.#random.chance(0.5) ? this.#random.between(0, CHANGE_MS) : MAX_WAIT_MS;
+    this.#cluster.run(world.nowMs + forMs, () => forMs === MAX_WAIT_MS && this.#inUse() !== before);
     const inUse = this.#inUse();
     const leaders = machines.filter(({ member }) => member?.replica?.leader.isSelf);
     network.onSent = () => {};

@@ -12,7 +12,7 @@ export type Answer<T> =
   | { readonly kind: 'Unknown'; readonly code: string };
 
 /** Longer than any request may take by its own timeout. */
-export const PATIENCE_MS = 6_000;
+export const MAX_WAIT_MS = 6_000;
 
 /** Errors that promise that nothing was done and nothing will be. */
 const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
@@ -31,12 +31,12 @@ const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
 
 /**
  * Makes a call. It never rejects: the connection breaks when the process dies, and the caller gives up after
- * `patienceMs`.
+ * `maxWaitMs`.
  */
 export function call<T>(
   world: World,
   machine: Machine,
-  patienceMs: number,
+  maxWaitMs: number,
   ask: (member: LocalMember) => Promise<T>,
 ): Promise<Answer<T>> {
   const { scheduler, random } = world;
@@ -55,10 +55,10 @@ export function call<T>(
       return;
     }
     const forget = life.onDeath(() => answer({ kind: 'Unknown', code: 'connection lost' }));
-    const patience = scheduler.after(patienceMs, () => answer({ kind: 'Unknown', code: 'no answer' }));
+    const timeout = scheduler.after(maxWaitMs, () => answer({ kind: 'Unknown', code: 'no answer' }));
     void promise.then(() => {
       forget();
-      scheduler.cancel(patience);
+      scheduler.cancel(timeout);
     });
     life.deliver(() => {
       // Answers of a process that was killed in this very moment reach nobody.

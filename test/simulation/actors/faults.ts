@@ -7,7 +7,7 @@ import { MIN_FREE_BYTES } from '../machine/member-options.ts';
 import type { FaultRates } from '../plan.ts';
 import type { Random } from '../random.ts';
 import { call, sleep } from './calls.ts';
-import type { Losses } from './losses.ts';
+import type { DiskLossBudget } from './disk-loss-budget.ts';
 
 /** Operations at which a crash is interesting: making a file, a cut, installing a snapshot, writing a record. */
 const CRASH_POINTS: readonly DiskOperation[] = [
@@ -40,11 +40,11 @@ type Link = readonly [Machine, Machine];
 
 export class Faults {
   readonly #cluster: Cluster;
-  readonly #losses: Losses;
+  readonly #losses: DiskLossBudget;
   readonly #random: Random;
   #isOver = false;
 
-  constructor(cluster: Cluster, losses: Losses) {
+  constructor(cluster: Cluster, losses: DiskLossBudget) {
     this.#cluster = cluster;
     this.#losses = losses;
     this.#random = cluster.random.fork('faults');

@@ -7,7 +7,7 @@ import { deletionOf } from '../../../node/store/rows/row-values.ts';
 import type { Command, Follow, KeyEvent, Replay, Result } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Random } from '../random.ts';
-import { call, PATIENCE_MS, sleep } from './calls.ts';
+import { call, MAX_WAIT_MS, sleep } from './calls.ts';
 import { putOf } from './writer.ts';
 
 const SOURCE = 'f0f0f0f0f0f0f0f0';
@@ -62,7 +62,7 @@ export class ForeignHistory {
     const format = firstFormatOf(command);
     for (;;) {
       const machine = this.#cluster.someMachine(this.#random);
-      const raised = await call(world, machine, PATIENCE_MS, (member) =>
+      const raised = await call(world, machine, MAX_WAIT_MS, (member) =>
         member.raiseFormat(format, { timeoutMs: 1_000 }),
       );
       const result = raised.kind === 'Answered' ? await this.#propose(command) : null;
@@ -82,7 +82,7 @@ export class ForeignHistory {
   async #propose(command: Command): Promise<Result | null> {
     const machine = this.#cluster.someMachine(this.#random);
     const timeoutMs = this.#random.pick([200, 1_000, 3_000]);
-    const answer = await call(this.#cluster.world, machine, PATIENCE_MS, (member) =>
+    const answer = await call(this.#cluster.world, machine, MAX_WAIT_MS, (member) =>
       member.propose(command, { timeoutMs }),
     );
     return answer.kind === 'Answered' ? answer.value : null;

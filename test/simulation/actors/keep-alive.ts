@@ -2,14 +2,14 @@
 import type { LeaseId } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Random } from '../random.ts';
-import { call, PATIENCE_MS } from './calls.ts';
+import { call, MAX_WAIT_MS } from './calls.ts';
 import { drawTimeoutMs } from './writer.ts';
 
 export async function keepAlive(cluster: Cluster, random: Random, lease: LeaseId): Promise<void> {
   const { world, observers } = cluster;
   const machine = cluster.someMachine(random);
   const askedMs = world.nowMs;
-  const answer = await call(world, machine, PATIENCE_MS, (member) =>
+  const answer = await call(world, machine, MAX_WAIT_MS, (member) =>
     member.keepAlive(lease, { timeoutMs: drawTimeoutMs(random) }),
   );
   if (answer.kind !== 'Answered') return;

@@ -4,12 +4,12 @@
  */
 import { rangeOf } from '../../../node/store/reads/range-of.ts';
 import type { Keys, Range } from '../../../node/store/types.ts';
+import type { Oracle } from '../checkers/oracle.ts';
 import type { Cluster } from '../cluster.ts';
-import type { Oracle } from '../judges/oracle.ts';
 import type { Random } from '../random.ts';
 import { sleep } from './calls.ts';
 import type { Faults } from './faults.ts';
-import { drawPastRevision, readJudged } from './reads.ts';
+import { drawPastRevision, readChecked } from './reads.ts';
 import { drawTimeoutMs, Writer } from './writer.ts';
 
 const DIRECTORY_COUNT = 3;
@@ -49,7 +49,7 @@ export class PrefixClient {
   }
 
   async #fill(): Promise<void> {
-    const { keysPerPrefix } = this.#cluster.plan.crowds;
+    const { keysPerPrefix } = this.#cluster.plan.bursts;
     const directory = this.#random.below(DIRECTORY_COUNT);
     const from = this.#random.below(keysPerPrefix);
     const to = this.#random.integer(from + 1, keysPerPrefix);
@@ -74,7 +74,7 @@ export class PrefixClient {
     const [one, other, third] = this.#random.shuffled(
       Array.from({ length: DIRECTORY_COUNT }, (_, directory) => directory),
     );
-    const put = keyOf(third!, this.#random.below(this.#cluster.plan.crowds.keysPerPrefix));
+    const put = keyOf(third!, this.#random.below(this.#cluster.plan.bursts.keysPerPrefix));
     await this.#writer.change(
       [one!, other!].map((directory) => keysUnder(directoryOf(directory))),
       [put],
@@ -84,7 +84,7 @@ export class PrefixClient {
   /** Reads a page of a range, or only its count. */
   async #read(): Promise<void> {
     const random = this.#random;
-    const { keysPerPrefix } = this.#cluster.plan.crowds;
+    const { keysPerPrefix } = this.#cluster.plan.bursts;
     const range: Range = {
       ...rangeOf(this.#someKeys(), random.chance(0.3) ? drawPastRevision(this.#cluster, random) : 0),
       limit: random.pick([null, 1, random.integer(1, 2 * keysPerPrefix)]),
@@ -94,14 +94,14 @@ export class PrefixClient {
     };
     const consistency = random.pick(['linearizable', 'serializable'] as const);
     const machine = this.#cluster.someMachine(random);
-    const answer = await readJudged(this.#cluster, machine, range, { timeoutMs: drawTimeoutMs(random), consistency });
+    const answer = await readChecked(this.#cluster, machine, range, { timeoutMs: drawTimeoutMs(random), consistency });
     if (answer !== null) this.#cluster.world.count(answer.more ? 'pages' : 'whole ranges');
   }
 
   /** A folder, a part of one, all of them, or whatever lies between two keys. */
   #someKeys(): Keys {
     const random = this.#random;
-    const { keysPerPrefix } = this.#cluster.plan.crowds;
+    const { keysPerPrefix } = this.#cluster.plan.bursts;
     const key = (): string => keyOf(random.below(DIRECTORY_COUNT), random.below(keysPerPrefix));
     switch (random.pick(['Folder', 'Folder', 'Part', 'All', 'Between', 'From'])) {
       case 'Folder':

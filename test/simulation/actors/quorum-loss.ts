@@ -4,16 +4,16 @@
  * member comes back with the disk that it had.
  */
 
+import { isQuorum } from '../checkers/invariants.ts';
 import type { Cluster } from '../cluster.ts';
-import { isQuorum } from '../judges/invariants.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Random } from '../random.ts';
 import { call, sleep } from './calls.ts';
+import type { DiskLossBudget } from './disk-loss-budget.ts';
 import type { Faults } from './faults.ts';
-import type { Losses } from './losses.ts';
-import { judgeContent } from './workload.ts';
+import { checkContent } from './workload.ts';
 
-const PATIENCE_MS = 8_000;
+const MAX_WAIT_MS = 8_000;
 /** Longer than any stall of a process or a disk. */
 const LONGEST_STALL_MS = 15_000;
 
@@ -24,11 +24,11 @@ export class QuorumLoss {
   isSettled = true;
   readonly #cluster: Cluster;
   readonly #faults: Faults;
-  readonly #losses: Losses;
+  readonly #losses: DiskLossBudget;
   readonly #random: Random;
   readonly #leftOver = new Set<Machine>();
 
-  constructor(cluster: Cluster, faults: Faults, losses: Losses) {
+  constructor(cluster: Cluster, faults: Faults, losses: DiskLossBudget) {
     this.#cluster = cluster;
     this.#faults = faults;
     this.#losses = losses;
@@ -118,7 +118,7 @@ export class QuorumLoss {
       if (this.#random.chance(0.2)) await this.#mustNotRecover(survivor, { ...recovery, clusterId });
       if (!this.#faults.isOver && attempt < 10 && this.#random.chance(0.6))
         this.#faults.crashAtPoint(survivor, this.#random);
-      const answer = await call(world, survivor, PATIENCE_MS, (member) => member.recover(recovery));
+      const answer = await call(world, survivor, MAX_WAIT_MS, (member) => member.recover(recovery));
       world.trace.add(`${survivor.name} is told to recover: ${answer.kind}`);
       if (answer.kind === 'Answered') break;
       world.count('recovery broken off');
@@ -137,7 +137,7 @@ export class QuorumLoss {
   /** Checks that no second cluster gets the id of the first. */
   async #mustNotRecover(survivor: Machine, recovery: Recovery): Promise<void> {
     const { world } = this.#cluster;
-    const answer = await call(world, survivor, PATIENCE_MS, (member) => member.recover(recovery));
+    const answer = await call(world, survivor, MAX_WAIT_MS, (member) => member.recover(recovery));
     world.trace.add(`${survivor.name} is told to recover wrongly: ${answer.kind}`);
     world.check(answer.kind !== 'Answered', () => `${survivor.name} began a second cluster ${recovery.clusterId}`);
     if (answer.kind !== 'Answered' && answer.code === 'grant_conflict') await this.#mustGoOn(survivor);
@@ -149,7 +149,7 @@ export class QuorumLoss {
     const { process } = survivor;
     const untilMs = world.nowMs + LONGEST_STALL_MS;
     while (survivor.process === process) {
-      const answer = await call(world, survivor, PATIENCE_MS, (member) => member.readBarrier({ timeoutMs: 100 }));
+      const answer = await call(world, survivor, MAX_WAIT_MS, (member) => member.readBarrier({ timeoutMs: 100 }));
       if (answer.kind === 'Answered' || answer.code === 'no_leader') return;
       if (world.nowMs > untilMs)
         return world.fail(`${survivor.name} refused to recover, and answers nothing but ${answer.code} since`);
@@ -163,9 +163,9 @@ export class QuorumLoss {
    */
   async #askAgain(survivor: Machine, recovery: Recovery): Promise<void> {
     const { world } = this.#cluster;
-    await call(world, survivor, PATIENCE_MS, (member) => member.recover(recovery));
+    await call(world, survivor, MAX_WAIT_MS, (member) => member.recover(recovery));
     await this.#mustNotRecover(survivor, { ...recovery, clusterId: this.#random.hex(16) });
-    await judgeContent(this.#cluster, survivor);
+    await checkContent(this.#cluster, survivor);
   }
 
   /** Waits until a member without company finds out by itself that its cluster is no more; then empties its disk. */

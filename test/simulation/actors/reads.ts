@@ -4,17 +4,17 @@ import type { Range, RangeResult } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Random } from '../random.ts';
-import { call, PATIENCE_MS } from './calls.ts';
+import { call, MAX_WAIT_MS } from './calls.ts';
 
 /** Reads a range from a member. Null when it gave no answer. */
-export async function readJudged(
+export async function readChecked(
   { world, observers: { oracle } }: Cluster,
   machine: Machine,
   range: Range,
   options: ReadOptions,
 ): Promise<RangeResult | null> {
   const floor = options.consistency === 'linearizable' ? oracle.floor() : 0;
-  const answer = await call(world, machine, PATIENCE_MS, (member) => member.range(range, options));
+  const answer = await call(world, machine, MAX_WAIT_MS, (member) => member.range(range, options));
   if (answer.kind === 'Answered') {
     oracle.answeredRange(range, answer.value, floor);
     return answer.value;

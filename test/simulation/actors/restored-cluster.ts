@@ -4,10 +4,10 @@ import { Cluster } from '../cluster.ts';
 import { Life } from '../machine/life.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Backup } from './backup.ts';
-import { judgeContent } from './workload.ts';
+import { checkContent } from './workload.ts';
 
 const SNAPSHOT_PATH = '/backup.snapshot';
-const PATIENCE_MS = 60_000;
+const MAX_WAIT_MS = 60_000;
 
 export type RestoredCluster = {
   readonly cluster: Cluster;
@@ -30,7 +30,7 @@ export function restoredCluster(from: Cluster, { header, bytes }: NonNullable<Ba
   const steps = [...history.through(header.index), { kind: 'TakenOver', index: 1 } as const];
   const cluster = new Cluster(
     world,
-    { ...plan, initialMemberCount, machineCount, durationMs, ordeal: 'None' },
+    { ...plan, initialMemberCount, machineCount, durationMs, disaster: 'None' },
     { prefix: 'r', steps },
   );
   const founders = cluster.machines.slice(0, initialMemberCount);
@@ -40,7 +40,7 @@ export function restoredCluster(from: Cluster, { header, bytes }: NonNullable<Ba
   if (isByCommand) toTheEnd(cluster, () => bootstrapOffline(cluster, founders));
   const form = async (): Promise<void> => {
     await (isByCommand ? cluster.begin() : cluster.form(SNAPSHOT_PATH));
-    for (const machine of founders) void judgeContent(cluster, machine);
+    for (const machine of founders) void checkContent(cluster, machine);
   };
   return { cluster, form };
 }
@@ -80,5 +80,5 @@ function toTheEnd(cluster: Cluster, act: () => Promise<unknown>): void {
   void act().then(() => {
     isDone = true;
   }, fail);
-  if (!cluster.run(world.nowMs + PATIENCE_MS, () => isDone)) world.fail('a restore does not end');
+  if (!cluster.run(world.nowMs + MAX_WAIT_MS, () => isDone)) world.fail('a restore does not end');
 }

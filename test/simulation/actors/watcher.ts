@@ -1,7 +1,7 @@
 /** A client that watches, slowly at times, and goes on elsewhere when its member is gone. */
 import type { Watch, WatchBatch } from '../../../node/server/types.ts';
+import type { Watched } from '../checkers/watch-violation.ts';
 import type { Cluster } from '../cluster.ts';
-import type { Watched } from '../judges/watch-objection.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Random } from '../random.ts';
 import { call, sleep } from './calls.ts';
@@ -53,7 +53,7 @@ export class Watcher {
     if (relapseChance > 0 && !this.isEager && this.#random.chance(relapseChance))
       this.seenRevision = this.#random.integer(observers.oracle.history.firstRevision, observers.oracle.floor());
     const startRevision = this.seenRevision === 0 ? 0 : this.seenRevision + 1;
-    const opened = await call(world, machine, PATIENCE_MS, (member) => member.watch({ ...watched, startRevision }));
+    const opened = await call(world, machine, MAX_WAIT_MS, (member) => member.watch({ ...watched, startRevision }));
     world.trace.add(
       `watch ${machine.name} from ${startRevision}: ${opened.kind === 'Answered' ? opened.value.revision : opened.code}`,
     );
@@ -66,7 +66,7 @@ export class Watcher {
     while (!this.isStopped) {
       if (machine.process !== process) return this.#ended(watch, 'connection lost', startRevision);
       if (progressChance > 0 && (this.isEager || this.#random.chance(progressChance))) watch.requestProgress();
-      const next = await call(world, machine, PATIENCE_MS, () => iterator.next());
+      const next = await call(world, machine, MAX_WAIT_MS, () => iterator.next());
       if (next.kind !== 'Answered') return this.#ended(watch, next.code, startRevision);
       if (next.value.done) return;
       const { revision, events, isContinued } = next.value.value;
@@ -105,4 +105,4 @@ export class Watcher {
   }
 }
 
-const PATIENCE_MS = 3_000;
+const MAX_WAIT_MS = 3_000;

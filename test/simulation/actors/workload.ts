@@ -4,14 +4,14 @@
  */
 import { rangeOf } from '../../../node/store/reads/range-of.ts';
 import type { Keys, LeaseId, Txn } from '../../../node/store/types.ts';
+import type { Oracle } from '../checkers/oracle.ts';
 import type { Cluster } from '../cluster.ts';
-import type { Oracle } from '../judges/oracle.ts';
 import type { Machine } from '../machine/machine.ts';
 import { REQUEST_KINDS, type RequestKind } from '../plan.ts';
 import type { Random } from '../random.ts';
-import { PATIENCE_MS, sleep } from './calls.ts';
+import { MAX_WAIT_MS, sleep } from './calls.ts';
 import { keepAlive } from './keep-alive.ts';
-import { drawPastRevision, readJudged } from './reads.ts';
+import { drawPastRevision, readChecked } from './reads.ts';
 import { drawTimeoutMs, putOf, Writer } from './writer.ts';
 
 export const KEY_COUNT = 6;
@@ -135,7 +135,7 @@ export class Client {
     const machine = this.#cluster.someMachine(this.#random);
     const processName = `${machine.name} ${machine.process?.number}`;
     const options = { timeoutMs: drawTimeoutMs(this.#random), consistency };
-    const answer = await readJudged(this.#cluster, machine, rangeOf(keys), options);
+    const answer = await readChecked(this.#cluster, machine, rangeOf(keys), options);
     if (answer === null) return;
     world.count(`${consistency} reads`);
     const { revision, items } = answer;
@@ -154,7 +154,7 @@ export class Client {
     const range = rangeOf(one(this.#key()), revision);
     const machine = this.#cluster.someMachine(this.#random);
     const options = { timeoutMs: drawTimeoutMs(this.#random), consistency: 'linearizable' } as const;
-    const answer = await readJudged(this.#cluster, machine, range, options);
+    const answer = await readChecked(this.#cluster, machine, range, options);
     if (answer !== null) this.#cluster.world.count('past reads');
   }
 
@@ -193,8 +193,8 @@ export class Client {
 }
 
 /** Reads and judges everything that a member holds. */
-export async function judgeContent(cluster: Cluster, machine: Machine): Promise<void> {
-  await readJudged(cluster, machine, rangeOf(ALL_KEYS), { timeoutMs: PATIENCE_MS, consistency: 'serializable' });
+export async function checkContent(cluster: Cluster, machine: Machine): Promise<void> {
+  await readChecked(cluster, machine, rangeOf(ALL_KEYS), { timeoutMs: MAX_WAIT_MS, consistency: 'serializable' });
 }
 
 export const ALL_KEYS: Keys = { key: Buffer.from('k'), rangeEnd: Buffer.from('l') };

@@ -4,11 +4,11 @@
  */
 import { createHash } from 'node:crypto';
 import type { Command, DeleteRangeResult, Keys, LeaseId, Put, Result } from '../../../node/store/types.ts';
+import type { Oracle } from '../checkers/oracle.ts';
 import type { Cluster } from '../cluster.ts';
-import type { Oracle } from '../judges/oracle.ts';
 import type { Machine } from '../machine/machine.ts';
 import type { Random } from '../random.ts';
-import { type Answer, call, PATIENCE_MS, sleep } from './calls.ts';
+import { type Answer, call, MAX_WAIT_MS, sleep } from './calls.ts';
 
 export class Writer {
   readonly #name: string;
@@ -42,7 +42,7 @@ export class Writer {
       const machine = only ?? this.#cluster.someMachine(this.#random);
       const options = { timeoutMs: drawTimeoutMs(this.#random), ...(isIdempotent ? { idempotency } : {}) };
       world.trace.add(`client ${this.#name} ${machine.name} ${command.kind} ${values}`);
-      const answer = await call(world, machine, PATIENCE_MS, (member) => member.propose(command, options));
+      const answer = await call(world, machine, MAX_WAIT_MS, (member) => member.propose(command, options));
       world.trace.add(`client ${this.#name} ${command.kind} ${describe(answer)}`);
       world.count(`writes ${answer.kind}`);
       if (answer.kind === 'Unknown') mayHaveHappened = true;

@@ -9,7 +9,7 @@ import { describeState, initializeState } from '../../../node/server/stored-stat
 import { openDataDirectory } from '../../../node/storage/data-directory.ts';
 import type { DataDirectory } from '../../../node/storage/types.ts';
 import type { Store } from '../../../node/store/store.ts';
-import { type Heritage, LogMirror, type MirroredEntry, type ReceivedState } from '../judges/log-mirror.ts';
+import { type InheritedLog, LogMirror, type MirroredEntry, type ReceivedState } from '../checkers/log-mirror.ts';
 import type { Plan } from '../plan.ts';
 import type { Random } from '../random.ts';
 import type { World } from '../world.ts';
@@ -67,7 +67,7 @@ export class Machine {
   /** The cluster that the machine last belonged to, by its disk. */
   clusterId: string | null = null;
   /** The state that the machine was told to make a new cluster of, and that one's id. */
-  heritage: (Heritage & { readonly clusterId: string }) | null = null;
+  inheritedLog: (InheritedLog & { readonly clusterId: string }) | null = null;
   /** Whether the machine comes back from a cluster that was given up: nobody has emptied its disk yet. */
   isLeftOver = false;
   /** The incarnation that it last told anyone: it must not change while the disk stays. */
@@ -190,7 +190,7 @@ export class Machine {
     this.#received = new Map();
     this.incarnation = null;
     this.clusterId = null;
-    this.heritage = null;
+    this.inheritedLog = null;
     this.isLeftOver = false;
     this.isDamaged = false;
   }
@@ -203,7 +203,7 @@ export class Machine {
       recovering: ({ clusterId }, tail) => {
         this.#world.check(clusterId !== this.clusterId, () => `${this.name} begins a second cluster ${clusterId}`);
         if (tail.length > 0) this.#world.count('a tail is taken over');
-        this.heritage = { clusterId, ...this.mirror.takingOver(tail) };
+        this.inheritedLog = { clusterId, ...this.mirror.takingOver(tail) };
       },
     });
     return process.directory;

@@ -11,7 +11,7 @@ import type {
   RestoredLog,
 } from '../../../node/storage/types.ts';
 import type { Engine } from '../../../node/store/engine.ts';
-import type { LogMirror, MirroredEntry, ReceivedState } from '../judges/log-mirror.ts';
+import type { LogMirror, MirroredEntry, ReceivedState } from '../checkers/log-mirror.ts';
 
 export type DirectoryWatcher = {
   appending(entries: readonly MirroredEntry[]): void;

@@ -27,7 +27,7 @@ export type LogState = {
 export type ReceivedState = { readonly base: LogPosition; readonly membership: Membership };
 
 /** All that the survivor of a lost quorum has, with which the new cluster begins. */
-export type Heritage = { readonly baseIndex: number; readonly entries: readonly MirroredEntry[] };
+export type InheritedLog = { readonly baseIndex: number; readonly entries: readonly MirroredEntry[] };
 
 export const EMPTY_LOG: LogState = {
   hardState: { term: 0, vote: 0, commit: 0 },
@@ -83,7 +83,7 @@ export class LogMirror {
    *
    * @param tail entries that the member has not applied; those before them are the log's
    */
-  takingOver(tail: readonly Entry[]): Heritage {
+  takingOver(tail: readonly Entry[]): InheritedLog {
     this.isInstalling = true;
     const added = tail.map(mirrored);
     const kept = added.length === 0 ? this.state.entries : this.#before(added[0]!.index);
@@ -103,12 +103,12 @@ export class LogMirror {
   reopened(found: RestoredLog): string | null {
     const actual: LogState = { ...found, entries: found.entries.map(mirrored) };
     // A founding record makes a log that begins at the founding, without a write of the log.
-    const objection = this.state === EMPTY_LOG ? null : missing(this.state, actual);
+    const violation = this.state === EMPTY_LOG ? null : missing(this.state, actual);
     const isNext = this.next !== null && missing(this.next, actual) === null;
     this.state = actual;
     this.next = null;
     this.isInstalling = false;
-    return isNext ? null : objection;
+    return isNext ? null : violation;
   }
 
   #before(index: number): readonly MirroredEntry[] {

@@ -6,14 +6,14 @@ import type { Cluster } from '../cluster.ts';
 import type { Random } from '../random.ts';
 import { type Answer, call, sleep } from './calls.ts';
 
-const PATIENCE_MS = 7_000;
+const MAX_WAIT_MS = 7_000;
 
 /** What a member has answered: its log from the next entry on, or the first entry that it has. */
 type Opened =
   | { readonly kind: 'Log'; readonly clusterId: string; readonly pieces: AsyncIterator<readonly Entry[]> }
   | { readonly kind: 'Gone'; readonly firstIndex: number };
 
-export class Archivist {
+export class LogArchiver {
   isStopped = false;
   /** The first entry that it has not read yet. */
   nextIndex = 1;
@@ -34,7 +34,7 @@ export class Archivist {
       const machine = this.#cluster.someMachine(this.#random);
       const from = this.nextIndex;
       const reading = new AbortController();
-      const opened = await call(world, machine, PATIENCE_MS, async (member): Promise<Opened> => {
+      const opened = await call(world, machine, MAX_WAIT_MS, async (member): Promise<Opened> => {
         try {
           const pieces = readPieces(await member.readLog(from, reading.signal));
           return { kind: 'Log', clusterId: member.position().clusterId, pieces };
@@ -71,7 +71,7 @@ export class Archivist {
     }
     const { process } = machine;
     while (!this.isStopped && machine.process === process) {
-      const next: Answer<IteratorResult<readonly Entry[]>> = await call(world, machine, PATIENCE_MS, () =>
+      const next: Answer<IteratorResult<readonly Entry[]>> = await call(world, machine, MAX_WAIT_MS, () =>
         pieces.next(),
       );
       if (next.kind !== 'Answered' || next.value.done) return;

@@ -1,13 +1,13 @@
 /** What is wrong with a batch of a watch, by the model. */
 import type { WatchBatch, WatchedEvent, WatchOptions } from '../../../node/store/types.ts';
-import { describeItem, describeKeyValue } from './expected-answers.ts';
+import { describeItem, describeKeyValue } from './expected-responses.ts';
 import { isIn, latin, type ModelEvent, type ModelStore } from './model-store.ts';
 
 /** A watch's options without its start: its client goes on after what it has seen. */
 export type Watched = Omit<WatchOptions, 'startRevision'>;
 
 /** @param after the revision through which the watch had told everything */
-export function watchObjection(model: ModelStore, watched: Watched, after: number, batch: WatchBatch): string | null {
+export function watchViolation(model: ModelStore, watched: Watched, after: number, batch: WatchBatch): string | null {
   const isWatched = ({ key, item }: ModelEvent): boolean =>
     isIn(watched, key) && !(item === null ? watched.skipDeletes : watched.skipPuts);
   for (const event of model.eventsBetween(after, batch.revision)) {
@@ -21,13 +21,13 @@ export function watchObjection(model: ModelStore, watched: Watched, after: numbe
   );
   if (expected.join() !== actual.join())
     return `a watch said [${actual}] of revision ${batch.revision}, true is [${expected}]`;
-  return watched.returnPrevious ? previousObjection(model, batch) : null;
+  return watched.returnPrevious ? previousViolation(model, batch) : null;
 }
 
-function previousObjection(model: ModelStore, { revision, events }: WatchBatch): string | null {
+function previousViolation(model: ModelStore, { revision, events }: WatchBatch): string | null {
   // Until the revision before is compacted, it can be told what it held.
   const mayBeAbsent = revision - 1 < model.compactedRevision;
-  const objection = ({ item, previous }: WatchedEvent): string | null => {
+  const violation = ({ item, previous }: WatchedEvent): string | null => {
     const key = latin(item.key);
     const before = model.at(key, revision - 1);
     const expected = before === null ? null : describeItem(key, before);
@@ -36,5 +36,5 @@ function previousObjection(model: ModelStore, { revision, events }: WatchBatch):
       ? null
       : `a watch said that ${key} was ${actual} before revision ${revision}, true is ${expected}`;
   };
-  return events.map(objection).find((found) => found !== null) ?? null;
+  return events.map(violation).find((found) => found !== null) ?? null;
 }

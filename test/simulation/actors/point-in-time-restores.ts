@@ -6,17 +6,17 @@ import { rangeOf } from '../../../node/store/reads/range-of.ts';
 import { Store } from '../../../node/store/store.ts';
 import { MemoryEngine } from '../../../node/store/testing/memory-engine.ts';
 import type { Cluster } from '../cluster.ts';
-import type { Archivist } from './archivist.ts';
 import type { Backup } from './backup.ts';
+import type { LogArchiver } from './log-archiver.ts';
 import { ALL_KEYS } from './workload.ts';
 
 const REVISIONS = 3;
 
 /** Has the oracle judge what comes out. Where the archive has a gap after the backup nothing can be restored. */
-export async function replayAndJudge(
+export async function replayAndCheck(
   { world, observers: { oracle } }: Cluster,
   { header, bytes }: NonNullable<Backup['content']>,
-  { archived }: Archivist,
+  { archived }: LogArchiver,
 ): Promise<void> {
   const random = world.random.fork('replays');
   const following = archived.filter(({ index }) => index > header.index);

@@ -42,7 +42,7 @@ export class Observers implements MachineObserver {
   /** @param steps the steps that all founders begin with */
   bootstrapped(clusterId: string, steps: readonly Step[]): void {
     this.oracle.bootstrapped(clusterId, steps);
-    this.#judge(clusterId, 1);
+    this.#check(clusterId, 1);
   }
 
   afterStep(machines: readonly Machine[]): void {
@@ -93,19 +93,19 @@ export class Observers implements MachineObserver {
     const { clusterId } = grant.record;
     if (machine.clusterId !== null && machine.clusterId !== clusterId) this.#tookOver(machine, directory, grant);
     machine.clusterId = clusterId;
-    const objection = machine.mirror.reopened(restored);
-    if (objection !== null) this.#world.fail(`${machine.name}, member ${id}: ${objection}`);
+    const violation = machine.mirror.reopened(restored);
+    if (violation !== null) this.#world.fail(`${machine.name}, member ${id}: ${violation}`);
     this.#of(clusterId).hasLog(id, identity.incarnation, machine.mirror);
     machine.lastMemberId = id;
   }
 
   /** The survivor of a lost quorum has become the first member of a new cluster, with all that its log held. */
   #tookOver(machine: Machine, { restored }: DataDirectory, grant: Identity['grant']): void {
-    const { heritage, name, clusterId: before } = machine;
-    if (grant.kind !== 'Survivor' || heritage?.clusterId !== grant.record.clusterId)
+    const { inheritedLog, name, clusterId: before } = machine;
+    if (grant.kind !== 'Survivor' || inheritedLog?.clusterId !== grant.record.clusterId)
       return this.#world.fail(`${name} was of cluster ${before}, it is found ${JSON.stringify(grant)}`);
     const { clusterId } = grant.record;
-    const { baseIndex, entries } = heritage;
+    const { baseIndex, entries } = inheritedLog;
     const lastIndex = entries.at(-1)?.index ?? baseIndex;
     const { membership } = restored.configuration!;
     this.#world.check(
@@ -117,7 +117,7 @@ export class Observers implements MachineObserver {
       () => `${name} is not alone in the cluster that it begins: ${JSON.stringify(membership)}`,
     );
     this.oracle.recovered(before!, clusterId, baseIndex, entries);
-    this.#judge(clusterId, lastIndex);
+    this.#check(clusterId, lastIndex);
     // The old mirror stays what it was when that cluster was given up.
     machine.mirror = new LogMirror();
   }
@@ -130,7 +130,7 @@ export class Observers implements MachineObserver {
       this.oracle.checkLeases(member, store.leases());
   }
 
-  #judge(clusterId: string, firstIndex: number): void {
+  #check(clusterId: string, firstIndex: number): void {
     const invariants = new Invariants(this.#world, firstIndex);
     invariants.onCommitted = (entry) => this.oracle.committed(clusterId, entry);
     this.#invariants.set(clusterId, invariants);

@@ -3,8 +3,8 @@
  * renews just in time, and at times the leader dies just then.
  */
 import type { LeaseId } from '../../../node/store/types.ts';
+import type { Oracle } from '../checkers/oracle.ts';
 import type { Cluster } from '../cluster.ts';
-import type { Oracle } from '../judges/oracle.ts';
 import type { Random } from '../random.ts';
 import { sleep } from './calls.ts';
 import type { Faults } from './faults.ts';
@@ -15,7 +15,7 @@ const KEY_COUNT = 60;
 const MOST_KEYS_PER_LEASE = 15;
 const MOST_VALUE_BYTES = 20;
 
-export class LeaseCrowd {
+export class LeaseBurst {
   isStopped = false;
   isIdle = false;
   readonly #cluster: Cluster;
@@ -37,7 +37,7 @@ export class LeaseCrowd {
     while (!this.isStopped) {
       const ttlSeconds = this.#random.integer(1, 2);
       const endMs = world.nowMs + ttlSeconds * 1_000;
-      const count = this.isIdle ? 1 : this.#random.integer(1, plan.crowds.leases);
+      const count = this.isIdle ? 1 : this.#random.integer(1, plan.bursts.leases);
       if (this.#random.chance(0.5)) void this.#killLeaderAt(endMs);
       await Promise.all(Array.from({ length: count }, () => this.#live(ttlSeconds, endMs)));
       await sleep(world, this.#random.between(0, 500));

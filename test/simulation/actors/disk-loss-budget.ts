@@ -5,7 +5,7 @@
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';
 
-export class Losses {
+export class DiskLossBudget {
   /** Whether a change of membership is under way, or its outcome is not known. */
   isChanging = false;
   /** Whether a quorum is gone already, so that what is left must stay. */

@@ -14,11 +14,11 @@ import type {
   WatchBatch,
 } from '../../../node/store/types.ts';
 import type { World } from '../world.ts';
-import { describeItem, describeKeyValue, describeRange, expectedRange } from './expected-answers.ts';
+import { describeItem, describeKeyValue, describeRange, expectedRange } from './expected-responses.ts';
 import { History, type Step } from './history.ts';
 import type { MirroredEntry } from './log-mirror.ts';
 import { isIn, latin, type ModelEvent, type ModelStore } from './model-store.ts';
-import { type Watched, watchObjection } from './watch-objection.ts';
+import { type Watched, watchViolation } from './watch-violation.ts';
 
 /** From how many keys on a deletion is counted as one of many. */
 const MANY_KEYS = 10;
@@ -132,7 +132,7 @@ export class Oracle {
   /** A put of `value` to `key` was acknowledged. */
   acknowledgedPut(key: string, value: string, revision: number, floor: number): void {
     this.#look();
-    this.#judge(revision, (model) =>
+    this.#check(revision, (model) =>
       model.events(revision).some((event) => event.key === key && event.item?.value === value)
         ? null
         : `an acknowledged put of ${value} to ${key} is not what revision ${revision} did`,
@@ -152,7 +152,7 @@ export class Oracle {
   acknowledgedDelete(keys: Keys, { deleted, previous }: DeleteRangeResult, revision: number, floor: number): void {
     this.#look();
     const range = describeKeys(keys);
-    this.#judge(revision, (model) => {
+    this.#check(revision, (model) => {
       if (deleted === 0)
         return model.keysAt(keys, revision).length === 0
           ? null
@@ -182,7 +182,7 @@ export class Oracle {
   compared(compares: readonly Compare[], held: boolean, revision: number): void {
     this.#look();
     const asOf = held ? revision - 1 : revision;
-    this.#judge(revision, (model) =>
+    this.#check(revision, (model) =>
       model.holds(compares, asOf) === held
         ? null
         : `a comparison with ${compares.map(({ key }) => latin(key))} was said to be ${held}, it was not at revision ${asOf}`,
@@ -194,7 +194,7 @@ export class Oracle {
     this.#look();
     const revision = range.revision === 0 ? result.revision : range.revision;
     const actual = describeRange(result);
-    this.#judge(result.revision, (model) => {
+    this.#check(result.revision, (model) => {
       const expected = expectedRange(model, range, revision);
       return expected === actual ? null : `a read at revision ${revision} gave ${actual}, true was ${expected}`;
     });
@@ -245,7 +245,7 @@ export class Oracle {
       batch.revision <= this.model.revision,
       () => `a watch told of revision ${batch.revision}, which is not committed`,
     );
-    this.#judge(batch.revision, (model) => watchObjection(model, options, after, batch));
+    this.#check(batch.revision, (model) => watchViolation(model, options, after, batch));
   }
 
   /** Notes that a holder has a lease for its whole time: from when it was asked for, by the slowest clock. */
@@ -309,11 +309,11 @@ export class Oracle {
    * Revisions tell which cluster they are of, but for those that the survivor of a lost quorum had by itself: then one of
    * the histories must say that it is true.
    */
-  #judge(revision: number, object: (model: ModelStore) => string | null): void {
+  #check(revision: number, object: (model: ModelStore) => string | null): void {
     const { firstRevision, model } = this.history;
     const models = revision >= firstRevision ? [model] : this.#histories.map((history) => history.model);
-    const objections = models.map(object);
-    if (objections.every((objection) => objection !== null)) this.#world.fail(objections[0]!);
+    const violations = models.map(object);
+    if (violations.every((violation) => violation !== null)) this.#world.fail(violations[0]!);
   }
 
   /** The part of `floor` that an answer with `revision` must know: not what was lost with a quorum. */

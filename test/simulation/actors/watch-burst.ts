@@ -10,7 +10,7 @@ import { keysUnder } from './prefixes.ts';
 import { Watcher } from './watcher.ts';
 import { ALL_KEYS, KEY_COUNT } from './workload.ts';
 
-export function watchCrowd(cluster: Cluster): Watcher[] {
+export function watchBurst(cluster: Cluster): Watcher[] {
   const random = cluster.random.fork('watch crowd');
   let home: { readonly machine: Machine; readonly process: ProcessState | null } | null = null;
   const nextMachine = (): Machine => {
@@ -23,7 +23,7 @@ export function watchCrowd(cluster: Cluster): Watcher[] {
     }
     return home.machine;
   };
-  return Array.from({ length: cluster.plan.crowds.watches }, (_, at) => {
+  return Array.from({ length: cluster.plan.bursts.watches }, (_, at) => {
     const watched = {
       ...drawKeys(random),
       returnPrevious: random.chance(0.3),
