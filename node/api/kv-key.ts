@@ -7,7 +7,13 @@ import { readBody } from './body.ts';
 import type { Exchange } from './exchange.ts';
 import { deleteToJson, parseLeaseId, putToJson } from './json.ts';
 import { decodePercent } from './percent-encoding.ts';
-import { conditionalWrite, judgeRead, outcomeOf, type Preconditions, preconditions } from './preconditions.ts';
+import {
+  conditionalWrite,
+  evaluateReadPreconditions,
+  outcomeOf,
+  type Preconditions,
+  preconditions,
+} from './preconditions.ts';
 import { propose } from './propose.ts';
 import type { Query } from './query.ts';
 import { readOptions, readParameters, requestParameters } from './request-options.ts';
@@ -74,7 +80,7 @@ export async function getKey(exchange: Exchange, keys: Keys, query: Query): Prom
     const when = revision === 0 ? '' : ` at revision ${revision}`;
     return exchange.refuse('key_not_found', `the key does not exist${when}`, { revision: storeRevision });
   }
-  const verdict = conditions === null ? 'Send' : judgeRead(conditions, item.modRevision);
+  const verdict = conditions === null ? 'Send' : evaluateReadPreconditions(conditions, item.modRevision);
   if (verdict === 'Failed') return refusePrecondition(exchange, item.modRevision);
   const headers = [
     'ETag',

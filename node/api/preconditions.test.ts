@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import type { DeleteRange, TxnResult } from '../store/types.ts';
-import { conditionalWrite, judgeRead, outcomeOf, preconditions } from './preconditions.ts';
+import { conditionalWrite, evaluateReadPreconditions, outcomeOf, preconditions } from './preconditions.ts';
 
 const key = Buffer.from('k');
 const write: DeleteRange = { kind: 'DeleteRange', key, rangeEnd: null, returnPrevious: false };
@@ -23,8 +23,8 @@ for (const [headers, at7, at8] of [
   [{ 'if-match': '"8"', 'if-none-match': '"7"' }, 'Failed', 'Send'],
 ] as const) {
   test(`a read with ${JSON.stringify(headers)}: at 7 ${at7}, at 8 ${at8}`, () => {
-    assert.equal(judgeRead(preconditions(headers)!, 7), at7);
-    assert.equal(judgeRead(preconditions(headers)!, 8), at8);
+    assert.equal(evaluateReadPreconditions(preconditions(headers)!, 7), at7);
+    assert.equal(evaluateReadPreconditions(preconditions(headers)!, 8), at8);
   });
 }
 

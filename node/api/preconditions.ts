@@ -68,7 +68,10 @@ export function outcomeOf(result: TxnResult): PutResult | DeleteRangeResult | nu
 }
 
 /** Judges the conditions of a read, for a key that was found. */
-export function judgeRead({ match, noneMatch }: Preconditions, modRevision: number): 'Send' | 'Failed' | 'NotModified' {
+export function evaluateReadPreconditions(
+  { match, noneMatch }: Preconditions,
+  modRevision: number,
+): 'Send' | 'Failed' | 'NotModified' {
   if (match !== null && !matches(match, modRevision)) return 'Failed';
   if (noneMatch !== null && matches(noneMatch, modRevision)) return 'NotModified';
   return 'Send';
