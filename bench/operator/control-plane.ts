@@ -16,6 +16,7 @@ import { kubeconfigApiServer } from '../../operator/kube/kubeconfig.ts';
 import type { Kind, KubeApi, KubeObject } from '../../operator/kube/types.ts';
 import { endProcess } from '../../test/harness/end-process.ts';
 import { freePorts } from '../../test/harness/free-ports.ts';
+import { RealEtcd } from '../../test/harness/real-etcd.ts';
 import { until } from '../../test/harness/until.ts';
 
 type Program = 'etcd' | 'kube-apiserver' | 'kube-controller-manager';
@@ -26,8 +27,7 @@ export class ControlPlane {
   readonly #directory: string;
   readonly #processes: ChildProcess[] = [];
   readonly #hasControllers: boolean;
-  #etcdUrl = '';
-  #etcd: ChildProcess | null = null;
+  #etcd: RealEtcd | null = null;
   #apiServer: { readonly args: readonly string[]; process: ChildProcess } | null = null;
 
   /** @throws Error that says which program is missing, or where the log of a program is that does not start */
@@ -57,12 +57,12 @@ export class ControlPlane {
 
   /** The address of etcd, whose gRPC gateway takes JSON (etcd.io, api_grpc_gateway). */
   get etcdUrl(): string {
-    return this.#etcdUrl;
+    return this.#etcd!.url;
   }
 
   /** Ends etcd, so that another store can serve at its address. */
   async stopEtcd(): Promise<void> {
-    await endProcess(this.#etcd!, 'SIGTERM');
+    await this.#etcd!.stop();
   }
 
   /** Ends the API server as `kill -9` does. */
@@ -95,12 +95,13 @@ export class ControlPlane {
 
   async stop(): Promise<void> {
     await Promise.all(this.#processes.map((child) => endProcess(child)));
+    await this.#etcd?.remove();
     await rm(this.#directory, { recursive: true, force: true });
   }
 
   async #start(): Promise<void> {
-    const client = await freePorts(4);
-    const [peer, secure, controllers] = [client + 1, client + 2, client + 3];
+    const secure = await freePorts(2);
+    const controllers = secure + 1;
     const file = (name: string) => path.join(this.#directory, name);
     const token = randomBytes(16).toString('hex');
     const { privateKey, publicKey } = generateKeyPairSync('rsa', {
@@ -112,17 +113,9 @@ export class ControlPlane {
     await writeFile(file('key'), privateKey);
     await writeFile(file('key.pub'), publicKey);
     await writeFile(this.kubeconfig, kubeconfigFor(secure, token));
-    this.#etcdUrl = `http://127.0.0.1:${client}`;
-    this.#etcd = this.#run('etcd', [
-      `--data-dir=${file('etcd')}`,
-      '--unsafe-no-fsync',
-      `--listen-client-urls=http://127.0.0.1:${client}`,
-      `--advertise-client-urls=http://127.0.0.1:${client}`,
-      `--listen-peer-urls=http://127.0.0.1:${peer}`,
-      '--log-level=error',
-    ]);
+    this.#etcd = await RealEtcd.start(['--unsafe-no-fsync']);
     const args = [
-      `--etcd-servers=http://127.0.0.1:${client}`,
+      `--etcd-servers=${this.#etcd.url}`,
       '--bind-address=127.0.0.1',
       `--secure-port=${secure}`,
       `--cert-dir=${file('certificates')}`,

@@ -35,6 +35,7 @@ test('large payloads lie between small frames in order, with their content', asy
 });
 
 test('peers() counts messages and bytes, and measures the round trip', async (t) => {
+  const startMs = performance.now();
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   await linkAll([one, two]);
   const heartbeat = { kind: 'Heartbeat', from: 1, to: 2, term: 1, commit: 0, readCounter: 0 } as const;
@@ -47,7 +48,7 @@ test('peers() counts messages and bytes, and measures the round trip', async (t)
   assert.equal(receiver!.messagesReceived, 3);
   assert.ok(sender!.bytesSent > 0 && receiver!.bytesReceived > 0);
   assert.equal(sender!.hello?.clientUrl, 'http://127.0.0.1:2');
-  assert.ok(sender!.roundTripMs! < 1000);
+  assert.ok(sender!.roundTripMs! > 0 && sender!.roundTripMs! <= performance.now() - startMs);
 });
 
 test('three members that are started in any order find each other', async (t) => {

@@ -3,8 +3,7 @@ import { type TestContext, test } from 'node:test';
 import fc from '../../test/fast-check.ts';
 import { until } from '../../test/harness/until.ts';
 import { SnapshotRejected } from './snapshot-sender.ts';
-import { call, linkAll, startMember, type TestMember, type TestMemberSettings } from './testing/members.ts';
-import { startProxy } from './testing/proxy.ts';
+import { call, linkAll, startMember, startRelay, type TestMember, type TestMemberSettings } from './testing/members.ts';
 import type { SnapshotOffer, SnapshotReceiver } from './types.ts';
 
 const CHUNK_BYTES = 20_000;
@@ -42,8 +41,8 @@ test('a snapshot arrives whole, is installed, and the sender hears so', async (t
 test('a transfer that is cut at any byte goes on with the first chunk that is missing', async (t) => {
   const inbox = new Inbox();
   const { one, two } = await pair(t, { snapshotOffered: inbox.offered });
-  const proxy = await startProxy(t, two.network.address());
-  one.network.setPeers([{ ...two.peer(), address: proxy.address }], 2);
+  const relay = await startRelay(t, two);
+  one.network.setPeers([{ ...two.peer(), address: relay.address }], 2);
   await until(() => one.isConnectedTo(2));
   const cuts = fc.array(fc.integer({ min: 1, max: 15 * CHUNK_BYTES }), { minLength: 1, maxLength: 3 });
   await fc.assert(
@@ -51,10 +50,10 @@ test('a transfer that is cut at any byte goes on with the first chunk that is mi
       inbox.clear();
       const source = new Source(20, () => {
         const next = afterBytes.pop();
-        if (next !== undefined) proxy.cutAfterBytes = next;
+        if (next !== undefined) relay.resetAfterBytes = next;
       });
       await one.network.sendSnapshot(2, OFFER, source.chunks);
-      proxy.cutAfterBytes = Number.POSITIVE_INFINITY;
+      relay.resetAfterBytes = Number.POSITIVE_INFINITY;
       assert.equal(inbox.isInstalled, true);
       assert.ok(source.content.equals(Buffer.concat(inbox.chunks)));
       assert.ok(source.startedFrom.length >= 1);
@@ -181,16 +180,16 @@ test('a receiver that stops for good makes the sender give up', async (t) => {
 test('a new offer waits until the transfer before it has ended here', async (t) => {
   const inbox = new Inbox();
   const { one, two } = await pair(t, { snapshotOffered: inbox.offered });
-  const proxy = await startProxy(t, two.network.address());
-  one.network.setPeers([{ ...two.peer(), address: proxy.address }], 2);
+  const relay = await startRelay(t, two);
+  one.network.setPeers([{ ...two.peer(), address: relay.address }], 2);
   await until(() => one.isConnectedTo(2));
   let release = (): void => {};
   inbox.beforeWrite = () => new Promise((resolve) => (release = resolve));
   const sending = one.network.sendSnapshot(2, OFFER, new Source(4).chunks);
   await until(() => inbox.isWriting);
-  const connectionsBefore = proxy.connectionCount;
-  proxy.cut();
-  await until(() => proxy.connectionCount >= connectionsBefore + 2);
+  const connectionsBefore = relay.connectionCount;
+  relay.reset();
+  await until(() => relay.connectionCount >= connectionsBefore + 2);
   assert.equal(inbox.offers.length, 1);
   inbox.beforeWrite = () => Promise.resolve();
   release();

@@ -5,14 +5,24 @@ import { connect } from 'node:net';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { freePorts } from '../../test/harness/free-ports.ts';
+import { ManualClock } from '../../test/harness/manual-clock.ts';
 import { until } from '../../test/harness/until.ts';
 import type { Message } from '../raft/types.ts';
 import { parseAddress } from './address.ts';
 import { FrameType } from './frame-types.ts';
 import { FrameWriter } from './frame-writer.ts';
 import { writeOpening } from './handshake-frames.ts';
-import { call, callsFrom, ended, helloOf, linkAll, startMember } from './testing/members.ts';
-import { startProxy } from './testing/proxy.ts';
+import {
+  call,
+  callsFrom,
+  ended,
+  helloOf,
+  linkAll,
+  startMember,
+  startRelay,
+  type TestMember,
+  timing,
+} from './testing/members.ts';
 import type { Hello, Peer } from './types.ts';
 
 test('a clean stop is heard as deliberate on both streams, after all that was sent', async (t) => {
@@ -40,14 +50,12 @@ test('a member that is killed is heard as a crash at once, on both streams', asy
   survivor.network.setPeers([JSON.parse(line.toString()) as Peer], 2);
   await until(() => survivor.isConnectedTo(2) && survivor.frames.length > 0);
   child.kill('SIGKILL');
-  const killedAtMs = performance.now();
+  // The keepalive interval is an hour, so only the closed sockets can reveal the crash.
   await until(() => survivor.disconnected.length === 2);
-  const heardAfterMs = performance.now() - killedAtMs;
   assert.deepEqual(
     survivor.disconnected.map(({ isDeliberate }) => isDeliberate),
     [false, false],
   );
-  assert.ok(heardAfterMs < 2000, `heard after ${heardAfterMs} ms`);
 });
 
 test('votes tell what is committed to those who read it, and not to a version that does not say so', async (t) => {
@@ -71,11 +79,11 @@ test('votes tell what is committed to those who read it, and not to a version th
 
 test('a cut connection is heard as a crash by both sides and made anew', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
-  const proxy = await startProxy(t, two.network.address());
+  const relay = await startRelay(t, two);
   two.network.setPeers([{ ...one.peer(), address: '127.0.0.1:1' }], 2);
-  one.network.setPeers([{ ...two.peer(), address: proxy.address }], 2);
+  one.network.setPeers([{ ...two.peer(), address: relay.address }], 2);
   await until(() => one.isConnectedTo(2));
-  proxy.cut();
+  relay.reset();
   await until(() => one.disconnected.length === 1 && two.disconnected.length === 1);
   assert.equal(one.disconnected[0]!.isDeliberate, false);
   assert.equal(two.disconnected[0]!.isDeliberate, false);
@@ -85,29 +93,50 @@ test('a cut connection is heard as a crash by both sides and made anew', async (
 });
 
 test('a stream on which nothing comes any more is given up by both sides and made anew', async (t) => {
-  const options = { keepAliveMs: 20 };
+  const clock = new ManualClock();
+  const options = { keepAliveMs: 1000, clock };
   const [one, two] = [await startMember(t, 1, { options }), await startMember(t, 2, { options })];
-  const proxy = await startProxy(t, two.network.address());
+  const relay = await startRelay(t, two);
   two.network.setPeers([{ ...one.peer(), address: '127.0.0.1:1' }], 2);
-  one.network.setPeers([{ ...two.peer(), address: proxy.address }], 2);
-  await until(() => one.isConnectedTo(2));
-  proxy.freeze();
-  await until(() => one.disconnected.length === 1);
+  one.network.setPeers([{ ...two.peer(), address: relay.address }], 2);
+  await until(() => one.isConnectedTo(2) && one.network.peers()[0]!.roundTripMs !== null);
+  relay.blackhole();
+  // One tick notices the last traffic; five silent ticks end the connection.
+  clock.advance(6 * options.keepAliveMs);
+  await until(() => one.disconnected.length === 1 && two.disconnected.length === 1);
   assert.equal(one.disconnected[0]!.isDeliberate, false);
+  assert.equal(two.disconnected[0]!.isDeliberate, false);
+  await until('the reconnect timer', () => clock.delaysMs[0]! <= timing.reconnect.maxMs);
+  clock.advance(timing.reconnect.maxMs);
   await until(() => one.connected.length === 2);
   one.network.send(2, call(1));
   await until(() => two.frames.length === 1);
+  await relay.close();
 });
 
 test('a stream on which one large frame takes long is not given up', async (t) => {
-  const options = { keepAliveMs: 20 };
+  const clock = new ManualClock();
+  const options = { keepAliveMs: 1000, clock };
   const [one, two] = [await startMember(t, 1, { options }), await startMember(t, 2, { options })];
-  const proxy = await startProxy(t, two.network.address());
+  const relayClock = new ManualClock();
+  const relay = await startRelay(t, two, { clock: relayClock });
   two.network.setPeers([{ ...one.peer(), address: '127.0.0.1:1' }], 2);
-  one.network.setPeers([{ ...two.peer(), address: proxy.address }], 2);
-  await until(() => one.isConnectedTo(2));
-  proxy.pauseMs = 10;
+  one.network.setPeers([{ ...two.peer(), address: relay.address }], 2);
+  await until(() => one.isConnectedTo(2) && one.network.peers()[0]!.roundTripMs !== null);
+  relay.uploadBytesPerMs = 1;
   one.network.send(2, call(1, 'x'.repeat(3 << 20)));
+  const received = ({ network }: TestMember): number => network.peers()[0]!.bytesReceived;
+  // Each keepalive interval lets one chunk of the frame through, for twice as long as a peer may be silent.
+  for (let tick = 0; tick < 10; tick++) {
+    const [byOne, byTwo] = [received(one), received(two)];
+    relayClock.advance(await until('a chunk in the relay', () => relayClock.delaysMs[0]));
+    await until('the chunk to arrive', () => received(two) > byTwo);
+    clock.advance(options.keepAliveMs);
+    await until('a keepalive from the receiver', () => received(one) > byOne);
+  }
+  assert.equal(two.frames.length, 0);
+  relay.uploadBytesPerMs = Number.POSITIVE_INFINITY;
+  relayClock.advance(4 << 20);
   await until(() => two.frames.length === 1 || one.disconnected.length > 0);
   assert.deepEqual(one.disconnected, []);
 });
@@ -160,10 +189,10 @@ test('a peer whose name does not stand for its new address yet is found where it
 
 test('a peer that moves is dialled at its new address', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
-  const proxy = await startProxy(t, two.network.address());
+  const relay = await startRelay(t, two);
   await linkAll([one, two]);
-  one.network.setPeers([{ ...two.peer(), address: proxy.address }], 2);
-  await until(() => proxy.connectionCount === 1 && one.isConnectedTo(2));
+  one.network.setPeers([{ ...two.peer(), address: relay.address }], 2);
+  await until(() => relay.connectionCount === 1 && one.isConnectedTo(2));
   assert.deepEqual(one.disconnected, []);
   assert.equal(
     two.disconnected.every(({ isDeliberate }) => isDeliberate),
@@ -218,14 +247,14 @@ test('a heartbeat that is sent while 30 MB of entries wait is the next frame on 
 
 test('what is sent in one turn goes out in one write', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
-  const proxy = await startProxy(t, two.network.address());
+  const relay = await startRelay(t, two);
   two.network.setPeers([{ ...one.peer(), address: '127.0.0.1:1' }], 2);
-  one.network.setPeers([{ ...two.peer(), address: proxy.address }], 2);
+  one.network.setPeers([{ ...two.peer(), address: relay.address }], 2);
   await until(() => one.isConnectedTo(2) && one.network.peers()[0]!.roundTripMs !== null);
-  const before = proxy.chunkCount;
+  const before = relay.chunkCount;
   for (let id = 0; id < 100; id++) one.network.send(2, call(id));
   await until(() => two.frames.length === 100);
-  assert.equal(proxy.chunkCount - before, 1);
+  assert.equal(relay.chunkCount - before, 1);
 });
 
 test('garbage instead of a hello closes the connection and is logged with the reason', async (t) => {

@@ -10,8 +10,7 @@ import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { until } from '../../test/harness/until.ts';
 import { parseAddress } from './address.ts';
 import { type Ca, issue, makeCa, makeTlsPaths, replaceFile } from './testing/certificates.ts';
-import { call, ended, linkAll, startMember, type TestMember } from './testing/members.ts';
-import { startProxy } from './testing/proxy.ts';
+import { call, ended, linkAll, startMember, type TestMember, startRelay } from './testing/members.ts';
 import { ReloadingTls, type TlsFiles } from './tls.ts';
 
 const SILENT = { info: () => {}, warn: () => {} };
@@ -40,11 +39,11 @@ test('an authority is trusted on both sides without the one that has certified i
 test('over TLS too a clean stop is heard as deliberate, and a cut connection is not', async (t) => {
   const authority = await makeCa('quorate test');
   const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
-  const proxy = await startProxy(t, two.member.network.address());
+  const relay = await startRelay(t, two.member);
   two.member.network.setPeers([{ ...one.member.peer(), address: '127.0.0.1:1' }], 2);
-  one.member.network.setPeers([{ ...two.member.peer(), address: proxy.address }], 2);
+  one.member.network.setPeers([{ ...two.member.peer(), address: relay.address }], 2);
   await until(() => one.member.isConnectedTo(2));
-  proxy.cut();
+  relay.reset();
   await until(() => one.member.connected.length === 2 && two.member.disconnected.length === 1);
   await one.member.network.close();
   await until(() => two.member.disconnected.length === 2);

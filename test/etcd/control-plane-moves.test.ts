@@ -10,7 +10,7 @@ import { configMapKind } from '../../operator/kube/kinds.ts';
 import { run } from '../cli/testing/program.ts';
 import { endProcess } from '../harness/end-process.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
-import { Relay } from '../harness/tcp-relay.ts';
+import { TcpRelay } from '../harness/tcp-relay.ts';
 import { until } from '../harness/until.ts';
 
 const NAMESPACE = 'default';
@@ -71,7 +71,7 @@ test('an API server and its watches go on where its etcd has ended', { timeout: 
   const moved = await run(['follow', controlPlane.etcdUrl, `--endpoints=${url}`, '--switch']);
   assert.equal(moved.code, 0, `${moved.stdout}\n${moved.stderr}`);
   await controlPlane.stopEtcd();
-  const relay = await Relay.open(Number(new URL(controlPlane.etcdUrl).port), port);
+  const relay = await TcpRelay.open(port, { port: Number(new URL(controlPlane.etcdUrl).port) });
   ends.defer(() => relay.close());
 
   // What was read of the etcd still guards a write.

@@ -1,98 +1,58 @@
-/** Members as real processes, each with ports and a folder of its own, for tests and benchmarks. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+/** A Quorate cluster of real processes that is bootstrapped and observed through the HTTP API. */
 import { type ApiStatus, type Client, createClient, formCluster } from '../../client/index.ts';
-import { endProcess } from './end-process.ts';
-import { freePorts } from './free-ports.ts';
+import { CLI, quorateCommand } from './member-commands.ts';
+import { type Member, makeClusterDirectory, ProcessCluster } from './process-cluster.ts';
 import { until } from './until.ts';
 
-const CLI = fileURLToPath(new URL('../../cli/main.ts', import.meta.url));
+export type { Member };
 
-export type Member = {
-  readonly name: string;
-  readonly url: string;
-  readonly directory: string;
-  readonly port: number;
-  readonly args: readonly string[];
-  process: ChildProcess;
-};
-
-export class LocalCluster {
-  readonly directory: string;
-  readonly members: Member[] = [];
+export class LocalCluster extends ProcessCluster {
   readonly #flags: readonly string[];
 
   /**
    * @param flags for every member, such as `--max-log-size=1MiB`
-   * @param program the file for Node that they run; default: that of this tree
+   * @param program the entry point that the members run
    */
   static async form(size: number, flags: readonly string[] = [], program: string = CLI): Promise<LocalCluster> {
-    const cluster = new LocalCluster(await mkdtemp(join(tmpdir(), 'quorate-')), flags);
-    for (let i = 0; i < size; i++) await cluster.add([], undefined, program);
-    await formCluster(
-      cluster.client(),
-      cluster.members.map(({ url, name }) => ({ endpoint: url, name })),
-    );
-    await cluster.leader();
+    const cluster = new LocalCluster(await makeClusterDirectory(), flags);
+    try {
+      for (let i = 0; i < size; i++) await cluster.add([], undefined, program);
+      await formCluster(
+        cluster.client(),
+        cluster.members.map(({ url, name }) => ({ endpoint: url, name })),
+      );
+      await cluster.leader();
+    } catch (error) {
+      await cluster.remove();
+      throw error;
+    }
     return cluster;
   }
 
   private constructor(directory: string, flags: readonly string[]) {
-    this.directory = directory;
+    super(directory);
     this.#flags = flags;
   }
 
-  /** Starts one more process, with an empty folder. */
+  /** Starts one more process with an empty data directory. It does not join the cluster. */
   async add(flags: readonly string[] = [], directory?: string, program: string = CLI): Promise<Member> {
-    const name = `m${this.members.length + 1}`;
-    const client = await freePorts(2);
-    const peer = client + 1;
-    const dataDirectory = directory ?? join(this.directory, name);
-    const args = [
-      'node',
-      `--name=${name}`,
-      `--data-dir=${dataDirectory}`,
-      `--listen-client=127.0.0.1:${client}`,
-      `--listen-peer=127.0.0.1:${peer}`,
-      '--log-level=error',
-      ...this.#flags,
-      ...flags,
-    ];
-    const member = {
-      name,
-      url: `http://127.0.0.1:${client}`,
-      directory: dataDirectory,
-      port: client,
-      args,
-      process: start(program, args),
-    };
-    this.members.push(member);
-    return member;
+    const spec = await this.allocate(directory);
+    return this.start(spec, quorateCommand(spec, { program, flags: ['--log-level=error', ...this.#flags, ...flags] }));
   }
 
   client(members: readonly Member[] = this.members): Client {
-    // Where all members are restarted, that may take long on a busy machine.
+    // A request can span a restart of all members, which is slow on a busy machine.
     return createClient({ endpoints: members.map(({ url }) => url), timeoutMs: 60_000 });
   }
 
-  async kill(member: Member): Promise<void> {
-    await endProcess(member.process);
+  /** Starts a stopped member again with its data. It runs this source tree unless `program` names another version. */
+  override restart(member: Member, program: string = CLI): void {
+    const [node, , ...args] = member.commandLine;
+    member.commandLine = [node, program, ...args];
+    super.restart(member);
   }
 
-  /** Stops a member as a supervisor does: it hands over its duties first. */
-  async stop(member: Member): Promise<void> {
-    await endProcess(member.process, 'SIGTERM');
-  }
-
-  /** Starts a member again, with the data that it has. */
-  restart(member: Member, program: string = CLI): void {
-    member.process = start(program, member.args);
-  }
-
-  /** The member's status; null while it does not answer. */
+  /** The member's status; null if it does not respond. */
   async statusOf(member: Member): Promise<ApiStatus | null> {
     try {
       const response = await fetch(`${member.url}/v1/status`, { signal: AbortSignal.timeout(2000) });
@@ -102,7 +62,7 @@ export class LocalCluster {
     }
   }
 
-  /** Waits until the member answers: on a busy machine it may take longer than one question has patience for. */
+  /** Waits for the member's status. A single `statusOf` can time out on a busy machine. */
   answerOf(member: Member): Promise<ApiStatus> {
     return until(`${member.name} to answer`, () => this.statusOf(member));
   }
@@ -118,9 +78,9 @@ export class LocalCluster {
     });
   }
 
-  /** Waits until all of these have applied what the furthest of them had committed a moment ago, and agree on one leader. */
+  /** Waits until these members know a leader and have applied all recently committed entries. */
   async settled(among: readonly Member[] = this.members): Promise<void> {
-    // Under load members are level by chance alone, so it is enough to have what was committed at the question before.
+    // Under load the commit index keeps moving, so the index of the previous poll is enough.
     let committedBefore = Number.POSITIVE_INFINITY;
     await until('all members caught up', async () => {
       const statuses = await Promise.all(among.map((member) => this.statusOf(member)));
@@ -134,13 +94,4 @@ export class LocalCluster {
       return statuses.every((status) => status!.applied! >= wanted) ? true : null;
     });
   }
-
-  async remove(): Promise<void> {
-    await Promise.all(this.members.map((member) => endProcess(member.process)));
-    await rm(this.directory, { recursive: true, force: true });
-  }
-}
-
-function start(program: string, args: readonly string[]): ChildProcess {
-  return spawn(process.execPath, [program, ...args], { stdio: ['ignore', 'ignore', 'inherit'] });
 }

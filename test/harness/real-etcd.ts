@@ -1,47 +1,32 @@
-/** Runs etcd itself, one member of it, for tests that compare our answers with its own. */
-import { type ChildProcess, spawn } from 'node:child_process';
-import { mkdtemp, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { endProcess } from './end-process.ts';
-import { freePorts } from './free-ports.ts';
+/** A single-member etcd, for tests that compare Quorate with etcd or migrate between the two. */
+import { etcdCommand } from './member-commands.ts';
+import { makeClusterDirectory, ProcessCluster } from './process-cluster.ts';
 import { until } from './until.ts';
 
 export class RealEtcd {
   readonly url: string;
-  readonly #directory: string;
-  readonly #process: ChildProcess;
+  readonly #cluster: ProcessCluster;
 
+  /** @param flags override the defaults, for example `--data-dir` */
   static async start(flags: readonly string[] = []): Promise<RealEtcd> {
-    const port = await freePorts(2);
-    const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
-    const [url, peerUrl] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${port + 1}`];
-    const all = [
-      '--name=etcd',
-      `--data-dir=${directory}`,
-      `--listen-client-urls=${url}`,
-      `--advertise-client-urls=${url}`,
-      `--listen-peer-urls=${peerUrl}`,
-      `--initial-advertise-peer-urls=${peerUrl}`,
-      `--initial-cluster=etcd=${peerUrl}`,
-      '--log-level=panic',
-      ...flags,
-    ];
-    const etcd = new RealEtcd(url, directory, spawn('etcd', all, { stdio: ['ignore', 'ignore', 'inherit'] }));
-    await until('etcd to serve', async () => {
-      const answer = await fetch(`${url}/health`).catch(() => null);
-      return answer?.ok === true ? true : null;
-    });
+    const cluster = new ProcessCluster(await makeClusterDirectory());
+    await cluster.bootstrap(1, (member, all) => etcdCommand(member, all, ['--log-level=panic', ...flags]));
+    const etcd = new RealEtcd(cluster);
+    try {
+      await until('etcd to serve', async () => (await fetch(`${etcd.url}/health`)).ok, { retryOnError: true });
+    } catch (error) {
+      await cluster.remove();
+      throw error;
+    }
     return etcd;
   }
 
-  private constructor(url: string, directory: string, process: ChildProcess) {
-    this.url = url;
-    this.#directory = directory;
-    this.#process = process;
+  private constructor(cluster: ProcessCluster) {
+    this.url = cluster.urls[0]!;
+    this.#cluster = cluster;
   }
 
-  /** Whether this etcd is older than 3.7, the version that members tell. */
+  /** Whether this etcd is older than 3.7, the version that Quorate reports. */
   async isOlder(): Promise<boolean> {
     const { etcdserver } = (await (await fetch(`${this.url}/version`)).json()) as { etcdserver: string };
     const [major = 0, minor = 0] = etcdserver.split('.').map(Number);
@@ -49,8 +34,8 @@ export class RealEtcd {
   }
 
   /**
-   * Waits until watches of the past have been told what they have missed, which etcd does every tenth of a second.
-   * Until then a compaction ends even one for which there is nothing.
+   * Waits until historical watches have caught up, which etcd attempts every 100 ms. Until then a compaction cancels
+   * even a watch that has no events to receive.
    */
   async watchesInSync(): Promise<void> {
     await until('all watches of etcd to be in sync', async () => {
@@ -59,8 +44,12 @@ export class RealEtcd {
     });
   }
 
-  async remove(): Promise<void> {
-    await endProcess(this.#process);
-    await rm(this.#directory, { recursive: true, force: true });
+  /** Shuts etcd down gracefully and frees its ports. */
+  stop(): Promise<void> {
+    return this.#cluster.stop(this.#cluster.members[0]!);
+  }
+
+  remove(): Promise<void> {
+    return this.#cluster.remove();
   }
 }

@@ -4,17 +4,17 @@ import { test } from 'node:test';
 import { acquireLock, joinCluster, QuorateError } from '../../client/index.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
-import { Relay } from '../harness/tcp-relay.ts';
+import { TcpRelay } from '../harness/tcp-relay.ts';
 import { until } from '../harness/until.ts';
 
 test('whoever listens to a member that is cut off hears of it, and goes on at another one without a gap', async () => {
   const cluster = await LocalCluster.form(2, ['--election-timeout=500ms', '--heartbeat-interval=50ms']);
   const advertisedPort = await freePorts(1);
-  let relay: Relay | undefined;
+  let relay: TcpRelay | undefined;
   try {
     const others = cluster.client();
     const cutOff = await cluster.add([`--advertise-peer=127.0.0.1:${advertisedPort}`]);
-    relay = await Relay.open(advertisedPort, cutOff.port + 1);
+    relay = await TcpRelay.open(cutOff.peerPort, { port: advertisedPort });
     await joinCluster(others, cluster.client([cutOff]));
     await cluster.settled();
 
@@ -30,7 +30,7 @@ test('whoever listens to a member that is cut off hears of it, and goes on at an
     const nextKey = async (): Promise<string | undefined> => (await batches.next()).value?.events[0]?.item.key;
     assert.equal(await nextKey(), 'app/1');
 
-    relay.cut();
+    relay.partition();
     await others.put('app/2', 'after');
     await held.unlock();
     assert.equal(await nextKey(), 'app/2');
@@ -43,7 +43,7 @@ test('whoever listens to a member that is cut off hears of it, and goes on at an
     for await (const _ of (await alone.snapshot({ consistency: 'serializable' })).chunks);
     await watch.close();
   } finally {
-    relay?.close();
+    await relay?.close();
     await cluster.remove();
   }
 });

@@ -1,7 +1,9 @@
 /** Members for tests, with real sockets on 127.0.0.1. They write down all that they hear. */
 import type { Socket } from 'node:net';
 import type { TestContext } from 'node:test';
+import { type RelayOptions, TcpRelay } from '../../../test/harness/tcp-relay.ts';
 import { until } from '../../../test/harness/until.ts';
+import { parseAddress } from '../address.ts';
 import { MESSAGE_FORMAT } from '../messages.ts';
 import { createTcpNetwork, type TcpNetwork } from '../network.ts';
 import type { TcpNetworkOptions, TransportClock } from '../options.ts';
@@ -24,11 +26,11 @@ const realClock: TransportClock = {
   },
 };
 
-/** Short times for connections between members of one test. */
+/** Members reconnect quickly and never time out, however slow the machine is. Tests of timeouts set their own. */
 export const timing = {
   reconnect: { minMs: 5, maxMs: 50 },
-  handshakeTimeoutMs: 2000,
-  keepAliveMs: 1000,
+  handshakeTimeoutMs: 3_600_000,
+  keepAliveMs: 3_600_000,
   clock: realClock,
   random: (): number => 0.5,
 };
@@ -110,6 +112,13 @@ export async function startMember(t: TestContext, id: number, settings: TestMemb
   await network.start(member.hello, events);
   t.after(() => network.close());
   return member;
+}
+
+/** Starts a relay in front of a member; it is closed when the test ends. */
+export async function startRelay(t: TestContext, member: TestMember, options?: RelayOptions): Promise<TcpRelay> {
+  const relay = await TcpRelay.open(parseAddress(member.network.address()).port, options);
+  t.after(() => relay.close());
+  return relay;
 }
 
 /** Gives each member the list of all, and waits until all streams are there. */

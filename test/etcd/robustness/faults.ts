@@ -5,9 +5,10 @@
 import { rm } from 'node:fs/promises';
 import { type ApiStatus, compare, createClient, operation, QuorateError } from '../../../client/index.ts';
 import { releases } from '../../../tools/release/releases.ts';
+import { type Member } from '../../harness/process-cluster.ts';
 import { until } from '../../harness/until.ts';
 import { programOf, releasedTree } from '../../upgrade/released-tree.ts';
-import { type Cluster, type Member, PATIENCE_MS } from './cluster.ts';
+import { type Cluster, PATIENCE_MS } from './cluster.ts';
 import { etcd, quorate, type Store } from './stores.ts';
 
 /** Revisions that clients make while something is broken. */
@@ -57,24 +58,24 @@ const common: Readonly<Record<string, Fault['strike']>> = {
   },
   'leader-cut-off': async (cluster) => {
     const leader = await cluster.leader();
-    leader.relay.cut();
+    cluster.relayOf(leader).partition();
     await progressWithout(cluster, leader);
-    leader.relay.mend();
+    cluster.relayOf(leader).heal();
   },
   'follower-cut-off': async (cluster) => {
     const [follower] = await cluster.followers();
-    follower!.relay.cut();
+    cluster.relayOf(follower!).partition();
     await progressWithout(cluster, follower!);
-    follower!.relay.mend();
+    cluster.relayOf(follower!).heal();
   },
   'network-slow': async (cluster) => {
-    for (const { relay } of cluster.members) relay.delayMs = SLOW_MS;
+    for (const member of cluster.members) cluster.relayOf(member).delayMs = SLOW_MS;
     await cluster.progress(REVISIONS_MEANWHILE);
-    for (const { relay } of cluster.members) relay.delayMs = 0;
+    for (const member of cluster.members) cluster.relayOf(member).delayMs = 0;
   },
   'restarted-in-turn': async (cluster) => {
     for (const member of cluster.members) {
-      await cluster.stopCleanly(member);
+      await cluster.stop(member);
       cluster.restart(member);
       await cluster.settled();
     }
@@ -125,7 +126,7 @@ const ofQuorate: Readonly<Record<string, Fault>> = {
     strike: async (cluster) => {
       const [follower] = await cluster.followers();
       const { commandLine } = follower!;
-      await cluster.stopCleanly(follower!);
+      await cluster.stop(follower!);
       follower!.commandLine = [...commandLine, '--min-free-space=1TiB', '--resume-free-space=1TiB'];
       cluster.restart(follower!);
       let refused = 0;
@@ -134,7 +135,7 @@ const ofQuorate: Readonly<Record<string, Fault>> = {
         return refused >= REFUSED_WRITES ? true : null;
       };
       await until('writes to be refused', wasRefusedOften, { timeoutMs: PATIENCE_MS });
-      await cluster.stopCleanly(follower!);
+      await cluster.stop(follower!);
       follower!.commandLine = commandLine;
       cluster.restart(follower!);
     },
@@ -143,7 +144,7 @@ const ofQuorate: Readonly<Record<string, Fault>> = {
     store: async () => quorate([NO_PROGRESS], programOf(await releasedTree(UPGRADED_FROM))),
     strike: async (cluster) => {
       for (const member of cluster.members) {
-        await cluster.stopCleanly(member);
+        await cluster.stop(member);
         member.commandLine = quorate().launch(member, cluster.members);
         cluster.restart(member);
         await cluster.settled();

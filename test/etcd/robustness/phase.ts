@@ -34,7 +34,7 @@ export async function runPhase(tests: EtcdTests, phase: Phase): Promise<Verdict>
     });
     persisted = await store.handOver(cluster, directory);
   } finally {
-    await cluster.stop();
+    await cluster.shutDown();
   }
   return tests.judge(directory, persisted);
 }

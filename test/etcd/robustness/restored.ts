@@ -7,11 +7,12 @@ import { mkdir, readdir, readFile, rename, rm, writeFile } from 'node:fs/promise
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { REVISION_GAP } from '../../../node/store/initial-state.ts';
+import { CLI } from '../../harness/member-commands.ts';
 import { Cluster } from './cluster.ts';
 import type { EtcdTests, Verdict } from './etcd-tests.ts';
 import { type ModelRequest, persistedRequests, requestsOf, writeRequests } from './persisted-requests.ts';
 import { type Phase, recordTraffic } from './phase.ts';
-import { CLI, quorate } from './stores.ts';
+import { quorate } from './stores.ts';
 
 /**
  * A restored cluster counts on from a much later revision, without history before it. In the model that revision is the next one, and
@@ -57,7 +58,7 @@ export async function runRestoredPhase(
     );
     await store.handOver(cluster, restored);
   } finally {
-    await cluster.stop();
+    await cluster.shutDown();
   }
   await closeGap(restored);
   const verdict = await tests.judge(lost, []);
@@ -68,7 +69,7 @@ type Held = { readonly index: number; readonly revision: number };
 
 async function restore(cluster: Cluster, snapshot: string, made: string): Promise<void> {
   await Promise.all(cluster.members.map((member) => cluster.kill(member)));
-  const addresses = cluster.members.map(({ name, advertisedPort }) => `${name}=127.0.0.1:${advertisedPort}`);
+  const addresses = cluster.members.map(({ name, advertisedPeerPort }) => `${name}=127.0.0.1:${advertisedPeerPort}`);
   await runCommand('snapshot', 'restore', snapshot, '--data-dir', made, '--initial-cluster', addresses.join(','));
   for (const member of cluster.members) {
     await rm(member.directory, { recursive: true });

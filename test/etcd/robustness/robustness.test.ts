@@ -57,6 +57,6 @@ async function judgeLiar(lie: string): Promise<Verdict> {
     }
     return await tests.judge(history, await store.handOver(cluster, history));
   } finally {
-    await cluster.stop();
+    await cluster.shutDown();
   }
 }
