@@ -1,7 +1,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { FaultyDisk, type Survival, seededRandom } from '../../test/harness/faulty-disk.ts';
+import { FaultyDisk } from '../../test/harness/faulty-disk.ts';
+import { SURVIVALS } from '../../test/simulation/machine/disk.ts';
+import { randomFrom } from '../raft/testing/random.ts';
 import type { Engine, EngineReader } from '../store/engine.ts';
 import type { Membership } from '../store/types.ts';
 import { type DataDirectoryOptions, openDataDirectory, type StateOrigin } from './data-directory.ts';
@@ -22,7 +24,6 @@ import type {
 const DIRECTORY = '/data/member';
 const INCARNATION = '0123456789abcdef0123456789abcdef';
 const CLUSTER = '00000000000000aa';
-const SURVIVALS: readonly Survival[] = ['None', 'All', 'Prefix', 'Some'];
 
 const BOOTSTRAP: BootstrapRecord = {
   clusterId: CLUSTER,
@@ -79,7 +80,7 @@ function headerAt(index: number, term: number, clusterId = CLUSTER): SnapshotHea
 
 /** A snapshot as some leader has it: of files at an odd index, and of rows at an even one. */
 async function leaderSnapshot(index: number, term: number): Promise<SnapshotToSend> {
-  const { disk } = new FaultyDisk(Math.random).boot();
+  const { disk } = new FaultyDisk().boot();
   const directory = await openDataDirectory(optionsOn(disk));
   await directory.acceptBootstrap(BOOTSTRAP, 1);
   await writeState(directory.engine!, index, term, index);
@@ -237,8 +238,8 @@ async function foundModel(directory: DataDirectory, allowed: readonly Model[], h
 
 test('after a loss of power at any operation a member is what it was, or what it was about to be', async () => {
   for (let run = 21; run <= 60; run++) {
-    const random = seededRandom(run);
-    const disk = new FaultyDisk(random);
+    const random = randomFrom(run);
+    const disk = new FaultyDisk(run);
     let allowed: Model[] = [NEW];
     for (let life = 0; life < 6; life++) {
       const hint = `run ${run}, life ${life}`;
@@ -272,7 +273,7 @@ test('after a loss of power at any operation a member is what it was, or what it
 test('what a process did before it died counts only once it is durable: a later loss of power takes nothing back', async () => {
   const entry = { index: 2, term: 1, kind: 0 as const, data: Buffer.from('acknowledged') };
   for (let operations = 1; operations <= 60; operations++) {
-    const disk = new FaultyDisk(seededRandom(operations));
+    const disk = new FaultyDisk(operations);
     const { disk: mounted, died } = disk.boot(operations);
     const begin = async (): Promise<void> =>
       (await openDataDirectory(optionsOn(mounted))).acceptBootstrap(BOOTSTRAP, 1);
@@ -288,7 +289,7 @@ test('what a process did before it died counts only once it is durable: a later 
 });
 
 test('an incarnation is drawn once', async () => {
-  const disk = new FaultyDisk(Math.random);
+  const disk = new FaultyDisk();
   await (await open(disk)).close();
   const options = { ...optionsOn(disk.boot().disk), drawIncarnation: () => assert.fail('drawn again') };
   const directory = await openDataDirectory(options);
@@ -297,7 +298,7 @@ test('an incarnation is drawn once', async () => {
 });
 
 test('each grant is taken once, again when equal, and excludes the others', async () => {
-  const directory = await open(new FaultyDisk(Math.random));
+  const directory = await open(new FaultyDisk());
   await assert.rejects(directory.acceptRecovery({ clusterId: CLUSTER, nonce: 'n' }, 1, []), GrantConflict);
   await assert.rejects(directory.acceptBootstrap(BOOTSTRAP, 2), /not among the founders/);
   const foreign = { ...BOOTSTRAP, founders: [{ ...BOOTSTRAP.founders[0]!, incarnation: 'f'.repeat(32) }] };
@@ -328,7 +329,7 @@ test('each grant is taken once, again when equal, and excludes the others', asyn
 });
 
 test('a later leave to join may name other peers', async () => {
-  const disk = new FaultyDisk(Math.random);
+  const disk = new FaultyDisk();
   const directory = await open(disk);
   await directory.acceptJoin(JOIN);
   const later = { ...JOIN, peers: [{ id: 2, peerAddress: 'b:1', incarnation: 'f'.repeat(32) }] };
@@ -339,7 +340,7 @@ test('a later leave to join may name other peers', async () => {
 });
 
 test('a broken transfer goes on where it was, and is forgotten by a restart', async () => {
-  const disk = new FaultyDisk(Math.random);
+  const disk = new FaultyDisk();
   const directory = await open(disk);
   await directory.acceptJoin(JOIN);
   const source = await leaderSnapshot(50, 2);
@@ -365,7 +366,7 @@ test('a broken transfer goes on where it was, and is forgotten by a restart', as
 });
 
 test('a snapshot that is damaged, of another cluster or not what it says is never installed', async () => {
-  const directory = await open(new FaultyDisk(Math.random));
+  const directory = await open(new FaultyDisk());
   await directory.acceptJoin(JOIN);
   await assert.rejects(directory.startSnapshot('x', headerAt(50, 2, '00000000000000bb')), SnapshotDamaged);
   const source = await leaderSnapshot(50, 2);
@@ -383,7 +384,7 @@ test('a snapshot that is damaged, of another cluster or not what it says is neve
   await short.write(chunks[0]!);
   await assert.rejects(short.finish(), /ends after chunk 0/);
 
-  const engine = await openRecordEngine(new FaultyDisk(Math.random).boot().disk, '/data');
+  const engine = await openRecordEngine(new FaultyDisk().boot().disk, '/data');
   await writeState(engine, 49, 2, 49);
   await assert.rejects(
     receive(directory, directory.openSnapshot(engine.snapshot(), headerAt(50, 2))),
@@ -395,7 +396,7 @@ test('a snapshot that is damaged, of another cluster or not what it says is neve
 
 test('what no crash leaves is refused', async () => {
   const prepared = async (): Promise<FaultyDisk> => {
-    const disk = new FaultyDisk(Math.random);
+    const disk = new FaultyDisk();
     const directory = await open(disk);
     await directory.acceptBootstrap(BOOTSTRAP, 1);
     for (let index = 2; index <= 30; index++) {
@@ -422,7 +423,7 @@ test('what no crash leaves is refused', async () => {
     });
   };
   const forget = (disk: FaultyDisk, pattern: RegExp): void => {
-    for (const path of disk.files()) if (pattern.test(path)) disk.forget(path);
+    for (const path of disk.files()) if (pattern.test(path)) disk.remove(path);
   };
   const rewriteState = async (disk: FaultyDisk, index: number, term: number): Promise<void> => {
     const engine = await openRecordEngine(disk.boot().disk, join(DIRECTORY, 'state-1'));
@@ -431,7 +432,7 @@ test('what no crash leaves is refused', async () => {
   };
   await refused(/identity is damaged.*it is missing/s, (disk) => forget(disk, /identity/));
   await refused(/segments are missing/, (disk) => forget(disk, /segment/));
-  await refused(/state-1 is missing/, async (disk) => disk.forget(join(DIRECTORY, 'state-1')));
+  await refused(/state-1 is missing/, async (disk) => disk.remove(join(DIRECTORY, 'state-1')));
   await refused(/the log ends at 30/, (disk) => rewriteState(disk, 31, 1));
   await refused(/began with 1/, (disk) => rewriteState(disk, 0, 1));
   await refused(/of term 2, the log has it with term 1/, (disk) => rewriteState(disk, 20, 2));
@@ -444,7 +445,7 @@ test('what no crash leaves is refused', async () => {
 });
 
 test('a state that is older than the log begins is refused', async () => {
-  const disk = new FaultyDisk(Math.random);
+  const disk = new FaultyDisk();
   const directory = await open(disk);
   await directory.acceptBootstrap(BOOTSTRAP, 1);
   await directory.log.append({
@@ -459,7 +460,7 @@ test('a state that is older than the log begins is refused', async () => {
 
 test('a founder can begin with the rows of a backup', async () => {
   const source = await leaderSnapshot(50, 2);
-  const disk = new FaultyDisk(Math.random);
+  const disk = new FaultyDisk();
   const { disk: mounted } = disk.boot();
   const chunks: Buffer[] = [];
   for await (const chunk of source.chunks(0)) chunks.push(chunk);

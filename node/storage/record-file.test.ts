@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from '../../test/fast-check.ts';
-import { FaultyDisk, type Survival, seededRandom } from '../../test/harness/faulty-disk.ts';
+import { FaultyDisk } from '../../test/harness/faulty-disk.ts';
+import { SURVIVALS } from '../../test/simulation/machine/disk.ts';
 import { DataDamaged, NewerFormat } from './errors.ts';
 import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from './record-file.ts';
 
@@ -34,14 +35,13 @@ test('a record of a later format is told from a damaged one', () => {
 });
 
 test('after a loss of power at any operation a record file is the old or the new one', async () => {
-  const survivals: readonly Survival[] = ['None', 'All', 'Prefix', 'Some'];
   for (let run = 0; run < 200; run++) {
-    const disk = new FaultyDisk(seededRandom(run));
+    const disk = new FaultyDisk(run);
     await writeRecordFile(disk.boot().disk, '/data', 'r', encodeRecord('old', 1));
     const { disk: mounted, died } = disk.boot(run % 9);
     const write = writeRecordFile(mounted, '/data', 'r', encodeRecord('new', 1)).then(() => 'Written' as const);
     const outcome = await Promise.race([write, died]);
-    disk.losePower(survivals[run % 4]!);
+    disk.losePower(SURVIVALS[run % 4]!);
     const after = disk.boot().disk;
     const found = decodeRecord('r', (await readWholeFile(after, '/data/r'))!, 1);
     assert.ok(found === 'new' || (found === 'old' && outcome === 'Died'), `run ${run}: ${outcome}, ${found}`);

@@ -33,7 +33,7 @@ const rows = fc
   .map((list) => list.filter(({ key }) => key[0] !== 0xff).sort((a, b) => Buffer.compare(a.key, b.key)));
 
 async function sourceOf(list: readonly Row[], chunkBytes: number): Promise<EngineSnapshotSource> {
-  const engine = await openRecordEngine(new FaultyDisk(Math.random).boot().disk, '/data');
+  const engine = await openRecordEngine(new FaultyDisk().boot().disk, '/data');
   await engine.write(list.map((row) => ({ kind: 'Put', ...row })));
   return new EngineSnapshotSource('id', HEADER, engine.snapshot(), chunkBytes);
 }
@@ -45,7 +45,7 @@ async function gather(chunks: AsyncIterable<Buffer>): Promise<Buffer[]> {
 }
 
 async function fileOf(content: Buffer): Promise<FaultyDisk> {
-  const disk = new FaultyDisk(Math.random);
+  const disk = new FaultyDisk();
   await (await disk.boot().disk.open('/data/s', 'create')).close();
   disk.setContent('/data/s', content);
   return disk;

@@ -15,7 +15,7 @@ diskConformance('The file system', async () => {
 });
 
 diskConformance('The disk of the crash tests', async () => {
-  const { disk } = new FaultyDisk(Math.random).boot();
+  const { disk } = new FaultyDisk().boot();
   return { disk, directory: '/data', dispose: async () => {} };
 });
 

@@ -1,6 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FaultyDisk, type Survival, seededRandom } from '../../../test/harness/faulty-disk.ts';
+import { FaultyDisk } from '../../../test/harness/faulty-disk.ts';
+import { SURVIVALS } from '../../../test/simulation/machine/disk.ts';
+import { randomFrom } from '../../raft/testing/random.ts';
 import type { Disk } from '../disk.ts';
 import { DataDamaged, LogFailed } from '../errors.ts';
 import { afterStep, FRESH_LOG, lastIndexOf, randomStep, runStep } from '../testing/model-log.ts';
@@ -10,7 +12,6 @@ import { type LogOptions, prepareSegment, segmentPath } from './segment-file.ts'
 
 const DIRECTORY = '/data/log';
 const MAX_SEGMENT_BYTES = 700;
-const SURVIVALS: readonly Survival[] = ['None', 'All', 'Prefix', 'Some'];
 
 function optionsFor(disk: Disk, others: Partial<LogOptions> = {}): LogOptions {
   return {
@@ -50,8 +51,8 @@ async function reopened(disk: FaultyDisk): Promise<RestoredLog> {
 
 /** Writes a log in `steps` random steps, and keeps what it held after each. */
 async function written(seed: number, steps: number): Promise<{ disk: FaultyDisk; history: RestoredLog[] }> {
-  const random = seededRandom(seed);
-  const disk = new FaultyDisk(random);
+  const random = randomFrom(seed);
+  const disk = new FaultyDisk(seed);
   const { log } = await open(disk.boot().disk);
   const history = [FRESH_LOG];
   for (let count = 0; count < steps; count++) {
@@ -72,8 +73,8 @@ test('a log says after any steps what it was told', async () => {
 
 test('after a loss of power at any operation everything acknowledged is there, and nothing else', async () => {
   for (let run = 1; run <= 150; run++) {
-    const random = seededRandom(run);
-    const disk = new FaultyDisk(random);
+    const random = randomFrom(run);
+    const disk = new FaultyDisk(run);
     let before = FRESH_LOG;
     let after = FRESH_LOG;
     for (let life = 0; life < 4; life++) {
@@ -147,7 +148,7 @@ test('a segment that was made shorter is damage, and so is one that is missing',
     disk.setContent(file, content);
     if (at > 0 && at < files.length - 1) {
       const other = await written(3, 30);
-      other.disk.forget(file);
+      other.disk.remove(file);
       await assert.rejects(reopened(other.disk), /this segment is missing/);
     }
   }
@@ -159,7 +160,7 @@ test('a log that belongs to another member is refused', async () => {
 });
 
 test('a batch larger than a segment has one of its own', async () => {
-  const disk = new FaultyDisk(Math.random);
+  const disk = new FaultyDisk();
   const { log } = await open(disk.boot().disk);
   const entries = [1, 2, 3].map((index) => ({
     index,
@@ -173,13 +174,13 @@ test('a batch larger than a segment has one of its own', async () => {
 });
 
 test('a failed sync is final: nothing is written after it', async () => {
-  const disk = new FaultyDisk(Math.random);
+  const disk = new FaultyDisk();
   const { log } = await open(disk.boot().disk);
   const batch = { hardState: { term: 1, vote: 1, commit: 0 }, configuration: null, entries: [] };
   await log.append(batch);
-  disk.syncError = Object.assign(new Error('EIO: i/o error'), { code: 'EIO' });
+  disk.failsSyncs = true;
   await assert.rejects(log.append(batch), LogFailed);
-  disk.syncError = null;
+  disk.failsSyncs = false;
   const operations = disk.operations;
   await assert.rejects(log.append(batch), LogFailed);
   await assert.rejects(log.truncatePrefix({ index: 0, term: 0 }), LogFailed);
@@ -194,13 +195,13 @@ test('on a full disk the log goes on in its reserve, where a cut has room too, a
     const entries = [{ index: ++index, term: 9, kind: 0 as const, data: Buffer.alloc(100) }];
     return log.append({ hardState: null, configuration: null, entries });
   };
-  disk.freeBytes = 0;
+  disk.setFreeBytes(0);
   while (!disk.content(segmentPath(DIRECTORY, 2)).includes('QBAT')) await append();
   await log.truncatePrefix({ index, term: 9 });
   await assert.rejects(async () => {
     for (let count = 0; count < 10; count++) await append();
   }, LogFailed);
-  disk.freeBytes = 1 << 20;
+  disk.setFreeBytes(1 << 20);
   await assert.rejects(append(), LogFailed);
   await log.close();
   assert.ok(!disk.files().includes(segmentPath(DIRECTORY, 1)));
@@ -210,14 +211,14 @@ test('a reserve that cannot be made ready never leaves a hole before one that a 
   const { disk } = await written(3, 1);
   await (await prepareSegment(optionsFor(disk.boot().disk), 3)).file.close();
   const { log } = await open(disk.boot().disk);
-  disk.syncError = Object.assign(new Error('EIO: i/o error'), { code: 'EIO' });
+  disk.failsSyncs = true;
   await log.close();
-  disk.syncError = null;
+  disk.failsSyncs = false;
   await reopened(disk);
 });
 
 test('sizeBytes shrinks with a cut', async () => {
-  const disk = new FaultyDisk(Math.random);
+  const disk = new FaultyDisk();
   const { log } = await open(disk.boot().disk, { maxSegmentBytes: 1 << 20 });
   for (let index = 1; index <= 20; index++) {
     await log.append({

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FaultyDisk, seededRandom } from '../../../test/harness/faulty-disk.ts';
+import { FaultyDisk } from '../../../test/harness/faulty-disk.ts';
+import { randomFrom } from '../../raft/testing/random.ts';
 import type { Entry } from '../../raft/types.ts';
 import type { Disk } from '../disk.ts';
 import { afterStep, FRESH_LOG, type LogStep, randomStep, runStep } from '../testing/model-log.ts';
@@ -64,8 +65,8 @@ function randomPlace({ beganAfter, committed }: Archive, random: () => number): 
 
 test('with room for all of them, every committed entry is read back, also after a restart', async () => {
   for (let seed = 1; seed <= 40; seed++) {
-    const random = seededRandom(seed);
-    const disk = new FaultyDisk(random);
+    const random = randomFrom(seed);
+    const disk = new FaultyDisk(seed);
     const archive = new Archive();
     for (let life = 0; life < 3; life++) {
       const log = await open(disk.boot().disk, archive.beganAfter, UNBOUNDED);
@@ -84,8 +85,8 @@ test('with room for all of them, every committed entry is read back, also after 
 });
 
 test('bytes turned over in what is kept never keep the log from opening, and no wrong entry is read', async () => {
-  const random = seededRandom(7);
-  const disk = new FaultyDisk(random);
+  const random = randomFrom(7);
+  const disk = new FaultyDisk(7);
   const archive = new Archive();
   const log = await open(disk.boot().disk, 0, UNBOUNDED);
   while (!kept(disk).some((_, at) => at === 3)) {
@@ -109,7 +110,7 @@ test('bytes turned over in what is kept never keep the log from opening, and no 
 });
 
 test('a reader comes to the end of the log while the next segment is being made', async () => {
-  const disk = new FaultyDisk(seededRandom(1));
+  const disk = new FaultyDisk(1);
   const log = await open(disk.boot().disk, 0, 0);
   const entries = [{ index: 1, term: 1, kind: 0 as const, data: Buffer.from('a') }];
   await log.append({ hardState: { term: 1, vote: 1, commit: 1 }, entries, configuration: null });
@@ -121,8 +122,8 @@ test('a reader comes to the end of the log while the next segment is being made'
 });
 
 test('the archive has a bound, gives up its oldest entries on request, and all when none are wanted', async () => {
-  const random = seededRandom(3);
-  const disk = new FaultyDisk(random);
+  const random = randomFrom(3);
+  const disk = new FaultyDisk(3);
   const archive = new Archive();
   const log = await open(disk.boot().disk, 0, 5 * SEGMENT_BYTES);
   for (let count = 0; count < 300; count++) {

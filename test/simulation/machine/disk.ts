@@ -222,12 +222,14 @@ export class SimulatedDisk {
   /**
    * Loses the power: writes that wait for a sync survive in some part; operations in flight never happen. The process
    * must be dead.
+   *
+   * @param survival default: a random choice for the directory changes and for each file
    */
-  losePower(): void {
+  losePower(survival?: Survival): void {
     this.#epoch++;
     this.#stalledUntilMs = 0;
     this.#engineStalledUntilMs = 0;
-    this.#crashNames(this.random.pick(SURVIVALS));
+    this.#crashNames(survival ?? this.random.pick(SURVIVALS));
     const survivors = new Set<Node>();
     const settle = (directory: Directory): void => {
       directory.entries.clear();
@@ -238,7 +240,7 @@ export class SimulatedDisk {
         if (node instanceof Directory) {
           node.rows?.crash(this.random);
           settle(node);
-        } else node.crash(this.random.pick(SURVIVALS), this.random);
+        } else node.crash(survival ?? this.random.pick(SURVIVALS), this.random);
       }
     };
     settle(this.#root);
@@ -423,7 +425,7 @@ const CHANGES_NAMES: ReadonlySet<DiskOperation> = new Set([
 ]);
 
 /** Losing nothing and losing everything find as many bugs as the mixtures do. */
-const SURVIVALS: readonly Survival[] = ['None', 'All', 'Prefix', 'Sectors'];
+export const SURVIVALS: readonly Survival[] = ['None', 'All', 'Prefix', 'Sectors'];
 
 function makeDurable(change: NameChange): void {
   for (const { directory, name, node } of change) bind(directory.durable, name, node);
