@@ -1,0 +1,16 @@
+version: 2
+updates:
+  - package-ecosystem: npm
+    directory: /
+    schedule: { interval: weekly }
+    groups:
+      development: { dependency-type: development }
+      node: { patterns: ['node-linux-*'] }
+  - package-ecosystem: github-actions
+    directories: [/, /.github/actions/setup]
+    schedule: { interval: monthly }
+  - package-ecosystem: gomod
+    directories: ['/test/**/*']
+    schedule: { interval: monthly }
+    groups:
+      test-programs: { patterns: ['*'] }

@@ -1,0 +1,46 @@
+name: Nightly
+
+on:
+  schedule:
+    - cron: '17 2 * * *'
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+    with:
+      seed: ${{ github.run_number }}
+
+  simulation:
+    strategy:
+      fail-fast: false
+      matrix:
+        arguments: [--seeds 10000, --operator --seeds 3000, --standby --seeds 10000]
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    steps:
+      - uses: actions/checkout@v5
+      - run: npm ci
+      - run: npm run sim -- ${{ matrix.arguments }} --from $((GITHUB_RUN_NUMBER * 10000))
+
+  robustness:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - uses: actions/setup-go@v6
+        with:
+          go-version-file: test/etcd/robustness/etcd-tests/go.mod
+          cache-dependency-path: test/etcd/robustness/etcd-tests/go.sum
+      - run: npm ci
+      - run: npm run robustness -- --minutes 60
+      - if: failure()
+        uses: actions/upload-artifact@v4
+        with:
+          name: robustness-histories
+          path: /tmp/quorate-robustness-*/**/history.html

@@ -1,0 +1,50 @@
+# Builds a draft release for a version tag. docs/internals/releasing.md describes how to sign and publish it.
+name: Release
+
+on:
+  push:
+    tags: ['v*']
+
+permissions:
+  contents: read
+
+jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
+  build:
+    needs: test
+    runs-on: ubuntu-24.04
+    timeout-minutes: 30
+    container: node:24-bookworm
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0
+      - run: git config --global --add safe.directory '*'
+      - uses: azure/setup-helm@v4
+        with:
+          version: v3.19.0
+      - run: npm ci
+      - run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./package.json").version')"
+      - run: npm run release -- --out /tmp/release --image "$IMAGE"
+        env:
+          IMAGE: ${{ vars.IMAGE_REPOSITORY || 'quorate' }}
+      - uses: actions/upload-artifact@v4
+        with:
+          name: release
+          path: /tmp/release
+
+  draft:
+    needs: build
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/download-artifact@v5
+        with:
+          name: release
+      - run: gh release create "$GITHUB_REF_NAME" --draft --verify-tag --notes-file release-notes.md ./*
+        env:
+          GH_TOKEN: ${{ github.token }}
+          GH_REPO: ${{ github.repository }}
