@@ -75,6 +75,7 @@ export function startClientPort({
   const adminAuth: AdminAuth = {
     tokenFile: config.adminTokenFile,
     certificateNames: caFile === null ? null : 'Any',
+    certificatePolicy: config.adminCertificates,
   };
   const api = createHttpApi({
     member,
@@ -95,7 +96,7 @@ export function startClientPort({
       version: VERSION.etcdserver,
       peerScheme: config.peerTls === null ? 'http' : 'https',
       limits: etcdLimits(config),
-      assertAdmin: async (request) => void (await assertAdmin(adminAuth, request, logger)),
+      assertAdmin: async (request) => void (await assertAdmin(adminAuth, member.auth(), request, logger)),
       hasAdminToken: (authorization) => hasAdminToken(authorization, adminAuth.tokenFile, logger),
       tokens,
       log: logger,

@@ -8,6 +8,7 @@ import test, { type TestContext } from 'node:test';
 import { issueClientCertificate } from '../../operator/certificates/issue.ts';
 import type { AuthChange } from '../store/auth/state.ts';
 import { type Ca, issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
+import { tokenKeyFrom } from '../store/auth/token-key.ts';
 import { ReloadingTls } from '../transport/tls.ts';
 import { routes } from './routes.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
@@ -153,9 +154,9 @@ test('a client certificate of an administrator is as good as a token, and anothe
   assert.equal((await read({})).status, 401);
   const foreign = await read(of(paths.foreign));
   assert.equal(foreign.status, 401, 'a certificate of another authority is none');
-  assert.match(foreign.body, /counts for nothing: no authority in --client-tls-ca has issued it/);
+  assert.match(foreign.body, /was rejected: no authority in --client-tls-ca has issued it/);
   await issue(authority, paths.other, ['app.example.org'], [FOR_SERVERS]);
-  assert.match((await read(of(paths.other))).body, /counts for nothing: it is not for clients/);
+  assert.match((await read(of(paths.other))).body, /was rejected: it is not for clients/);
   await issue(authority, paths.other, ['app.example.org']);
   assert.equal((await read(of(paths.other), {}, '/v1/status')).status, 200, 'only administration is guarded');
 });
@@ -193,6 +194,49 @@ test('a certificate for a user opens the keys of that user, and no administratio
   assert.deepEqual([await statusOf(app, '/v1/cluster'), await statusOf(admin, '/v1/cluster')], [403, 200]);
   assert.equal(await statusOf(admin, '/v1/kv/mine'), 401);
 });
+
+for (const [cluster, tokenKey, certificatePolicy, needsRoot] of [
+  ['a new cluster', tokenKeyFrom(Buffer.alloc(32)), 'auto', true],
+  ['a new cluster', tokenKeyFrom(Buffer.alloc(32)), 'any', false],
+  ['a cluster of an earlier release', Buffer.alloc(32).toString('base64'), 'auto', false],
+  ['a cluster of an earlier release', Buffer.alloc(32).toString('base64'), 'root', true],
+] as const) {
+  const outcome = needsRoot ? 'only a root certificate administers' : 'every certificate administers';
+  test(`with --admin-certificates=${certificatePolicy}, ${outcome} ${cluster}`, async (t) => {
+    const authority = await makeAuthority('clients');
+    const paths = { server: makeTlsPaths(t), root: makeTlsPaths(t), reader: makeTlsPaths(t) };
+    await issue(authority, paths.server, ['127.0.0.1']);
+    await issue(authority, paths.root, ['root']);
+    await issue(authority, paths.reader, ['reader']);
+    const log = { info: () => undefined, warn: () => undefined };
+    const { member, server } = await startTestApi(t, {
+      adminAuth: { tokenFile: tokenFile(t, 'right'), certificateNames: 'Any', certificatePolicy },
+      tls: { files: new ReloadingTls(paths.server, log), clientCertificates: 'Request' },
+    });
+    const administer = (user: 'root' | 'reader', headers = {}) => {
+      const credentials = { cert: readFileSync(paths[user].certPath), key: readFileSync(paths[user].keyPath) };
+      return getOverTls(server.address.port, authority.pem, credentials, '/v1/cluster', headers);
+    };
+    const change = async (one: AuthChange): Promise<void> => {
+      const options = { timeoutMs: 1000, authRevision: member.auth().revision };
+      assert.equal((await member.propose({ kind: 'ChangeAuth', change: one }, options)).kind, 'Auth');
+    };
+    await change({ kind: 'AddUser', name: 'reader', passwordHash: null });
+    await change({ kind: 'AddUser', name: 'root', passwordHash: null });
+    await change({ kind: 'GrantRole', name: 'root', role: 'root' });
+    assert.equal((await administer('reader')).status, 200, 'roles do not apply before authentication is enabled');
+
+    await change({ kind: 'Enable', tokenKey });
+    const limited = await administer('reader');
+    assert.equal(limited.status, needsRoot ? 403 : 200);
+    if (needsRoot) assert.match(limited.body, /'reader'.*must be a user with the root role/);
+    assert.equal((await administer('root')).status, 200);
+    assert.equal((await administer('reader', bearer('right'))).status, 200, 'the admin token is always accepted');
+
+    await change({ kind: 'DeleteUser', name: 'reader' });
+    assert.equal((await administer('reader')).status, limited.status, 'deleting a user does not promote it');
+  });
+}
 
 test('without a token file and without certificates everyone may administer', async (t) => {
   const { request } = await startTestApi(t);

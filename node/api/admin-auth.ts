@@ -1,66 +1,84 @@
 /**
- * Decides who may make administrative calls: whoever shows a token of the token file, or a client certificate of an
- * administrator. Where neither is configured, everyone may.
+ * Authorizes administrative calls by a token from the token file or by an administrator's client certificate. If neither is
+ * configured, every caller is allowed.
  */
 import { createHash, timingSafeEqual } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { PeerCertificate } from 'node:tls';
 import { clientConnectionOf } from '../http2/port-sharing.ts';
 import { RequestError } from '../server/request-error.ts';
+import { isRoot } from '../store/auth/permits.ts';
+import type { AuthState } from '../store/auth/state.ts';
+import { certificatesNeedRoot } from '../store/auth/token-key.ts';
 import { documentText } from '../utf8.ts';
 import { commonNames, isOfUser, shownCertificate } from './client-certificate.ts';
 import type { ApiLogger } from './logger.ts';
 
 export type AdminAuth = {
   /**
-   * File with one token a line, so that a new one can be rolled out before the old one goes. It is read at each
-   * administrative call: these are rare, and a changed file counts at once. Null: no tokens.
+   * A file with one token per line, so that a new token can be rolled out before the old one is removed. Administrative calls are
+   * rare, so each call reads the file and changes take effect immediately. Null disables tokens.
    */
   readonly tokenFile: string | null;
   /**
-   * Common names or DNS names of client certificates that may administer; `'Any'` for every certificate that the
-   * client CA has signed, but for those of users (`isOfUser`). Null: certificates give no right.
+   * Common names or DNS names of the client certificates that may administer. `'Any'` accepts every certificate from the client CA
+   * except user certificates (`isOfUser`). Null disables administration by certificate.
    */
   readonly certificateNames: readonly string[] | 'Any' | null;
+  /** `--admin-certificates`: which of those certificates still administer while authentication is enabled. Default: `auto`. */
+  readonly certificatePolicy?: 'auto' | 'root' | 'any';
 };
 
-/** The parts of a request, over HTTP/1.1 or gRPC, that may show the right to administer. */
+/** The parts of an HTTP/1.1 or gRPC request that carry credentials. */
 export type AdminRequest = {
   readonly headers: { readonly authorization?: string | undefined };
   readonly socket: unknown;
 };
 
 /**
- * Lets only administrators pass.
+ * Rejects callers that are not administrators.
  *
- * @returns whether the caller has proved the right; false where neither token nor certificate is configured
+ * @param users the cluster's current users and roles
+ * @returns true if the caller presented valid credentials; false if neither tokens nor certificates are configured
  * @throws RequestError `unauthenticated` or `permission_denied`
  */
-export async function assertAdmin(auth: AdminAuth, request: AdminRequest, logger: ApiLogger): Promise<boolean> {
+export async function assertAdmin(
+  auth: AdminAuth,
+  users: AuthState,
+  request: AdminRequest,
+  logger: ApiLogger,
+): Promise<boolean> {
   if (auth.tokenFile === null && auth.certificateNames === null) return false;
   const shown = shownCertificate(clientConnectionOf(request));
   const certificate = shown.kind === 'Valid' ? shown.certificate : null;
-  if (certificate !== null && mayAdminister(certificate, auth.certificateNames)) return true;
+  const isAccepted = certificate !== null && hasAcceptedName(certificate, auth.certificateNames);
+  if (isAccepted && !lacksRequiredRole(certificate, auth, users)) return true;
   const token = bearerToken(request.headers.authorization);
   if (token !== null && auth.tokenFile !== null) {
     if (await isToken(token, auth.tokenFile, logger)) return true;
     throw new RequestError('unauthenticated', 'the administrative token is not valid');
   }
   if (certificate !== null && auth.certificateNames !== null) {
+    const advice = isAccepted
+      ? ': authentication is enabled, so its common name must be a user with the root role (see --admin-certificates)'
+      : '';
     throw new RequestError(
       'permission_denied',
-      `the client certificate of '${commonNames(certificate).join(', ')}' is not an administrator's`,
+      `the client certificate of '${commonNames(certificate).join(', ')}' is not an administrator's${advice}`,
     );
   }
-  const ways = [
+  const credentials = [
     ...(auth.tokenFile === null ? [] : ["an 'Authorization: Bearer TOKEN' header"]),
     ...(auth.certificateNames === null ? [] : ['a client certificate']),
   ];
-  const refused = shown.kind === 'Refused' ? `; the certificate that was shown counts for nothing: ${shown.why}` : '';
-  throw new RequestError('unauthenticated', `this is an administrative call: it needs ${ways.join(' or ')}${refused}`);
+  const rejection = shown.kind === 'Refused' ? `; the client certificate was rejected: ${shown.why}` : '';
+  throw new RequestError(
+    'unauthenticated',
+    `this administrative call requires ${credentials.join(' or ')}${rejection}`,
+  );
 }
 
-/** Whether a header `authorization` has one of the tokens of the file; null for no such file. */
+/** Whether an `authorization` header carries a token from the token file. */
 export async function hasAdminToken(
   authorization: string | undefined,
   tokenFile: string | null,
@@ -79,7 +97,7 @@ async function isToken(token: string, tokenFile: string, logger: ApiLogger): Pro
   try {
     content = documentText(await readFile(tokenFile), 'it');
   } catch (error) {
-    // A token file that cannot be read lets nobody in.
+    // Fail closed.
     logger.error({ file: tokenFile, err: error }, 'api_admin_token_unreadable');
     return false;
   }
@@ -92,12 +110,12 @@ async function isToken(token: string, tokenFile: string, logger: ApiLogger): Pro
   return isValid;
 }
 
-/** Hashes a token, because `timingSafeEqual` takes only equal lengths, and the length of the secret must not show. */
+/** `timingSafeEqual` requires equal lengths, and the length of the secret must not leak. */
 function digest(text: string): Buffer {
   return createHash('sha256').update(text).digest();
 }
 
-function mayAdminister(certificate: PeerCertificate, names: AdminAuth['certificateNames']): boolean {
+function hasAcceptedName(certificate: PeerCertificate, names: AdminAuth['certificateNames']): boolean {
   if (names === null || isOfUser(certificate)) return false;
   if (names === 'Any') return true;
   const dnsNames = (certificate.subjectaltname ?? '')
@@ -105,4 +123,15 @@ function mayAdminister(certificate: PeerCertificate, names: AdminAuth['certifica
     .filter((name) => name.startsWith('DNS:'))
     .map((name) => name.slice('DNS:'.length));
   return [...commonNames(certificate), ...dnsNames].some((name) => names.includes(name));
+}
+
+/** A certificate that names no user is rejected too. Otherwise deleting a limited user would promote its certificate. */
+function lacksRequiredRole(
+  certificate: PeerCertificate,
+  { certificatePolicy = 'auto' }: AdminAuth,
+  users: AuthState,
+): boolean {
+  const needsRoot = certificatePolicy === 'auto' ? certificatesNeedRoot(users) : certificatePolicy === 'root';
+  const [user] = commonNames(certificate);
+  return users.isEnabled && needsRoot && (user === undefined || !isRoot(users, user));
 }

@@ -96,7 +96,7 @@ async function serve(exchange: Exchange, route: Route, parameters: Readonly<Reco
 async function assertAdministrator(exchange: Exchange): Promise<void> {
   const { api, request } = exchange;
   try {
-    if (await assertAdmin(api.adminAuth, request, api.logger)) exchange.isOfAdministrator();
+    if (await assertAdmin(api.adminAuth, api.member.auth(), request, api.logger)) exchange.isOfAdministrator();
   } catch (error) {
     const isOfUser = api.member.auth().isEnabled && bearerToken(request.headers.authorization) !== null;
     if (!isOfUser) throw error;

@@ -225,6 +225,10 @@ const shape = {
     placeholder: null,
     help: 'Refuse clients without a certificate from --client-tls-ca.',
   }),
+  adminCertificates: always(oneOf(['auto', 'root', 'any'] as const), 'Security', 'admin-certificates', 'auto', {
+    placeholder: 'POLICY',
+    help: 'Client certificates that may make administrative HTTP calls while authentication is enabled. root: only those of users with the root role, as in etcd. any: all except OU=quorate-user. auto: root, but any in a cluster that enabled authentication or imported its users under an earlier release.',
+  }),
   adminTokenFile: maybe(filePath, 'Security', 'admin-token-file', {
     placeholder: 'FILE',
     help: 'File with the token that administrative calls must carry. It is read again when it changes.',

@@ -7,6 +7,7 @@ import test from 'node:test';
 import { assertAdmin } from '../api/admin-auth.ts';
 import { SimpleTokens } from '../server/auth/user-tokens.ts';
 import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.ts';
+import { NO_AUTH } from '../store/auth/state.ts';
 import { ReloadingTls } from '../transport/tls.ts';
 import { Code } from './grpc/status.ts';
 import { bearer, enableAuth } from './testing/enable-auth.ts';
@@ -28,7 +29,7 @@ test('administrative methods want the token, others do not', async (t) => {
   const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'secret\n');
   const { client, call } = await startTestEtcd(t, {}, {}, async (request) => {
-    await assertAdmin({ tokenFile, certificateNames: null }, request, { error: () => {} });
+    await assertAdmin({ tokenFile, certificateNames: null }, NO_AUTH, request, { error: () => {} });
   });
   for (const [path, [request, response], fields] of calls) {
     const types = [`etcdserverpb.${request}`, `etcdserverpb.${response}`] as const;
@@ -83,7 +84,7 @@ test('where there is a token, too, kube-apiserver compacts by its certificate: i
   const files = new ReloadingTls(paths, { info: () => undefined, warn: () => undefined });
   const tls = { files, clientCertificates: 'Request' } as const;
   const { client, call, url } = await startTestEtcd(t, {}, { tls }, async (request) => {
-    await assertAdmin({ tokenFile, certificateNames: 'Any' }, request, { error: () => {} });
+    await assertAdmin({ tokenFile, certificateNames: 'Any' }, NO_AUTH, request, { error: () => {} });
   });
   await call('KV/Put', 'PutRequest', { key: Buffer.from('a') });
   const [cert, key] = [readFileSync(paths.certPath), readFileSync(paths.keyPath)];

@@ -2,6 +2,7 @@
 import { createHmac } from 'node:crypto';
 import { type AuthState, byName, type Role, type User } from '../../store/auth/state.ts';
 import { type PermissionMessage, permissionMessage, permissionTypes, permittedKeys } from '../proto/permission.ts';
+import { tokenKeyFrom } from '../../store/auth/token-key.ts';
 import { type ReflectedCodec, reflected } from '../proto/reflected.ts';
 import { ProtoWriter } from '../proto/writer.ts';
 import type { Entry } from './bolt-pages.ts';
@@ -30,7 +31,7 @@ export async function readUsers({ buckets, sha256 }: EtcdSnapshot): Promise<Auth
     isEnabled: settingOf('authEnabled')?.[0] === 1,
     revision,
     // All founders must come to the same key, and nobody else to any: it is made of all that the etcd held.
-    tokenKey: createHmac('sha256', sha256).update('signs tokens').digest('base64'),
+    tokenKey: tokenKeyFrom(createHmac('sha256', sha256).update('signs tokens').digest()),
     users: users.sort(byName),
     roles: roles.sort(byName),
   };

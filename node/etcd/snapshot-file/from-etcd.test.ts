@@ -7,6 +7,7 @@ import { gunzipSync } from 'node:zlib';
 import fc from '../../../test/fast-check.ts';
 import { rowsOfSnapshotFile } from '../../storage/state-rows.ts';
 import { systemDisk } from '../../storage/system-disk.ts';
+import { certificatesNeedRoot } from '../../store/auth/token-key.ts';
 import { REVISION_GAP, restoredRows } from '../../store/initial-state.ts';
 import { Store } from '../../store/store.ts';
 import { MemoryEngine } from '../../store/testing/memory-engine.ts';
@@ -76,6 +77,7 @@ test('a cluster goes on where etcd has ended: keys, history, leases, users', asy
   assert.deepEqual(await store.leaseKeys(7n), [Buffer.from('a')]);
   const { isEnabled, users, roles } = store.auth;
   assert.ok(isEnabled);
+  assert.ok(certificatesNeedRoot(store.auth), 'the certificates of limited etcd users must not administer');
   assert.deepEqual(
     users.map(({ name, roles: held }) => [name, ...held]),
     [['ann', 'reader'], ['by-certificate'], ['root', 'root']],

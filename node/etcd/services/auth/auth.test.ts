@@ -3,7 +3,9 @@ import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
 import { issue, makeCa, makeTlsPaths } from '../../../transport/testing/certificates.ts';
+import { certificatesNeedRoot } from '../../../store/auth/token-key.ts';
 import { ReloadingTls } from '../../../transport/tls.ts';
+import { Code } from '../../grpc/status.ts';
 import { bearer, enableAuth, type TestAuth } from '../../testing/enable-auth.ts';
 import { GrpcClient, type Message, type Outcome } from '../../testing/grpc-client.ts';
 import { startTestEtcd } from '../../testing/start-test-etcd.ts';
@@ -85,6 +87,31 @@ test('a watch of keys that may not be read is canceled; one that may be no longe
   stream.send({ create_request: { key: bytes('a') } });
   assert.equal((await stream.next())['cancel_reason'], reason);
   assert.ok(stream.replies.every((reply) => reply['events'].length === 0));
+});
+
+test('enabling authentication ends open watch streams with a retryable status, and sends them no events', async (t) => {
+  const { client, call, member } = await startTestEtcd(t);
+  const types = ['etcdserverpb.WatchRequest', 'etcdserverpb.WatchResponse'] as const;
+  const watchKey = async (key: string) => {
+    const stream = client.open('/etcdserverpb.Watch/Watch', types);
+    stream.send({ create_request: { key: bytes(key) } });
+    return { stream, created: await stream.next() };
+  };
+  const [{ stream: busy }, { stream: idle }] = [await watchKey('a'), await watchKey('b')];
+  await call('Auth/UserAdd', 'AuthUserAddRequest', { name: 'root', password: 'secret' });
+  await call('Auth/UserGrantRole', 'AuthUserGrantRoleRequest', { user: 'root', role: 'root' });
+  await call('Auth/AuthEnable', 'AuthEnableRequest', {});
+  assert.ok(certificatesNeedRoot(member.auth()));
+  const { token } = await call('Auth/Authenticate', 'AuthenticateRequest', { name: 'root', password: 'secret' });
+  const put = ['etcdserverpb.PutRequest', 'etcdserverpb.PutResponse'] as const;
+  await client.outcome('/etcdserverpb.KV/Put', put, { key: bytes('a') }, { token: token as string });
+  idle.send({ create_request: { key: bytes('c') } });
+  for (const stream of [busy, idle]) {
+    const { code, replies } = await stream.ended;
+    assert.deepEqual([code, replies.length], [Code.Unavailable, 1]);
+  }
+  // A client without credentials must not reconnect forever.
+  assert.match((await watchKey('a')).created['cancel_reason'] as string, /user name is empty/);
 });
 
 test('a token is void when its user was changed, was made up, or is of another cluster', async (t) => {

@@ -2,6 +2,7 @@
 import { randomBytes } from 'node:crypto';
 import { isRoot } from '../../../store/auth/authorization.ts';
 import { type AuthChange, type AuthState, ROOT, type Role, type User } from '../../../store/auth/state.ts';
+import { tokenKeyFrom } from '../../../store/auth/token-key.ts';
 import { isEmpty } from '../../../store/key-range.ts';
 import type { EtcdContext } from '../../context.ts';
 import { etcdError } from '../../errors.ts';
@@ -31,7 +32,7 @@ export function authMethods(etcd: EtcdContext): Methods {
     '/etcdserverpb.Auth/AuthEnable': change(
       etcd,
       'AuthEnable',
-      () => ({ kind: 'Enable', tokenKey: randomBytes(TOKEN_KEY_BYTES).toString('base64') }),
+      () => ({ kind: 'Enable', tokenKey: tokenKeyFrom(randomBytes(TOKEN_KEY_BYTES)) }),
       // Authentication that is enabled already stays as it is: enabled anew it would have another key, and every token
       // would be void.
       ({ isEnabled }) => isEnabled,

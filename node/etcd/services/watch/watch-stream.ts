@@ -10,7 +10,7 @@ import type { EtcdContext } from '../../context.ts';
 import { etcdError, etcdText, requestErrorOf } from '../../errors.ts';
 import type { Call } from '../../grpc/call.ts';
 import type { Send } from '../../grpc/method.ts';
-import { codeName } from '../../grpc/status.ts';
+import { Code, codeName, GrpcError } from '../../grpc/status.ts';
 import type { WatchCreateRequest, WatchRequest, WatchResponse } from '../../proto/watch-codec.ts';
 import { toWatchOptions } from './create.ts';
 import { fragmentsOf } from './fragments.ts';
@@ -54,11 +54,13 @@ export class WatchStream {
   readonly #failed = Promise.withResolvers<never>();
   /** Whether the call has ended. A watch may have failed it while further requests waited. */
   #isOver = false;
+  readonly #wasOpenedBeforeAuth: boolean;
 
   /** @param member the member with the rights of the caller */
   constructor(etcd: EtcdContext, member: Member, send: Send<WatchResponse>) {
     this.#etcd = etcd;
     this.#member = member;
+    this.#wasOpenedBeforeAuth = !member.auth().isEnabled;
     this.#send = new WatchReplies(send).send;
   }
 
@@ -123,10 +125,24 @@ export class WatchStream {
     try {
       return await this.#member.watch(options);
     } catch (error) {
-      const reason = refusalIn(error, call);
+      const reason = this.#cancelReason(error, call);
       if (reason === null) throw error;
       return reason;
     }
+  }
+
+  /**
+   * The reason for canceling one watch, or null if the error is not about permissions.
+   *
+   * A client gets no token while authentication is disabled, and it cannot add one to an open stream. So if authentication was enabled
+   * later, the whole stream ends with a retryable status: clientv3 then logs in, reconnects and resumes its watches.
+   *
+   * @throws GrpcError
+   */
+  #cancelReason(error: unknown, call: Call): string | null {
+    if (this.#wasOpenedBeforeAuth && error instanceof RequestError && error.code === 'unauthenticated')
+      throw new GrpcError(Code.Unavailable, 'etcdserver: authentication was enabled; log in and resume the watch');
+    return refusalIn(error, call);
   }
 
   #freeId(): number {
@@ -171,7 +187,7 @@ export class WatchStream {
       if (this.#isOpen(watching)) throw etcdError('stopped');
     } catch (error) {
       if (!this.#isOpen(watching)) return;
-      const cancelReason = refusalIn(error, call);
+      const cancelReason = this.#cancelReason(error, call);
       if (cancelReason !== null) {
         this.#forget(watching);
         await this.#send({ header: this.#etcd.header(), watchId: watching.id, canceled: true, cancelReason });

@@ -1,0 +1,21 @@
+/**
+ * The format of the replicated key that signs tokens.
+ *
+ * The key also records whether client certificates are subject to roles. Clusters that enabled authentication under an earlier
+ * release treat every client certificate as an administrator's, and must keep doing so. Every release stores and replicates the
+ * key as opaque base64, so a prefix needs no new data format and members of different versions stay identical.
+ */
+import type { AuthState } from './state.ts';
+
+/** Valid base64 for 9 bytes, so the random part stays aligned. */
+const ROLES_PREFIX = 'CertsUseRBAC';
+
+/** Builds the token key of a cluster that enables authentication or imports its users. */
+export function tokenKeyFrom(secret: Buffer): string {
+  return `${ROLES_PREFIX}${secret.toString('base64')}`;
+}
+
+/** Whether, by default, a client certificate needs the root role to make administrative calls. */
+export function certificatesNeedRoot({ tokenKey }: AuthState): boolean {
+  return tokenKey.startsWith(ROLES_PREFIX);
+}
