@@ -55,6 +55,7 @@ const calls: { readonly [Call in Name]: readonly unknown[] } = {
   keysHash: [2],
   followed: [],
   followCluster: [{ source: null, revision: 99 }],
+  changeReplication: [{ kind: 'Report', problem: 'none' }],
   replay: [Uint8Array.of(0)],
   limits: [],
   setLimit: ['team/', { keys: 3 }],

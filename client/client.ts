@@ -64,6 +64,7 @@ import {
   type ApiRecover,
   type ApiReplaceVoters,
   type ApiReplayAnswer,
+  type ApiReplicationChange,
   type ApiRevisionAt,
   type ApiStatus,
   type ApiTransfer,
@@ -500,6 +501,16 @@ export class Client {
    */
   followCluster(body: ApiFollow, options: CallOptions = {}): Promise<ApiFollowed> {
     const request = { method: 'POST', path: '/v1/follow', body, isRepeatable: true, mayWait: true } as const;
+    return this.#caller.json(request, options);
+  }
+
+  /**
+   * Changes the cluster's replication state. This is the low-level call behind `quorate follow`.
+   *
+   * @throws {QuorateError} `follower` or `revision_mismatch` if the change is not valid in the current state
+   */
+  changeReplication(body: ApiReplicationChange, options: CallOptions = {}): Promise<ApiFollowed> {
+    const request = { method: 'POST', path: '/v1/replication', body, isRepeatable: true, mayWait: true } as const;
     return this.#caller.json(request, options);
   }
 

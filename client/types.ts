@@ -248,6 +248,7 @@ export type ApiStatus = {
   auth_enabled?: boolean;
   /** The id of the cluster that this one follows: it takes no writes of others meanwhile. Absent where it follows none. */
   following?: string;
+  replication?: ApiReplication;
   /** What the leader knows of each peer; absent elsewhere. */
   peers?: {
     id: number;
@@ -267,6 +268,8 @@ export type ApiBootstrap = {
   snapshot_path?: string;
   /** SHA-256 of that file. Answers always have it: send the first founder's answer to the others. */
   snapshot_sha256?: string;
+  /** Starts the cluster as an empty standby that refuses writes. Members must support data format 6. */
+  standby?: true;
 };
 export type ApiAddMember = { name: string; peer_address: string; incarnation: string; expected_config_index?: number };
 export type ApiAddMemberAnswer = { id: number; config_index: number };
@@ -310,7 +313,40 @@ export type ApiFollowed = {
   revision: number;
   compacted_revision: number;
   auth_revision: number;
+  replication?: ApiReplication;
 };
+/** A cluster's role in replication between clusters. Absent if `quorate follow` 0.2 or later has never changed it. */
+export type ApiReplication = {
+  state: 'Primary' | 'AwaitingSource' | 'Copying' | 'Following' | 'Unverified' | 'Diverged' | 'Promoted' | 'Fenced';
+  /** False while the keys may be a state that the source never had. */
+  complete: boolean;
+  /** The number of the current follower session. */
+  epoch: number;
+  /** When the follower last reported, in RFC 3339. */
+  active_at?: string;
+  /** The follower's last error, until replication makes progress again. */
+  problem?: string;
+  /** The revision and the time at which the standby last equaled its source. */
+  synced?: { revision: number; time: string };
+  /** Why the state is `Diverged`. */
+  reason?: string;
+  /** The cluster's promotion. `last_revision` is the source's last revision that it has in full, or null if unknown. */
+  promotion?: { source: string; last_revision: number | null; auth_revision: number; forced: boolean; epoch: number };
+};
+/** Body of `POST /v1/replication`, which is meant for `quorate follow`. */
+export type ApiReplicationChange =
+  | { kind: 'Attach'; source: string; epoch: number }
+  | { kind: 'Heartbeat'; epoch: number }
+  | { kind: 'Resume'; epoch: number }
+  | { kind: 'Synced'; epoch: number; revision: number; age_ms: number }
+  | { kind: 'Diverge'; epoch: number; reason: string }
+  | { kind: 'SetUsers'; epoch: number; previous: number; auth: ApiUsers }
+  | { kind: 'StageDeletes'; epoch: number; revision: number; keys: string[] }
+  | { kind: 'Promote'; epoch: number; revision: number }
+  | { kind: 'Report'; problem: string }
+  | { kind: 'FailOver'; source: string | null; incomplete: boolean }
+  | { kind: 'Fence'; cluster: string; successor: string; attempt: number }
+  | { kind: 'Unfence'; successor: string; attempt: number };
 export type ApiReplayAnswer = { revision: number };
 
 /** The limits of a prefix; one that is left out is none. */

@@ -59,7 +59,9 @@ function leadsBeyond({ proposal }: CommittedEntry, last: number): boolean {
 
 /** Whether the entry may raise revisions by a gap. How many are left to play is known only after it. */
 function mayLeap({ proposal }: CommittedEntry): boolean {
-  return proposal?.command.kind === 'Follow' && proposal.command.mayLack;
+  const command = proposal?.command;
+  if (command?.kind === 'Replicate') return command.change.kind === 'FailOver';
+  return command?.kind === 'Follow' && command.mayLack;
 }
 
 export async function* committedEntriesAfter(

@@ -60,8 +60,12 @@ function collect(exchange: Exchange, maxBytes: number, mustHold: boolean): Promi
 }
 
 /** @param ifEmpty what a request without a body means; if undefined, it is an error */
-export async function readJson(exchange: Exchange, ifEmpty?: unknown): Promise<{ body: Buffer; json: unknown }> {
-  const body = await readBody(exchange, exchange.api.limits.maxJsonBytes);
+export async function readJson(
+  exchange: Exchange,
+  ifEmpty?: unknown,
+  maxBytes: number = exchange.api.limits.maxJsonBytes,
+): Promise<{ body: Buffer; json: unknown }> {
+  const body = await readBody(exchange, maxBytes);
   if (body.length === 0) {
     if (ifEmpty === undefined) throw invalid('the body is empty; it must be JSON');
     return { body, json: ifEmpty };
@@ -75,8 +79,13 @@ export async function readJson(exchange: Exchange, ifEmpty?: unknown): Promise<{
 }
 
 /** Reads a JSON body as `readJson` does, and names each field that is wrong. */
-export async function readBodyAs<T>(exchange: Exchange, schema: z.ZodType<T>, ifEmpty?: unknown): Promise<T> {
-  const { json } = await readJson(exchange, ifEmpty);
+export async function readBodyAs<T>(
+  exchange: Exchange,
+  schema: z.ZodType<T>,
+  ifEmpty?: unknown,
+  maxBytes?: number,
+): Promise<T> {
+  const { json } = await readJson(exchange, ifEmpty, maxBytes);
   const parsed = schema.safeParse(json);
   if (parsed.success) return parsed.data;
   const problems = parsed.error.issues.map(({ path, message }) => `${['the body', ...path].join('.')}: ${message}`);

@@ -35,18 +35,24 @@ const clusterId = z
 const expected_config_index = z.int().min(0).exactOptional();
 
 const bodies = {
-  bootstrap: z.strictObject({
-    cluster_id: clusterId,
-    founders: z
-      .array(z.strictObject({ id: memberId, name, peer_address: address, incarnation }))
-      .min(1)
-      .max(15),
-    snapshot_path: z.string().min(1).max(4096).exactOptional(),
-    snapshot_sha256: z
-      .string()
-      .regex(/^[0-9a-f]{64}$/, 'must be 64 hexadecimal digits')
-      .exactOptional(),
-  }) satisfies z.ZodType<ApiBootstrap>,
+  bootstrap: z
+    .strictObject({
+      cluster_id: clusterId,
+      founders: z
+        .array(z.strictObject({ id: memberId, name, peer_address: address, incarnation }))
+        .min(1)
+        .max(15),
+      snapshot_path: z.string().min(1).max(4096).exactOptional(),
+      snapshot_sha256: z
+        .string()
+        .regex(/^[0-9a-f]{64}$/, 'must be 64 hexadecimal digits')
+        .exactOptional(),
+      standby: z.literal(true).exactOptional(),
+    })
+    .refine(
+      (body) => !body.standby || body.snapshot_path === undefined,
+      'a standby cannot start from a snapshot',
+    ) satisfies z.ZodType<ApiBootstrap>,
   join: z.strictObject({
     cluster_id: clusterId,
     member_id: memberId,
@@ -101,6 +107,7 @@ export async function bootstrap(exchange: Exchange): Promise<void> {
     })),
     snapshotPath: body.snapshot_path ?? null,
     ...(body.snapshot_sha256 === undefined ? {} : { snapshotSha256: body.snapshot_sha256 }),
+    ...(body.standby ? { isStandby: true } : {}),
   });
   exchange.json(200, bootstrapToJson(record));
 }

@@ -1,9 +1,10 @@
 /**
- * `/v1/follow` has this cluster follow another one, or go on by itself, and tells which one it follows. `POST /v1/replay` tells it what
- * that one has done.
+ * The routes that `quorate follow` uses. `GET /v1/follow` returns the replication state, `POST /v1/replication` changes it, and
+ * `POST /v1/replay` applies revisions of the source. `POST /v1/follow` is the low-level change of data format 5.
  */
 import { z } from 'zod';
-import type { ApiFollow, ApiFollowed, ApiReplayAnswer } from '../../client/types.ts';
+import type { ApiFollow, ApiFollowed, ApiReplayAnswer, ApiReplicationChange } from '../../client/types.ts';
+import { RequestError } from '../server/request-error.ts';
 import { refusalOf } from '../server/store-errors.ts';
 import { decodeReplays } from '../store/codec/replays-codec.ts';
 import { firstFormatOf } from '../store/commands.ts';
@@ -13,10 +14,11 @@ import { readBody, readBodyAs } from './body.ts';
 import { invalid } from './errors.ts';
 import type { Exchange } from './exchange.ts';
 import { adminPrivilege } from './propose.ts';
+import { followedToJson, replicateCommand } from './replication-json.ts';
 import { requestOptions, requestParameters } from './request-options.ts';
 
 const parameters: ReadonlySet<string> = new Set(requestParameters);
-/** One revision may have deleted very many keys, and comes whole: it may take this share of what is kept of all requests. */
+/** The share of the request buffer that one body may use. Followers of earlier releases send a revision in one piece. */
 const SHARE_OF_BUFFER = 4;
 
 const permission = z.strictObject({
@@ -38,11 +40,27 @@ const auth = z.strictObject({
   ),
   roles: z.array(z.strictObject({ name: z.string().min(1), permissions: z.array(permission) })),
 });
+const clusterId = z.string().regex(/^[0-9a-f]{16}$/, 'must be the ID of a cluster, 16 hexadecimal digits');
+const count = z.int().nonnegative();
+const text = z.string().max(1000);
+const change = <K extends string, S extends z.ZodRawShape>(kind: K, shape: S) =>
+  z.strictObject({ kind: z.literal(kind), ...shape });
+const changeSchema: z.ZodType<ApiReplicationChange> = z.discriminatedUnion('kind', [
+  change('Attach', { source: clusterId, epoch: count }),
+  change('Heartbeat', { epoch: count }),
+  change('Resume', { epoch: count }),
+  change('Synced', { epoch: count, revision: count, age_ms: count }),
+  change('Diverge', { epoch: count, reason: text }),
+  change('SetUsers', { epoch: count, previous: count, auth }),
+  change('StageDeletes', { epoch: count, revision: count, keys: z.array(z.base64().min(1)) }),
+  change('Promote', { epoch: count, revision: count }),
+  change('Report', { problem: text }),
+  change('FailOver', { source: clusterId.nullable(), incomplete: z.boolean() }),
+  change('Fence', { cluster: clusterId, successor: clusterId, attempt: count }),
+  change('Unfence', { successor: clusterId, attempt: count }),
+]);
 const followSchema: z.ZodType<ApiFollow> = z.strictObject({
-  source: z
-    .string()
-    .regex(/^[0-9a-f]{16}$/, 'must be the id of a cluster, 16 hexadecimal digits')
-    .nullable(),
+  source: clusterId.nullable(),
   revision: z.int().nonnegative().nullable(),
   may_lack: z.boolean().optional(),
   auth: auth.nullable().optional(),
@@ -68,6 +86,23 @@ export async function follow(exchange: Exchange): Promise<void> {
   exchange.json(200, { ...followedBy(exchange), source, revision: result.revision });
 }
 
+export async function changeReplication(exchange: Exchange): Promise<void> {
+  const { api, member } = exchange;
+  const options = requestOptions(exchange.query(parameters), api);
+  const body = await readBodyAs(exchange, changeSchema, undefined, api.limits.maxBufferedBytes / SHARE_OF_BUFFER);
+  const other = body.kind === 'Attach' ? body.source : body.kind === 'Fence' ? body.successor : null;
+  if (other === member.position().clusterId) throw invalid('a cluster cannot follow itself');
+  // A misdirected fence must not even raise the data format of an unrelated cluster.
+  if (body.kind === 'Fence' && body.cluster !== member.position().clusterId) {
+    throw new RequestError('follower', `this is not cluster ${body.cluster}: it was not fenced`);
+  }
+  const command = replicateCommand(body, Date.now());
+  await member.raiseFormat(firstFormatOf(command), options);
+  const result = await member.propose(command, { ...options, ...adminPrivilege(exchange) });
+  if (result.kind === 'Failed') throw refusalOf(result);
+  exchange.json(200, followedBy(exchange));
+}
+
 export async function replay(exchange: Exchange): Promise<void> {
   const { api, member } = exchange;
   const asked = requestOptions(exchange.query(parameters), api);
@@ -82,13 +117,7 @@ export async function replay(exchange: Exchange): Promise<void> {
 }
 
 function followedBy({ member }: Exchange): ApiFollowed {
-  const { revision, compactedRevision } = member.position();
-  return {
-    source: member.followed(),
-    revision,
-    compacted_revision: compactedRevision,
-    auth_revision: member.auth().revision,
-  };
+  return followedToJson({ ...member.position(), replication: member.replication(), auth: member.auth() });
 }
 
 function replaysIn(body: Buffer): ReturnType<typeof decodeReplays> {

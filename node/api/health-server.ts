@@ -5,6 +5,7 @@
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { ApiReadiness } from '../../client/types.ts';
+import { STANDBY_CHECK } from '../server/status.ts';
 import type { Member } from '../server/types.ts';
 import type { HttpMetrics } from './context.ts';
 import type { Drain } from './drain.ts';
@@ -69,7 +70,7 @@ function callsOf(options: HealthServerOptions): Map<string, Call> {
   const { drain, prestopTimeoutMs: timeoutMs, prestopKey, drainMs, onPrestop } = options;
   const livez: Call = (_watched, _request, response) => send(response, 200, 'text/plain; charset=utf-8', 'ok\n');
   const readyz: Call = (watched, request, response) => {
-    const { ready, checks } = drain.readiness(watched?.member.readiness() ?? starting);
+    const { ready, checks } = drain.readiness(watched === null ? starting : ownReadiness(watched.member));
     const isVerbose = request.url!.endsWith('?verbose');
     sendJson(response, ready ? 200 : 503, {
       ready,
@@ -99,6 +100,16 @@ function callsOf(options: HealthServerOptions): Map<string, Call> {
     ['/metrics', metrics],
     [prestopKey === null ? '/prestop' : `/prestop/${prestopKey}`, beforeStop],
   ]);
+}
+
+/**
+ * Leaves out the standby's copy, which concerns the whole cluster. A supervisor must still be able to restart or replace members one at
+ * a time while the copy is incomplete.
+ */
+function ownReadiness(member: Member): ApiReadiness {
+  const readiness = member.readiness();
+  const checks = readiness.checks.filter(({ name }) => name !== STANDBY_CHECK);
+  return checks.length === readiness.checks.length ? readiness : { ready: checks.every(({ ok }) => ok), checks };
 }
 
 async function serve(

@@ -14,7 +14,7 @@ import {
 } from './cluster.ts';
 import { events } from './events.ts';
 import type { Exchange } from './exchange.ts';
-import { follow, followed, replay } from './follow.ts';
+import { changeReplication, follow, followed, replay } from './follow.ts';
 import { livez, metrics, readyz, version } from './health.ts';
 import { history } from './history.ts';
 import { deleteRange, getRange, putKeyInQuery } from './kv-range.ts';
@@ -58,6 +58,7 @@ export const routes: readonly Route[] = [
   { path: '/v1/snapshot', methods: { GET: snapshot }, access: 'Administrator' },
   { path: '/v1/hash', methods: { GET: hash }, access: 'Administrator' },
   { path: '/v1/follow', methods: { GET: followed, POST: follow }, access: 'Administrator' },
+  { path: '/v1/replication', methods: { POST: changeReplication }, access: 'Administrator' },
   { path: '/v1/replay', methods: { POST: replay }, access: 'Administrator' },
   { path: '/v1/limits', methods: { GET: limits, PUT: setLimit, DELETE: removeLimit }, access: 'Administrator' },
   { path: '/v1/log', methods: { GET: log }, access: 'Administrator' },

@@ -8,6 +8,8 @@ import type {
   ShownMembership,
 } from '../server/member-status.ts';
 import type { BootstrapRecord } from '../storage/types.ts';
+import { sourceOf } from '../store/replication/state.ts';
+import { replicationField } from './replication-json.ts';
 
 export function statusToJson(status: MemberStatus): ApiStatus {
   const json: ApiStatus = {
@@ -51,7 +53,9 @@ function runningToJson(status: RunningStatus): Partial<ApiStatus> {
     json.compacted_revision = store.compactedRevision;
     json.corrupt_members = [...store.corruptMembers];
     json.auth_enabled = store.isAuthEnabled;
-    if (store.followed !== null) json.following = store.followed;
+    const source = sourceOf(store.replication);
+    if (source !== null) json.following = source;
+    Object.assign(json, replicationField(store.replication));
   }
   if (membership !== null) {
     Object.assign(json, membershipToJson(membership));
@@ -91,7 +95,13 @@ function memberToJson({ id, name, peerAddress, incarnation, isVoter, clientUrl }
   return json;
 }
 
-export function bootstrapToJson({ clusterId, founders, snapshotPath, snapshotSha256 }: BootstrapRecord): ApiBootstrap {
+export function bootstrapToJson({
+  clusterId,
+  founders,
+  snapshotPath,
+  snapshotSha256,
+  isStandby,
+}: BootstrapRecord): ApiBootstrap {
   const json: ApiBootstrap = {
     cluster_id: clusterId,
     founders: founders.map(({ id, name, peerAddress, incarnation }) => ({
@@ -103,5 +113,6 @@ export function bootstrapToJson({ clusterId, founders, snapshotPath, snapshotSha
   };
   if (snapshotPath !== null) json.snapshot_path = snapshotPath;
   if (snapshotSha256 !== undefined) json.snapshot_sha256 = snapshotSha256;
+  if (isStandby) json.standby = true;
   return json;
 }

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { MemberStatus } from '../server/member-status.ts';
+import { PRIMARY } from '../store/replication/state.ts';
 import type { MetricSources } from './collect.ts';
 import { grpcMetrics } from './grpc-metrics.ts';
 import { httpMetrics } from './http-metrics.ts';
@@ -39,7 +40,7 @@ const status: MemberStatus = {
     compactedRevision: 10,
     corruptMembers: [0, 2],
     isAuthEnabled: false,
-    followed: null,
+    replication: PRIMARY,
   },
   databaseBytes: 4096,
   logBytes: 2048,

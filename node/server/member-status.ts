@@ -3,6 +3,7 @@ import type { ParkedReason } from '../../client/types.ts';
 import type { PeerProgress, Role } from '../raft/types.ts';
 import type { BootstrapRecord } from '../storage/types.ts';
 import { isVoter } from '../store/execute/membership.ts';
+import type { Replication } from '../store/replication/state.ts';
 import type { MemberRecord, Membership } from '../store/types.ts';
 
 /** What a member tells of itself in every state. */
@@ -68,8 +69,7 @@ export type StoreStatus = {
   readonly corruptMembers: readonly number[];
   /** Whether every call needs a user. */
   readonly isAuthEnabled: boolean;
-  /** The id of the cluster that this one follows; null: none. */
-  readonly followed: string | null;
+  readonly replication: Replication;
 };
 
 export type PeerStatus = Pick<PeerProgress, 'id' | 'match' | 'state'> & {

@@ -12,6 +12,7 @@ import { BACKUP_FORMAT } from '../store/formats.ts';
 import { type HistoryPage, historyBytes, type KeyHistory } from '../store/reads/key-history.ts';
 import { resultBytes } from '../store/reads/result-bytes.ts';
 import type { RevisionAt } from '../store/reads/revision-at.ts';
+import { PRIMARY, type Replication } from '../store/replication/state.ts';
 import type { StateHash, Store, StoreStats } from '../store/store.ts';
 import type {
   Command,
@@ -228,8 +229,8 @@ export class LocalMember implements Member {
     await reads.barrier(options);
   }
 
-  followed(): string | null {
-    return this.replica?.state.store?.followed ?? null;
+  replication(): Replication {
+    return this.replica?.state.store?.replication ?? PRIMARY;
   }
 
   async range(range: Range, options: ReadOptions): Promise<RangeResult> {

@@ -4,6 +4,7 @@ import type { RaftStatus } from '../raft/types.ts';
 import type { Identity } from '../storage/types.ts';
 import { isVoter } from '../store/execute/membership.ts';
 import { NEWEST_FORMAT } from '../store/formats.ts';
+import { isIncomplete, PRIMARY, type Replication } from '../store/replication/state.ts';
 import type { Store } from '../store/store.ts';
 import type { Membership } from '../store/types.ts';
 import { isQuorumCritical } from './leader/membership-guard.ts';
@@ -72,8 +73,8 @@ function runningStatus(replica: Replica) {
   };
 }
 
-function storeStatus({ format, revision, compactedRevision, corrupt, auth, followed }: Store): StoreStatus {
-  return { format, revision, compactedRevision, corruptMembers: corrupt, isAuthEnabled: auth.isEnabled, followed };
+function storeStatus({ format, revision, compactedRevision, corrupt, auth, replication }: Store): StoreStatus {
+  return { format, revision, compactedRevision, corruptMembers: corrupt, isAuthEnabled: auth.isEnabled, replication };
 }
 
 function peersOf(replica: Replica, raft: RaftStatus): PeerStatus[] {
@@ -123,6 +124,15 @@ export function buildReadiness(phase: Phase): ApiReadiness {
       : { name: 'same_keys', ok: true },
     // While the engine takes no writes, this member answers neither writes nor linearizable reads.
     replica.state.isStalled ? { name: 'storage', ok: false, message: STALLED } : { name: 'storage', ok: true },
+    ...standbyChecks(replica.state.store?.replication ?? PRIMARY),
   ];
   return { ready: checks.every(({ ok }) => ok), checks };
+}
+
+/** The name of the check that fails while a standby would serve reads from an incomplete copy. */
+export const STANDBY_CHECK = 'standby_copy';
+
+function standbyChecks(replication: Replication): ApiReadiness['checks'] {
+  if (!isIncomplete(replication)) return [];
+  return [{ name: STANDBY_CHECK, ok: false, message: 'the standby has no complete copy of its source' }];
 }

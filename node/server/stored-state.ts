@@ -5,7 +5,7 @@ import type { BootstrapRecord, LogPosition, SnapshotHeader } from '../storage/ty
 import { decodeProposal } from '../store/codec/codec.ts';
 import type { Engine, EngineReader } from '../store/engine.ts';
 import { FORMAT } from '../store/formats.ts';
-import { bootstrapRows, recoveryOperations, restoredRows } from '../store/initial-state.ts';
+import { bootstrapRows, recoveryOperations, restoredRows, standbyRows } from '../store/initial-state.ts';
 import { isAmidDelete, readMeta } from '../store/rows/meta.ts';
 import { Store } from '../store/store.ts';
 import type { Membership } from '../store/types.ts';
@@ -24,6 +24,7 @@ export async function initializeState(engine: Engine, origin: StateOrigin): Prom
   const membership = initialMembership(record);
   const { clusterId } = record;
   if (record.snapshotPath !== null) await engine.write(await restoredRows(engine, { clusterId, membership }));
+  else if (record.isStandby) await engine.write(standbyRows({ clusterId, membership }));
   else await engine.write(bootstrapRows({ clusterId, membership, format: FORMAT }));
 }
 

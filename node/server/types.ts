@@ -7,6 +7,7 @@ import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from
 import type { AuthState } from '../store/auth/state.ts';
 import type { HistoryPage, KeyHistory } from '../store/reads/key-history.ts';
 import type { RevisionAt } from '../store/reads/revision-at.ts';
+import type { Replication } from '../store/replication/state.ts';
 import type { StateHash } from '../store/store.ts';
 import type {
   Command,
@@ -112,8 +113,8 @@ export interface Member {
    * member does not speak it.
    */
   raiseFormat(format: number, options: RequestOptions): Promise<void>;
-  /** What this member has applied of following another cluster. */
-  followed(): string | null;
+  /** The cluster's replication state, as far as this member has applied it. */
+  replication(): Replication;
   /** The limits of prefixes, and what there is below them, as this member has applied it. */
   limits(): readonly PrefixStatus[];
   range(range: Range, options: ReadOptions): Promise<RangeResult>;

@@ -26,6 +26,8 @@ export type BootstrapRecord = {
   readonly snapshotPath: string | null;
   /** The SHA-256 of the snapshot's file, in hexadecimal: the first founder to accept adds it, and the others must find the same. */
   readonly snapshotSha256?: string;
+  /** The cluster starts empty as a standby, and refuses writes until it is promoted. */
+  readonly isStandby?: true;
 };
 
 export type PeerHint = { readonly id: number; readonly peerAddress: string; readonly incarnation: Incarnation };

@@ -3,6 +3,7 @@
  * the compiler wants the answers for a new command, and none is forgotten.
  */
 import type { AuthChange } from './auth/state.ts';
+import { REPLICATION_FORMAT } from './formats.ts';
 import type { Command, CommandOf, Keys, MembershipChange, Put, Replay, Txn } from './types.ts';
 
 type Kind = Command['kind'];
@@ -183,7 +184,7 @@ export const COMMANDS = {
     answersMuch: false,
   },
   Replay: {
-    since: 5,
+    since: ({ session }) => (session === undefined ? 5 : REPLICATION_FORMAT),
     proposer: 'Root',
     failsIfCorrupt: true,
     failsIfFollowing: false,
@@ -193,6 +194,15 @@ export const COMMANDS = {
   },
   Follow: {
     since: 5,
+    proposer: 'Root',
+    failsIfCorrupt: false,
+    failsIfFollowing: false,
+    grows: false,
+    bytes: 0,
+    answersMuch: false,
+  },
+  Replicate: {
+    since: REPLICATION_FORMAT,
     proposer: 'Root',
     failsIfCorrupt: false,
     failsIfFollowing: false,

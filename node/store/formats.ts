@@ -12,7 +12,10 @@ export const OLDEST_FORMAT = 1;
  * The newest format that this build speaks. A cluster takes up what is newer than `FORMAT` when it is first asked for something that
  * needs it: one that never is can go back to the last release.
  */
-export const NEWEST_FORMAT: number = Math.max(FORMAT, 5);
+export const NEWEST_FORMAT: number = Math.max(FORMAT, 6);
+
+/** The first format with explicit replication states. A cluster adopts it when it becomes a standby or is fenced. */
+export const REPLICATION_FORMAT = 6;
 
 /** The first format of clusters whose entries and history tell who has written. A cluster that has users takes it up. */
 export const AUTHORS_FORMAT = 5;

@@ -7,11 +7,13 @@
 
 import type { EngineOperation, EngineReader } from './engine.ts';
 import { invariant } from './errors.ts';
+import { REPLICATION_FORMAT } from './formats.ts';
 import { renewAllLeases } from './leases/stored-leases.ts';
+import { putReplication } from './replication/rows.ts';
+import { acceptsWrites, NO_FOLLOWER, PRIMARY } from './replication/state.ts';
 import { amongMembers, putCorrupt } from './rows/corrupt-members.ts';
-import { putFollowed } from './rows/following.ts';
 import { type Applied, type Cluster, putApplied, putCluster, readMeta } from './rows/meta.ts';
-import { metaKey } from './rows/row-keys.ts';
+import { metaKey, stagedTable } from './rows/row-keys.ts';
 import type { Membership } from './types.ts';
 
 /**
@@ -58,6 +60,14 @@ export function bootstrapRows(cluster: Cluster): EngineOperation[] {
   return [putApplied(BOOTSTRAPPED), putCluster(cluster)];
 }
 
+/** The initial state of a cluster that is bootstrapped as a standby: it refuses writes from its first entry on. */
+export function standbyRows(cluster: Omit<Cluster, 'format'>): EngineOperation[] {
+  return [
+    ...bootstrapRows({ ...cluster, format: REPLICATION_FORMAT }),
+    ...putReplication({ role: { state: 'AwaitingSource' }, follower: NO_FOLLOWER }),
+  ];
+}
+
 /**
  * What turns a snapshot's content into the founding state of a new cluster: keys, leases and remembered answers stay,
  * the log starts anew.
@@ -75,8 +85,9 @@ export async function restoredRows(
     putApplied({ ...(goesOn ? applied : raised(applied, cluster)), index: 1, term: 1 }),
     { kind: 'Delete', key: GOES_ON },
     putCluster({ clusterId, format: cluster.format, membership }),
-    // Nobody knows of the new cluster who could bring on a follower.
-    putFollowed(null),
+    // A restored cluster has a new ID and no follower, so it is no standby.
+    ...putReplication(PRIMARY),
+    { kind: 'DeleteRange', ...stagedTable() },
     // Marks of corrupt members go: all founders begin with the same content, and ids mean other members than before.
     putCorrupt([]),
     ...(await renewAllLeases(reader)),
@@ -92,7 +103,7 @@ export async function recoveryOperations(
   reader: EngineReader,
   { clusterId, survivorId }: { readonly clusterId: string; readonly survivorId: number },
 ): Promise<EngineOperation[]> {
-  const { applied, cluster, corrupt, followed } = await readMeta(reader);
+  const { applied, cluster, corrupt, replication } = await readMeta(reader);
   const survivor = cluster.membership.members.find(({ id }) => id === survivorId);
   if (survivor === undefined)
     throw new Error(`member ${survivorId} is not in the membership: it cannot be the survivor`);
@@ -105,7 +116,7 @@ export async function recoveryOperations(
   };
   return [
     // What a follower has lost, the store that it follows does again, under the same revisions.
-    putApplied(followed === null ? raised(applied, cluster) : applied),
+    putApplied(acceptsWrites(replication) ? raised(applied, cluster) : applied),
     putCluster({ clusterId, format: cluster.format, membership }),
     putCorrupt(amongMembers(corrupt, membership)),
     ...(await renewAllLeases(reader)),

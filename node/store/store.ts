@@ -26,6 +26,7 @@ import { isReadOnly } from './reads/read-only.ts';
 import { resultBytes } from './reads/result-bytes.ts';
 import { findRevisionAt, type RevisionAt } from './reads/revision-at.ts';
 import { SnapshotReads } from './reads/snapshot-reads.ts';
+import type { Replication } from './replication/state.ts';
 import { AbsentRows } from './rows/absent-rows.ts';
 import { BlockSplitter } from './rows/block-splitter.ts';
 import { Compaction, readCompactionProgress } from './rows/compaction.ts';
@@ -217,9 +218,9 @@ export class Store {
     return this.#meta.corrupt;
   }
 
-  /** The id of the cluster that this store follows: see `Follow`. Null: none. */
-  get followed(): string | null {
-    return this.#meta.followed;
+  /** The cluster's role in replication between clusters. Any change makes a new object. */
+  get replication(): Replication {
+    return this.#meta.replication;
   }
 
   get format(): number {
@@ -276,9 +277,9 @@ export class Store {
       const applied = draft.stateAfter(last.index, last.term);
       const versions = draft.changedKeys();
       const operations = draft.operations();
-      const { cluster, auth, corrupt, followed, noted, limits } = draft;
+      const { cluster, auth, corrupt, replication, noted, limits } = draft;
       if (limits !== this.#meta.limits) this.usage.setLimits(limits, applied.timeMs);
-      this.#meta = { applied, cluster, auth, corrupt, followed, noted, limits };
+      this.#meta = { applied, cluster, auth, corrupt, replication, noted, limits };
       blocks.change(draft.events);
       const isLarge = draft.tombstoned.length > 0 || draft.prewrittenDeletes !== null;
       if (isLarge) operations.push(...this.#forget(draft, applied));

@@ -5,6 +5,7 @@
  * of each kind is in commands.ts.
  */
 import type { AuthChange, AuthState } from './auth/state.ts';
+import type { ReplicationChange } from './replication/state.ts';
 
 /** A key, or with `rangeEnd` the keys in [key, rangeEnd); rangeEnd of one zero byte means all keys from `key` on. */
 export type Keys = { readonly key: Buffer; readonly rangeEnd: Buffer | null };
@@ -163,6 +164,8 @@ export type Replay = {
   readonly leases: readonly { readonly id: LeaseId; readonly ttlSeconds: number }[];
   /** Leases that have ended there. They end here once no key is attached to them. */
   readonly endedLeases: readonly LeaseId[];
+  /** The follower session that sends it (data format 6). `hasStagedDeletes`: the revision also deletes the keys staged for it. */
+  readonly session?: { readonly epoch: number; readonly hasStagedDeletes: boolean };
 };
 
 /** Has this store follow another one, so that only `Replay` changes its keys and leases, or go on by itself, as one does that follows none. */
@@ -180,6 +183,9 @@ export type Follow = {
   /** Takes the place of all users and roles; null leaves them. */
   readonly auth: AuthState | null;
 };
+
+/** Changes the cluster's replication state. `wallMs` is the time of day that the change refers to. */
+export type Replicate = { readonly kind: 'Replicate'; readonly change: ReplicationChange; readonly wallMs: number };
 
 /**
  * Limits of all keys that begin with a prefix; null where there is none. Each is from 1 on. Many files name them one by one, and the
@@ -216,6 +222,7 @@ export type Command =
   | NoteTime
   | Replay
   | Follow
+  | Replicate
   | SetLimit;
 
 export type CommandOf<Kind extends Command['kind']> = Extract<Command, { readonly kind: Kind }>;

@@ -93,3 +93,23 @@ test('leases that end together end in portions, also when another member leads i
     await scene.until('all have ended', () => leaseCount() === 0);
     assert.ok(world.nowMs - grantedMs < 25_000, `they lived ${world.nowMs - grantedMs} ms`);
   }));
+
+test('a fenced cluster refuses lease renewals on every member until the fence is lifted', () =>
+  scenario({ founders: 3, machines: 3 }, async (scene) => {
+    const options = { timeoutMs: TIMEOUT_MS };
+    const leader = scene.leader()!;
+    const renewals = () =>
+      Promise.all(
+        scene.cluster.machines.map((machine) => scene.ask(machine, (member) => member.keepAlive(7n, options))),
+      );
+    const follow = (source: string | null) =>
+      scene.ask(leader, (member) =>
+        member.propose({ kind: 'Follow', source, revision: null, mayLack: false, auth: null }, options),
+      );
+    await scene.ask(leader, (member) => member.propose({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 }, options));
+    await scene.ask(leader, (member) => member.raiseFormat(5, options));
+    await follow('00000000000000c2');
+    assert.deepEqual(await renewals(), new Array(3).fill({ code: 'follower' }));
+    await follow(null);
+    assert.deepEqual(await renewals(), new Array(3).fill({ answer: { ttlSeconds: 60 } }));
+  }));

@@ -17,6 +17,7 @@ import { type PrefixStatus, QuotaGuard } from '../../server/writes/quota-guard.t
 import type { AuthState } from '../../store/auth/state.ts';
 import { decodeProposal, encodeProposal } from '../../store/codec/codec.ts';
 import { bootstrapRows } from '../../store/initial-state.ts';
+import type { Replication } from '../../store/replication/state.ts';
 import { Store, type StoreOptions } from '../../store/store.ts';
 import { MemoryEngine } from '../../store/testing/memory-engine.ts';
 import type { Command, Lease, LeaseId, Membership, Result } from '../../store/types.ts';
@@ -87,7 +88,7 @@ export class StoreMember implements Member {
   }
 
   async status(): Promise<MemberStatus> {
-    const { appliedIndex, format, revision, compactedRevision, corrupt, auth, followed } = this.store;
+    const { appliedIndex, format, revision, compactedRevision, corrupt, auth, replication } = this.store;
     const own = {
       name: 'm1',
       incarnation: '1'.repeat(32),
@@ -115,7 +116,14 @@ export class StoreMember implements Member {
       databaseBytes: 0,
       logBytes: 0,
       isSpaceLow: false,
-      store: { format, revision, compactedRevision, corruptMembers: corrupt, isAuthEnabled: auth.isEnabled, followed },
+      store: {
+        format,
+        revision,
+        compactedRevision,
+        corruptMembers: corrupt,
+        isAuthEnabled: auth.isEnabled,
+        replication,
+      },
       membership: this.#shownMembership(),
       isQuorumCritical: false,
       peers: [],
@@ -149,8 +157,8 @@ export class StoreMember implements Member {
     return this.store.auth;
   }
 
-  followed(): string | null {
-    return this.store.followed;
+  replication(): Replication {
+    return this.store.replication;
   }
 
   limits(): readonly PrefixStatus[] {

@@ -13,6 +13,7 @@ import { isRoot, type Need, type Needs, needsOf, permits } from '../../store/aut
 import { type AuthState, ROOT } from '../../store/auth/state.ts';
 import type { HistoryPage, KeyHistory } from '../../store/reads/key-history.ts';
 import type { RevisionAt } from '../../store/reads/revision-at.ts';
+import type { Replication } from '../../store/replication/state.ts';
 import type { StateHash } from '../../store/store.ts';
 import type {
   Command,
@@ -139,8 +140,8 @@ export class AuthorizedMember implements Member {
     return this.#inner.raiseFormat(format, options);
   }
 
-  followed(): string | null {
-    return this.#inner.followed();
+  replication(): Replication {
+    return this.#inner.replication();
   }
 
   limits(): readonly PrefixStatus[] {

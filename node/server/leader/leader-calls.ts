@@ -3,6 +3,7 @@
  * keep-alives, the time that is left of a lease, changes of membership, the transfer of leadership.
  */
 import { NO_MEMBER } from '../../raft/types.ts';
+import { acceptsWrites, whyReadOnly } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
 import type { LeaseId, Membership, MembershipChange } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
@@ -155,6 +156,8 @@ export class LeaderCalls {
 
 /** Renews a lease. Its time to live in seconds; null when it is gone, or being expired. */
 async function renew({ store, duties }: Confirmed, id: LeaseId): Promise<number | null> {
+  // Only the cluster that accepts writes may renew: otherwise two clients could hold the same lock after a switchover.
+  if (!acceptsWrites(store.replication)) throw new RequestError('follower', whyReadOnly(store.replication));
   const lease = store.lease(id);
   return lease !== null && (await duties.leases.renew(lease)) ? lease.ttlSeconds : null;
 }

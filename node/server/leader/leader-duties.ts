@@ -6,14 +6,16 @@
 import type { MemberId } from '../../raft/types.ts';
 import { COMMANDS } from '../../store/commands.ts';
 import { AUTHORS_FORMAT, FORMAT } from '../../store/formats.ts';
+import { acceptsWrites } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
-import type { Command, CommittedEntry, Membership, Result } from '../../store/types.ts';
+import type { Command, CommittedEntry, Follow, Membership, Replicate, Result } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 import { AutoCompactor } from './auto-compaction.ts';
 import { CorruptionCheck } from './corruption-check.ts';
 import { LeaseManager } from './lease-manager.ts';
 import { RevisionTimeSampler } from './revision-time-sampler.ts';
+import { StandbyLag } from './standby-lag.ts';
 
 export type LeaderDutiesDependencies = {
   readonly store: Store;
@@ -28,6 +30,8 @@ export type LeaderDutiesDependencies = {
   readonly commonFormat: () => number | null;
 };
 
+const RESUMES_WRITES: ReadonlySet<Replicate['change']['kind']> = new Set(['Promote', 'FailOver', 'Unfence']);
+
 export class LeaderDuties {
   readonly #with: LeaderDutiesDependencies;
   #leases: LeaseManager;
@@ -35,13 +39,15 @@ export class LeaderDuties {
   readonly #corruption: CorruptionCheck;
   readonly #time = new RevisionTimeSampler();
   #isProposing = false;
-  /** When this leader last heard that the store has all that the followed one has done. */
-  #sourceReachedMs: number;
+  readonly #lag: StandbyLag;
+  /** Whether the store accepted writes after the last applied batch. */
+  #wasWritable: boolean;
 
   constructor(dependencies: LeaderDutiesDependencies) {
     this.#with = dependencies;
     this.#leases = this.#countLeases();
-    this.#sourceReachedMs = dependencies.clock.nowMs();
+    this.#lag = new StandbyLag(dependencies.clock);
+    this.#wasWritable = acceptsWrites(dependencies.store.replication);
     this.#corruption = new CorruptionCheck(dependencies);
     this.#history = new AutoCompactor(dependencies.historyRetentionMs);
   }
@@ -52,8 +58,7 @@ export class LeaderDuties {
 
   /** For how long the store may lack something of the one that it follows; 0 where it follows none. */
   get behindSourceMs(): number {
-    const { store, clock } = this.#with;
-    return store.followed === null ? 0 : clock.nowMs() - this.#sourceReachedMs;
+    return this.#lag.behindMs(this.#with.store.replication);
   }
 
   entriesApplied(entries: readonly CommittedEntry[], results: readonly (Result | null)[]): void {
@@ -83,7 +88,7 @@ export class LeaderDuties {
     const { store } = this.#with;
     // No lease expires while a member is marked as corrupt, because keys then stay as they are: those that are due
     // expire when the mark is lifted. Those of a store that is followed end there.
-    if (store.corrupt.length === 0 && store.followed === null) this.#leases.tick();
+    if (store.corrupt.length === 0 && acceptsWrites(store.replication)) this.#leases.tick();
   }
 
   /** Keeps up with what a command has changed, whoever proposed it. */
@@ -106,15 +111,11 @@ export class LeaderDuties {
         if (result.kind === 'Time') this.#time.noted(this.#with.clock.nowMs(), result.revision);
         return;
       case 'Follow':
-        if (result.kind !== 'Follow') return;
-        // The leases of a store that was followed begin to count down here.
-        this.#leases = this.#countLeases();
-        this.#sourceReachedMs = this.#with.clock.nowMs();
+      case 'Replicate':
+        if (result.kind === 'Follow') this.#roleMayHaveChanged(command);
         return;
       case 'Replay':
-        // A revision that is there already is sent where there is no later one.
-        if (result.kind === 'Follow' && command.previous === command.revision)
-          this.#sourceReachedMs = this.#with.clock.nowMs();
+        if (result.kind === 'Follow') this.#lag.replayed(command);
         return;
       case 'Put':
       case 'DeleteRange':
@@ -131,6 +132,14 @@ export class LeaderDuties {
       default:
         command satisfies never;
     }
+  }
+
+  #roleMayHaveChanged(command: Follow | Replicate): void {
+    const isWritable = acceptsWrites(this.#with.store.replication);
+    if (this.#wasWritable && !isWritable) this.#lag.restart();
+    this.#wasWritable = isWritable;
+    // Leases start to count down, from their full TTL, when the cluster accepts writes again.
+    if (command.kind === 'Follow' || RESUMES_WRITES.has(command.change.kind)) this.#leases = this.#countLeases();
   }
 
   #countLeases(): LeaseManager {

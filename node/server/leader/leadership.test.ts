@@ -5,6 +5,7 @@ import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { RaftCore } from '../../raft/types.ts';
 import { decodeProposal } from '../../store/codec/codec.ts';
 import { FORMAT } from '../../store/formats.ts';
+import { PRIMARY } from '../../store/replication/state.ts';
 import type { Store } from '../../store/store.ts';
 import type { CommittedEntry, Lease } from '../../store/types.ts';
 import type { Network } from '../../transport/types.ts';
@@ -44,7 +45,7 @@ function setUp() {
   const store = {
     leases: () => [lease],
     corrupt: [],
-    followed: null,
+    replication: PRIMARY,
     auth: { users: [] },
     revision: 1,
     compactedRevision: 0,

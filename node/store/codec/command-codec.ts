@@ -15,6 +15,7 @@ import type {
   Put,
   Range,
   Replay,
+  Replicate,
   SortTarget,
   Txn,
   TxnOperation,
@@ -41,6 +42,9 @@ const Kind = {
   Replay: 15,
   Follow: 16,
   SetLimit: 17,
+  Replicate: 18,
+  /** A `Replay` with a session. One without keeps the bytes of format 5. */
+  SessionReplay: 19,
 } as const;
 
 const COMPARISONS: readonly Comparison[] = ['Equal', 'NotEqual', 'Greater', 'Less'];
@@ -56,7 +60,7 @@ const CHANGES: readonly MembershipChange['kind'][] = [
 ];
 
 export function writeCommand(writer: ByteWriter, command: Command): void {
-  writer.u8(Kind[command.kind]);
+  writer.u8(command.kind === 'Replay' && command.session !== undefined ? Kind.SessionReplay : Kind[command.kind]);
   switch (command.kind) {
     case 'Put':
       writePut(writer, command);
@@ -122,6 +126,10 @@ export function writeCommand(writer: ByteWriter, command: Command): void {
     case 'Follow':
       writeFollow(writer, command);
       return;
+    case 'Replicate':
+      writer.varint(command.wallMs);
+      writer.text(JSON.stringify(command.change));
+      return;
     case 'SetLimit':
       writeLimit(writer, command);
       return;
@@ -172,6 +180,13 @@ export function readCommand(reader: ByteReader): Command {
       return readReplay(reader);
     case Kind.Follow:
       return readFollow(reader);
+    case Kind.SessionReplay:
+      return {
+        ...readReplay(reader),
+        session: { epoch: reader.varint(), hasStagedDeletes: readFlags(reader, 1) === 1 },
+      };
+    case Kind.Replicate:
+      return { kind: 'Replicate', wallMs: reader.varint(), change: readReplicationChange(reader) };
     case Kind.SetLimit:
       return { kind: 'SetLimit', ...readLimit(reader) };
     default:
@@ -344,6 +359,18 @@ function writeReplay(writer: ByteWriter, replay: Replay): void {
   });
   writeList(writer, replay.endedLeases, (_, id) => writer.u64(id));
   writeList(writer, replay.events, writeReplayedEvent);
+  if (replay.session === undefined) return;
+  writer.varint(replay.session.epoch);
+  writer.u8(replay.session.hasStagedDeletes ? 1 : 0);
+}
+
+function readReplicationChange(reader: ByteReader): Replicate['change'] {
+  const text = reader.text();
+  try {
+    return JSON.parse(text) as Replicate['change'];
+  } catch {
+    throw new DamagedRecord('a change of the replication state is not JSON');
+  }
 }
 
 function writeReplayedEvent(writer: ByteWriter, { kind, item }: KeyEvent): void {

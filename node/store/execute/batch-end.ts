@@ -13,7 +13,7 @@ export function keysPutBy(entry: CommittedEntry): Buffer[] {
 export function mayClear(draft: Draft, entry: CommittedEntry): boolean {
   const command = entry.proposal?.command;
   if (command?.kind === 'Put') return false;
-  if (command?.kind === 'Replay') return isLargeDelete(command);
+  if (command?.kind === 'Replay') return isLargeDelete(command) || command.session?.hasStagedDeletes === true;
   let hasRange = false;
   // Deletes of a transaction that are small each may be too large together.
   let mostEvents = 0;

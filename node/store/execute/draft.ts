@@ -11,9 +11,10 @@ import { includes, keyAfter } from '../key-range.ts';
 import { KeyRanges } from '../key-ranges.ts';
 import { LeaseDraft } from '../leases/lease-draft.ts';
 import { putLimits } from '../quotas/prefix-quotas.ts';
+import { putReplication } from '../replication/rows.ts';
+import type { Replication } from '../replication/state.ts';
 import type { BlockCounts } from '../rows/block-counts.ts';
 import { amongMembers, putCorrupt } from '../rows/corrupt-members.ts';
-import { putFollowed } from '../rows/following.ts';
 import { isIndexed } from '../rows/indexed-events.ts';
 import { withoutRanges } from '../rows/masked-source.ts';
 import { type Applied, type Cluster, type Meta, putCluster } from '../rows/meta.ts';
@@ -87,13 +88,15 @@ export class Draft {
   readonly events: DraftEvent[] = [];
   /** The rows of times that were noted. */
   readonly times: EngineOperation[] = [];
+  /** Changes to the table of staged deletes. */
+  readonly stagedRows: EngineOperation[] = [];
   revision: number;
   compactedRevision: number;
   timeMs: number;
   cluster: Cluster;
   auth: AuthState;
   corrupt: readonly number[];
-  followed: string | null;
+  replication: Replication;
   noted: NotedTime | null;
   /** Of what the running command changes; null where nobody is known. */
   authorship: Authorship | null = null;
@@ -122,7 +125,7 @@ export class Draft {
     limits: AnswerLimits,
     maxHeldEvents: number,
   ) {
-    const { applied, auth, cluster, corrupt, followed, noted, limits: prefixLimits } = base;
+    const { applied, auth, cluster, corrupt, replication, noted, limits: prefixLimits } = base;
     this.#stored = stored;
     this.#gone = stored.tombstonedAt(applied.revision);
     this.#maxHeldEvents = maxHeldEvents;
@@ -134,7 +137,7 @@ export class Draft {
     this.cluster = cluster;
     this.auth = auth;
     this.corrupt = corrupt;
-    this.followed = followed;
+    this.replication = replication;
     this.noted = noted;
     this.limits = prefixLimits;
     this.#base = base;
@@ -436,7 +439,8 @@ export class Draft {
     if (this.cluster !== this.#base.cluster) operations.push(putCluster(this.cluster));
     if (this.auth !== this.#base.auth) operations.push(putAuth(this.auth));
     if (this.corrupt !== this.#base.corrupt) operations.push(putCorrupt(this.corrupt));
-    if (this.followed !== this.#base.followed) operations.push(putFollowed(this.followed));
+    for (const operation of this.stagedRows) operations.push(operation);
+    if (this.replication !== this.#base.replication) operations.push(...putReplication(this.replication));
     if (this.limits !== this.#base.limits) operations.push(putLimits(this.limits));
     return operations;
   }

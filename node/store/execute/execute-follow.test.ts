@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { type AuthState, NO_AUTH } from '../auth/state.ts';
 import { REVISION_GAP } from '../initial-state.ts';
+import { sourceOf } from '../replication/state.ts';
 import { deletionOf } from '../rows/row-values.ts';
 import { replayOf } from '../testing/replays.ts';
 import { del, pull, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
@@ -59,7 +60,7 @@ test('while a store follows another one, nobody else changes its keys and leases
     assert.equal(codeOf(await subject.apply(command)), 'follower', command.kind);
   }
   assert.equal(subject.store.revision, 5);
-  assert.equal(subject.store.followed, SOURCE);
+  assert.equal(sourceOf(subject.store.replication), SOURCE);
   await subject.apply(follow(null, 5));
   assert.deepEqual(await subject.apply(put('a', 'y')), { kind: 'Put', revision: 6, previous: null });
   assert.deepEqual(await subject.apply(follow(null, 5)), { kind: 'Follow', revision: 6 }, 'it is asked again');
@@ -184,5 +185,5 @@ test('users and roles of the store that is followed take the place of those that
   assert.equal(subject.store.auth.revision, 10);
   await subject.apply(follow(null, 1));
   assert.equal(codeOf(await subject.apply(late)), 'follower', 'it has taken over, and must not follow again');
-  assert.equal(subject.store.followed, null);
+  assert.equal(sourceOf(subject.store.replication), null);
 });

@@ -1,70 +1,44 @@
-/**
- * Repeats what another store has done, revision by revision and under the same numbers, so that its clients can go on here: a key keeps
- * its versions, and a watch its place.
- */
+/** Replays the source's revisions under their original numbers, so that keys keep their versions and watches can resume here. */
 import { failed } from '../errors.ts';
-import { REVISION_GAP } from '../initial-state.ts';
-import { currentKey } from '../rows/row-keys.ts';
-import type { Failed, Follow, FollowResult, KeyEvent, LeaseId, Replay } from '../types.ts';
+import { sourceOf } from '../replication/state.ts';
+import { diverged, refuseSession, wrongState } from '../replication/transitions.ts';
+import { currentKey, keyOfStaged, stagedKey, stagedRange } from '../rows/row-keys.ts';
+import type { Failed, FollowResult, KeyEvent, LeaseId, Replay } from '../types.ts';
 import { buffersOf, deleteMany, KEYS_PER_PIECE } from './delete-many.ts';
 import type { Draft } from './draft.ts';
 
-/**
- * Whether the command deletes so many keys that their events are not held in memory. All members must come to the same answer, so it
- * depends on the command alone.
- */
-export function isLargeDelete({ events }: Replay): boolean {
-  return events.length > KEYS_PER_PIECE && events.every(({ kind }) => kind === 'Delete');
-}
+/** How many staged keys are held in memory at a time. Each group of adjacent keys becomes one range tombstone. */
+const STAGED_KEYS_PER_GROUP = 50_000;
 
-export function executeFollow(draft: Draft, { source, revision, mayLack, auth }: Follow): FollowResult | Failed {
-  // Whoever asks again must hear that it has happened: taken for a refusal, the source would go on beside this store.
-  if (source === null && draft.followed === null) return { kind: 'Follow', revision: draft.revision };
-  if (revision !== null && revision !== draft.revision) {
-    return failed('revision_mismatch', `the store is at revision ${draft.revision}, not at ${revision}`);
-  }
-  // Users that come late must not have a store follow again that has taken over: its source takes no writes either.
-  if (source !== null && auth !== null && revision === null && draft.followed !== source) {
-    return failed('follower', `this cluster does not follow cluster ${source}, and takes no users of it`);
-  }
-  draft.followed = source;
-  if (auth !== null) draft.auth = auth;
-  if (source === null) {
-    // Nobody has counted leases here, and their holders come from another cluster: they need the time to say that they are there.
-    draft.leases.renewAll();
-    if (mayLack) {
-      draft.revision += REVISION_GAP;
-      draft.compactedRevision = draft.revision;
-    }
-  }
-  return { kind: 'Follow', revision: draft.revision };
+/**
+ * Whether the command deletes so many keys that their events are not held in memory. It depends on the command alone, because all
+ * members must agree.
+ */
+export function isLargeDelete({ events, session }: Replay): boolean {
+  return !session?.hasStagedDeletes && events.length > KEYS_PER_PIECE && events.every(({ kind }) => kind === 'Delete');
 }
 
 export async function executeReplay(draft: Draft, replay: Replay, index: number): Promise<FollowResult | Failed> {
-  const { source, previous, revision, compactedRevision, leases, endedLeases } = replay;
-  if (draft.followed !== source) {
-    const followed = draft.followed === null ? 'no other' : `cluster ${draft.followed}`;
-    return failed('follower', `this cluster follows ${followed}, and was told what cluster ${source} did`);
-  }
-  if (draft.revision < previous) {
-    return failed('revision_mismatch', `revision ${previous} comes first: the store is at ${draft.revision}`);
-  }
+  const { revision, compactedRevision, leases, endedLeases, session } = replay;
+  const refusal = refuse(draft, replay);
+  if (refusal !== null) return refusal;
   for (const { id, ttlSeconds } of leases) {
-    if (draft.leases.get(id) === null) draft.leases.set({ id, ttlSeconds, remainingSeconds: ttlSeconds, epoch: index });
+    const known = draft.leases.get(id);
+    if (known === null || (session !== undefined && known.ttlSeconds !== ttlSeconds)) {
+      draft.leases.set({ id, ttlSeconds, remainingSeconds: ttlSeconds, epoch: index });
+    }
   }
   if (revision > draft.revision) {
-    const foreign = findForeign(draft, replay);
-    if (foreign !== null) {
-      const key = JSON.stringify(foreign.toString());
-      return failed(
-        'revision_mismatch',
-        `the two have another history: of ${key}, revision ${revision} does not follow`,
-      );
-    }
+    const replaced = session?.hasStagedDeletes ? await stagedAmong(draft, replay) : [];
+    const foreign = findForeign(draft, replay, replaced);
+    if (foreign !== null) return refuseForeign(draft, replay, foreign);
+    if (session !== undefined) noteProgress(draft, replay);
     draft.revision = revision - 1;
+    for (const key of replaced) if (draft.version(key) !== null) draft.delete(key);
     if (isLargeDelete(replay)) await deleteLarge(draft, replay);
     else for (const event of replay.events) repeat(draft, event);
-    // Where nothing was left to do, the revision is reached all the same.
+    if (session?.hasStagedDeletes) await deleteStaged(draft, replay);
+    // The store reaches the revision even if compaction has left none of its events.
     if (!draft.hasWritten) draft.revision = revision;
   }
   if (compactedRevision <= draft.readRevision) {
@@ -74,21 +48,50 @@ export async function executeReplay(draft: Draft, replay: Replay, index: number)
   return { kind: 'Follow', revision: draft.readRevision };
 }
 
-/** The first key whose event cannot come after what is known of it: the two stores do not have the same history then. */
-function findForeign(draft: Draft, replay: Replay): Buffer | null {
+function refuse(draft: Draft, { source, previous, session }: Replay): Failed | null {
+  const { replication } = draft;
+  const followed = sourceOf(replication);
+  if (followed !== source) {
+    const what = followed === null ? 'no other cluster' : `cluster ${followed}`;
+    return failed('follower', `this cluster follows ${what}, but the revision is from cluster ${source}`);
+  }
+  const stale = session === undefined ? null : refuseSession(replication, session.epoch);
+  if (stale !== null) return stale;
+  const { role } = replication;
+  if (role.state === 'Diverged' || role.state === 'Fenced') return wrongState(role);
+  if (draft.revision >= previous) return null;
+  return failed('revision_mismatch', `revision ${previous} comes first: the store is at ${draft.revision}`);
+}
+
+function refuseForeign(draft: Draft, { revision, session }: Replay, key: Buffer): Failed {
+  const reason = `revision ${revision} of the source does not continue the history of key ${JSON.stringify(key.toString())}`;
+  if (session !== undefined) draft.replication = diverged(draft.replication, reason);
+  return failed('revision_mismatch', reason);
+}
+
+/** A revision from the source's compacted history leaves the keys inconsistent until the copy is complete. */
+function noteProgress(draft: Draft, { compactedRevision }: Replay): void {
+  const { role, follower } = draft.replication;
+  if (compactedRevision > draft.revision && (role.state === 'Following' || role.state === 'Unverified')) {
+    draft.replication = { role: { ...role, state: 'Copying' }, follower };
+  }
+  if (follower.problem !== null) draft.replication = { ...draft.replication, follower: { ...follower, problem: null } };
+}
+
+/** The first key whose event cannot follow its stored version, which proves that the two histories differ. */
+function findForeign(draft: Draft, replay: Replay, replaced: readonly Buffer[]): Buffer | null {
   if (isLargeDelete(replay)) return null;
-  // A transaction of etcd may change a key twice.
-  const changed = new Set<string>();
+  // An etcd transaction may change a key twice.
+  const changed = new Set(replaced.map(textOf));
   for (const event of replay.events) {
     const { key } = event.item;
-    const keyText = key.toString('latin1');
-    if (!changed.has(keyText) && !follows(draft, event)) return key;
-    changed.add(keyText);
+    if (!changed.has(textOf(key)) && !follows(draft, event)) return key;
+    changed.add(textOf(key));
   }
   return null;
 }
 
-/** Whether the event can come after what is known of its key. Versions between the two may be compacted there. */
+/** Whether the event can follow the stored version of its key. The source may have compacted the versions in between. */
 function follows(draft: Draft, { kind, item }: KeyEvent): boolean {
   const present = draft.version(item.key);
   if (present === null || kind === 'Delete') return true;
@@ -98,12 +101,43 @@ function follows(draft: Draft, { kind, item }: KeyEvent): boolean {
 function repeat(draft: Draft, { kind, item }: KeyEvent): void {
   const { key, value, lease } = item;
   if (kind === 'Put') draft.put(key, value, draft.leases.get(lease) === null ? 0n : lease, item);
-  // The version that it deletes may be compacted.
+  // The source may have compacted the version that it deletes.
   else if (draft.version(key) !== null) draft.delete(key);
 }
 
 async function deleteLarge(draft: Draft, { events }: Replay): Promise<void> {
-  const keyTexts = [...new Set(events.map(({ item }) => item.key.toString('latin1')))].sort();
+  await deleteIfPresent(draft, [...new Set(events.map(({ item }) => textOf(item.key)))].sort());
+}
+
+/** The keys of the command's events that also have a staged delete. That delete comes first. */
+async function stagedAmong(draft: Draft, { revision, events }: Replay): Promise<Buffer[]> {
+  if (events.length === 0) return [];
+  const rows = await draft.reader.getMany(events.map(({ item }) => stagedKey(revision, item.key)));
+  return events.flatMap(({ item }, n) => (rows[n] === null ? [] : [item.key]));
+}
+
+async function deleteStaged(draft: Draft, { revision, events }: Replay): Promise<void> {
+  const handled = new Set(events.map(({ item }) => textOf(item.key)));
+  const range = stagedRange(revision);
+  let group: string[] = [];
+  for (let { from } = range; ; ) {
+    const rows = await draft.reader.scan({ from, to: range.to }, { limit: KEYS_PER_PIECE, keysOnly: true });
+    for (const { key } of rows) {
+      const keyText = textOf(keyOfStaged(key));
+      if (!handled.has(keyText)) group.push(keyText);
+    }
+    if (rows.length === 0 || group.length >= STAGED_KEYS_PER_GROUP) {
+      await deleteIfPresent(draft, group);
+      group = [];
+    }
+    if (rows.length === 0) break;
+    from = Buffer.concat([rows.at(-1)!.key, Buffer.from([0])]);
+  }
+  draft.stagedRows.push({ kind: 'DeleteRange', ...range });
+}
+
+/** @param keyTexts sorted, as latin1 text */
+async function deleteIfPresent(draft: Draft, keyTexts: readonly string[]): Promise<void> {
   const present: string[] = [];
   for (let start = 0; start < keyTexts.length; start += KEYS_PER_PIECE) {
     const piece = keyTexts.slice(start, start + KEYS_PER_PIECE);
@@ -113,9 +147,13 @@ async function deleteLarge(draft: Draft, { events }: Replay): Promise<void> {
   if (present.length > 0) await deleteMany(draft, present);
 }
 
-/** A key may still be attached where the source has granted the lease anew meanwhile. */
+/** A key may still be attached if the source has granted the same lease ID again. */
 async function endIfUnused(draft: Draft, id: LeaseId): Promise<void> {
   if (draft.leases.get(id) === null) return;
   const attached = draft.notTombstoned(await draft.leases.keyTextsOf([id]));
   if (attached.length === 0) draft.leases.remove(id);
+}
+
+function textOf(key: Buffer): string {
+  return key.toString('latin1');
 }

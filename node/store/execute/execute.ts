@@ -7,6 +7,7 @@ import { failed, invariant } from '../errors.ts';
 import { AUTHORS_FORMAT } from '../formats.ts';
 import { withLimit } from '../quotas/prefix-quotas.ts';
 import { ResultBudget } from '../reads/result-budget.ts';
+import { acceptsWrites, whyReadOnly } from '../replication/state.ts';
 import { marked } from '../rows/corrupt-members.ts';
 import { putNotedTime } from '../rows/revision-times.ts';
 import type {
@@ -21,9 +22,10 @@ import type {
   SetLimit,
 } from '../types.ts';
 import type { Draft } from './draft.ts';
-import { executeFollow, executeReplay } from './execute-follow.ts';
+import { executeReplay } from './execute-follow.ts';
 import { deleteKeys, putKey, refusePut, refuseRange, runRange } from './execute-key.ts';
 import { executeLeaseCheckpoint, executeLeaseExpire, executeLeaseGrant, executeLeaseRevoke } from './execute-lease.ts';
+import { executeFollow, executeReplicate } from './execute-replicate.ts';
 import { executeTxn } from './execute-txn.ts';
 import { applyMembershipChange, leaveJoint } from './membership.ts';
 import { validate } from './validate.ts';
@@ -55,7 +57,9 @@ export function executeEntry(draft: Draft, entry: CommittedEntry): Result | null
   }
   // These refusals are not remembered as answers: once the reason has gone, the same request may be made again.
   if (draft.corrupt.length > 0 && failsIfCorrupt(command)) return refusedAsCorrupt(draft.corrupt);
-  if (draft.followed !== null && failsIfFollowing(command)) return refusedAsFollower(draft.followed);
+  if (!acceptsWrites(draft.replication) && failsIfFollowing(command)) {
+    return failed('follower', whyReadOnly(draft.replication));
+  }
   if (idempotency === null) return execute(draft, command, index);
   const result = execute(draft, command, index);
   if (result instanceof Promise) {
@@ -150,6 +154,8 @@ function run(draft: Draft, command: Command, index: number): Result | Promise<Re
       return executeReplay(draft, command, index);
     case 'Follow':
       return executeFollow(draft, command);
+    case 'Replicate':
+      return executeReplicate(draft, command);
     case 'SetLimit':
       return executeSetLimit(draft, command);
     case 'RaiseFormat':
@@ -165,10 +171,6 @@ function refusedAsCorrupt(members: readonly number[]): Failed {
     'corrupt',
     `${whose} other keys than the rest of the cluster: nothing is written until that is settled`,
   );
-}
-
-function refusedAsFollower(source: string): Failed {
-  return failed('follower', `this cluster follows cluster ${source}: write there, until this one is switched to`);
 }
 
 function executeSetLimit(draft: Draft, { kind: _, ...limit }: SetLimit): Result {

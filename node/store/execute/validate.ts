@@ -59,6 +59,7 @@ export function validate(command: Command): Failed | null {
     case 'ChangeMembership':
     case 'ChangeAuth':
     case 'MarkCorrupt':
+    case 'Replicate':
       return null;
   }
 }

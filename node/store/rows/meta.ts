@@ -10,9 +10,10 @@ import { readMembership, writeMembership } from '../codec/membership-codec.ts';
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { DamagedRecord } from '../errors.ts';
 import { readLimits } from '../quotas/prefix-quotas.ts';
+import { readReplication } from '../replication/rows.ts';
+import type { Replication } from '../replication/state.ts';
 import type { Membership, PrefixLimit } from '../types.ts';
 import { readCorrupt } from './corrupt-members.ts';
-import { readFollowed } from './following.ts';
 import { type NotedTime, newestNotedTime } from './revision-times.ts';
 import { metaKey } from './row-keys.ts';
 
@@ -40,8 +41,7 @@ export type Meta = {
   readonly auth: AuthState;
   /** Ids of the members that are marked as corrupt (see `MarkCorrupt`), in order. */
   readonly corrupt: readonly number[];
-  /** The id of the cluster that is followed (see `Follow`); null: none. */
-  readonly followed: string | null;
+  readonly replication: Replication;
   /** The last time that was noted. */
   readonly noted: NotedTime | null;
   /** In order of their prefixes. */
@@ -68,7 +68,7 @@ export async function readMeta(engine: EngineReader): Promise<Meta> {
     cluster: decodeCluster(cluster),
     auth: await readAuth(engine),
     corrupt: await readCorrupt(engine),
-    followed: await readFollowed(engine),
+    replication: await readReplication(engine),
     noted: await newestNotedTime(engine),
     limits: await readLimits(engine),
   };

@@ -11,6 +11,7 @@
  *   l  leases              l lease(8)                         -> lease
  *   m  the store's own     m name                             -> see meta.ts
  *   r  ranges to clear     r revision(8) sub(4)               -> see range-tombstones.ts
+ *   s  staged deletes      s revision(8) key                  -> nothing; see execute-follow.ts
  *   t  times of day        t revision(8) entry's index(8)     -> see revision-times.ts
  *
  * A current read is one get, a range one scan, a watch's catch-up one scan of history. How the past is read is in
@@ -29,6 +30,7 @@ const CURRENT = 0x6b;
 const LEASE = 0x6c;
 const META = 0x6d;
 const RANGE_TOMBSTONE = 0x72;
+const STAGED = 0x73;
 const TIME = 0x74;
 
 /** From here on no row is much larger than its key and a KiB: values of any size are in history and in answers. */
@@ -157,10 +159,40 @@ export function answerKey(generation: number, idempotencyKey: string): Buffer {
   return row;
 }
 
-type MetaName = 'ahead' | 'applied' | 'auth' | 'cluster' | 'compaction' | 'corrupt' | 'follow' | 'goes-on' | 'limits';
+type MetaName =
+  | 'ahead'
+  | 'applied'
+  | 'auth'
+  | 'cluster'
+  | 'compaction'
+  | 'corrupt'
+  | 'follow'
+  | 'goes-on'
+  | 'limits'
+  | 'replication';
 
 export function metaKey(name: MetaName): Buffer {
   return prefixed(META, Buffer.from(name));
+}
+
+export function stagedKey(revision: number, key: Uint8Array): Buffer {
+  const row = Buffer.allocUnsafe(1 + REVISION_BYTES + key.length);
+  row[0] = STAGED;
+  writeRevision(row, revision, 1);
+  row.set(key, 1 + REVISION_BYTES);
+  return row;
+}
+
+export function keyOfStaged(rowKey: Buffer): Buffer {
+  return rowKey.subarray(1 + REVISION_BYTES);
+}
+
+export function stagedRange(revision: number): KeyRange {
+  return { from: stagedKey(revision, Buffer.alloc(0)), to: stagedKey(revision + 1, Buffer.alloc(0)) };
+}
+
+export function stagedTable(): KeyRange {
+  return wholeTable(STAGED);
 }
 
 export function blocksKey(number: number): Buffer {

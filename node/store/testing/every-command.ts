@@ -2,6 +2,7 @@
 import { type AuthChange, NO_AUTH } from '../auth/state.ts';
 import { deletionOf } from '../rows/row-values.ts';
 import type { Command, CommandOf, MembershipChange } from '../types.ts';
+import { replayOf } from './replays.ts';
 
 type OfEachKind<Union extends { readonly kind: string }> = {
   readonly [Kind in Union['kind']]: Extract<Union, { readonly kind: Kind }>;
@@ -103,12 +104,14 @@ const commands: { readonly [Kind in Command['kind']]: readonly CommandOf<Kind>[]
       leases: [{ id: 7n, ttlSeconds: 60 }],
       endedLeases: [8n],
     },
+    { ...replayOf('c2', 302, 303), session: { epoch: 1, hasStagedDeletes: true } },
   ],
   Follow: [
     { kind: 'Follow', source: 'c2', revision: 1, mayLack: false, auth: NO_AUTH },
     { kind: 'Follow', source: null, revision: 302, mayLack: true, auth: null },
     { kind: 'Follow', source: 'c2', revision: null, mayLack: false, auth: null },
   ],
+  Replicate: [{ kind: 'Replicate', wallMs: 2000, change: { kind: 'Attach', source: 'c2', epoch: 1 } }],
   SetLimit: [{ kind: 'SetLimit', prefix: Buffer.from('team/'), keys: 100, bytes: null, writesPerSecond: 200 }],
 };
 

@@ -268,7 +268,7 @@ export const bugs: readonly Bug[] = [
     name: 'gives revisions of a lost quorum once more',
     finds: /the model at|begins with revision/,
     file: 'node/store/initial-state.ts',
-    find: 'putApplied(followed === null ? raised(applied, cluster) : applied),',
+    find: 'putApplied(acceptsWrites(replication) ? raised(applied, cluster) : applied),',
     replace: 'putApplied(applied),',
     seeds: 250,
     lastFoundBy: 12,

@@ -135,6 +135,7 @@ const calls: Record<string, readonly [who: Who, path?: string, body?: object]> =
   'GET /v1/follow': ['anyone'],
   'POST /v1/follow': ['root', '/v1/follow', { source: SOURCE, revision: null }],
   'POST /v1/replay': ['root', '/v1/replay', encodeReplays([replayOf(SOURCE, 1, 4)])],
+  'POST /v1/replication': ['root', '/v1/replication', { kind: 'Report', problem: 'none' }],
   'GET /v1/cluster': ['user'],
   'POST /v1/cluster/members': ['root', '/v1/cluster/members', member],
   'PUT /v1/cluster/members': ['root', '/v1/cluster/members', { voters: [1] }],

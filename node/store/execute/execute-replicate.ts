@@ -1,0 +1,71 @@
+/** Applies changes of the replication state, with their effects on users, leases and revisions. */
+import { failed } from '../errors.ts';
+import { REVISION_GAP } from '../initial-state.ts';
+import { acceptsWrites, sourceOf } from '../replication/state.ts';
+import { transition } from '../replication/transitions.ts';
+import { stagedKey, stagedTable } from '../rows/row-keys.ts';
+import type { Failed, Follow, FollowResult, Replicate } from '../types.ts';
+import type { Draft } from './draft.ts';
+
+const EMPTY = Buffer.alloc(0);
+
+export function executeReplicate(draft: Draft, { change, wallMs }: Replicate): FollowResult | Failed {
+  const before = draft.replication;
+  const { revision, auth, cluster } = draft;
+  const after = transition(before, change, {
+    clusterId: cluster.clusterId,
+    revision,
+    authRevision: auth.revision,
+    wallMs,
+  });
+  if ('kind' in after) return after;
+  if (change.kind === 'SetUsers') {
+    if (auth.revision === change.previous) draft.auth = change.auth;
+    else if (auth.revision !== change.auth.revision) {
+      return failed('revision_mismatch', `the auth revision is ${auth.revision}, not ${change.previous}`);
+    }
+  }
+  if (change.kind === 'StageDeletes' && change.revision > revision) {
+    for (const key of change.keys) {
+      draft.stagedRows.push({ kind: 'Put', key: stagedKey(change.revision, Buffer.from(key, 'base64')), value: EMPTY });
+    }
+  }
+  if (after.follower.epoch !== before.follower.epoch) draft.stagedRows.push({ kind: 'DeleteRange', ...stagedTable() });
+  draft.replication = after;
+  if (!acceptsWrites(before) && acceptsWrites(after)) {
+    resumeWrites(draft, change.kind === 'FailOver' && change.source !== null);
+  }
+  return { kind: 'Follow', revision: draft.revision };
+}
+
+/** The command of data format 5. It records only the source, so it leaves the cluster `Unverified` or `Primary`. */
+export function executeFollow(draft: Draft, { source, revision, mayLack, auth }: Follow): FollowResult | Failed {
+  const before = draft.replication;
+  // A retry must succeed: a refusal would suggest that the source can be unfenced.
+  if (source === null && acceptsWrites(before)) return { kind: 'Follow', revision: draft.revision };
+  if (revision !== null && revision !== draft.revision) {
+    return failed('revision_mismatch', `the store is at revision ${draft.revision}, not at ${revision}`);
+  }
+  const isSameSource = source !== null && sourceOf(before) === source;
+  // A delayed copy of the users must not turn a promoted cluster into a standby again.
+  if (source !== null && auth !== null && revision === null && !isSameSource) {
+    return failed('follower', `this cluster does not follow cluster ${source}, and takes no users of it`);
+  }
+  if (!isSameSource) {
+    const role =
+      source === null ? ({ state: 'Primary' } as const) : ({ state: 'Unverified', source, synced: null } as const);
+    draft.replication = { role, follower: { ...before.follower, problem: null } };
+  }
+  if (auth !== null) draft.auth = auth;
+  if (source === null) resumeWrites(draft, mayLack);
+  return { kind: 'Follow', revision: draft.revision };
+}
+
+/** @param mayLackRevisions whether the source may have assigned revisions that this store does not have */
+function resumeWrites(draft: Draft, mayLackRevisions: boolean): void {
+  // Leases did not count down here, and their holders need time to reconnect.
+  draft.leases.renewAll();
+  if (!mayLackRevisions) return;
+  draft.revision += REVISION_GAP;
+  draft.compactedRevision = draft.revision;
+}

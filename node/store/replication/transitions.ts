@@ -1,0 +1,162 @@
+/** The state machine of replication between clusters: which change is valid in which state. Pure. */
+import { failed } from '../errors.ts';
+import type { Failed } from '../types.ts';
+import {
+  acceptsWrites,
+  isIncomplete,
+  type Replication,
+  type ReplicationChange,
+  type Role,
+  type SessionChange,
+  sourceOf,
+} from './state.ts';
+
+export type StoreFacts = {
+  readonly clusterId: string;
+  readonly revision: number;
+  readonly authRevision: number;
+  readonly wallMs: number;
+};
+
+type Change<K extends ReplicationChange['kind']> = Extract<ReplicationChange, { kind: K }>;
+
+/** The revision of a store in which no key was ever written. */
+const EMPTY_REVISION = 1;
+
+export function transition(current: Replication, change: ReplicationChange, store: StoreFacts): Replication | Failed {
+  switch (change.kind) {
+    case 'Attach':
+      return attach(current, change, store);
+    case 'Report':
+      if (acceptsWrites(current)) return current;
+      return { ...current, follower: { ...current.follower, problem: change.problem } };
+    case 'FailOver':
+      return failOver(current, change, store);
+    case 'Fence':
+      return fence(current, change, store);
+    case 'Unfence':
+      return unfence(current, change);
+    default:
+      return inSession(current, change, store);
+  }
+}
+
+/** Refuses a request of any follower session but the current one. */
+export function refuseSession(current: Replication, epoch: number): Failed | null {
+  if (sourceOf(current) === null) return notAStandby();
+  if (epoch === current.follower.epoch) return null;
+  return failed('revision_mismatch', `follower session ${epoch} was replaced by session ${current.follower.epoch}`);
+}
+
+/** The state after the source turned out to have another history. It ends the session, so that no delayed request undoes it. */
+export function diverged({ role, follower }: Replication, reason: string): Replication {
+  const ended = { ...follower, epoch: follower.epoch + 1 };
+  if (role.state !== 'Copying' && role.state !== 'Following' && role.state !== 'Unverified')
+    return { role, follower: ended };
+  const { source, synced } = role;
+  return { role: { state: 'Diverged', source, synced, reason, isComplete: role.state !== 'Copying' }, follower: ended };
+}
+
+function attach(current: Replication, { source, epoch }: Change<'Attach'>, store: StoreFacts): Replication | Failed {
+  if (epoch !== current.follower.epoch + 1) {
+    return failed('revision_mismatch', `follower session ${epoch} cannot succeed session ${current.follower.epoch}`);
+  }
+  const follower = { ...current.follower, epoch, activeMs: store.wallMs };
+  if (sourceOf(current) === source) return { role: current.role, follower };
+  const { state } = current.role;
+  if (store.revision === EMPTY_REVISION && (state === 'Primary' || state === 'AwaitingSource' || state === 'Copying')) {
+    return { role: { state: 'Copying', source, synced: null }, follower };
+  }
+  return failed('follower', `this cluster is not empty and does not follow cluster ${source}`);
+}
+
+function inSession(current: Replication, change: SessionChange, store: StoreFacts): Replication | Failed {
+  const { role } = current;
+  // A retry must succeed: a refusal would suggest that the source can be unfenced.
+  if (change.kind === 'Promote' && role.state === 'Promoted' && role.promotion.epoch === change.epoch) return current;
+  const refusal = refuseSession(current, change.epoch);
+  if (refusal !== null || !('source' in role)) return refusal ?? notAStandby();
+  const { source } = role;
+  const follower = { ...current.follower, activeMs: store.wallMs };
+  const isReplicating = role.state !== 'Diverged' && role.state !== 'Fenced';
+  switch (change.kind) {
+    case 'Heartbeat':
+      return { role, follower };
+    case 'Diverge':
+      return diverged(current, change.reason);
+    case 'Resume':
+      // A delayed duplicate must not end a copy that the same session has started since.
+      if (role.state === 'Copying') return current;
+      return { role: { state: 'Following', source, synced: 'synced' in role ? role.synced : null }, follower };
+    case 'SetUsers':
+    case 'StageDeletes':
+      return isReplicating ? current : wrongState(role);
+    case 'Synced': {
+      if (!isReplicating) return wrongState(role);
+      if (change.revision > store.revision) return wrongRevision(store, change.revision);
+      const synced = { revision: change.revision, wallMs: store.wallMs };
+      return { role: { state: 'Following', source, synced }, follower: { ...follower, problem: null } };
+    }
+    case 'Promote': {
+      if (role.state !== 'Following') return wrongState(role);
+      if (change.revision !== store.revision) return wrongRevision(store, change.revision);
+      const { revision: lastRevision, authRevision } = store;
+      const promotion = { source, lastRevision, authRevision, isForced: false, epoch: change.epoch };
+      return { role: { state: 'Promoted', promotion }, follower: { ...follower, problem: null } };
+    }
+  }
+}
+
+function failOver(current: Replication, change: Change<'FailOver'>, store: StoreFacts): Replication | Failed {
+  const { role } = current;
+  const { source } = change;
+  if (role.state === 'Promoted' && role.promotion.source === source) return current;
+  if (acceptsWrites(current)) return source === null ? current : notAStandby();
+  if (sourceOf(current) !== source) return failed('follower', `this cluster does not follow cluster ${source}`);
+  if (isIncomplete(current) && !change.incomplete) {
+    return failed('follower', 'this standby has no complete copy of its source');
+  }
+  const epoch = current.follower.epoch + 1;
+  const follower = { epoch, activeMs: null, problem: null };
+  if (source === null) return { role: { state: 'Primary' }, follower };
+  const lastRevision = role.state === 'Copying' || role.state === 'Diverged' ? null : store.revision;
+  const promotion = { source, lastRevision, authRevision: store.authRevision, isForced: true, epoch };
+  return { role: { state: 'Promoted', promotion }, follower };
+}
+
+function fence(current: Replication, change: Change<'Fence'>, { clusterId }: StoreFacts): Replication | Failed {
+  const { role, follower } = current;
+  const { successor: source, attempt } = change;
+  if (change.cluster !== clusterId) {
+    return failed('follower', `this is cluster ${clusterId}, not cluster ${change.cluster}: it was not fenced`);
+  }
+  if (acceptsWrites(current)) {
+    const promotion = role.state === 'Promoted' ? role.promotion : null;
+    return { role: { state: 'Fenced', source, attempt, promotion }, follower };
+  }
+  if (sourceOf(current) !== source) {
+    return failed('follower', `the source is itself a standby or is fenced, and not in favor of cluster ${source}`);
+  }
+  if (role.state === 'Fenced') return { role: { ...role, attempt: Math.max(role.attempt, attempt) }, follower };
+  // Already a standby of the successor. Ending its session keeps a switchover in the opposite direction from completing.
+  return { role, follower: { ...follower, epoch: follower.epoch + 1 } };
+}
+
+function unfence(current: Replication, { successor, attempt }: Change<'Unfence'>): Replication {
+  const { role, follower } = current;
+  if (role.state !== 'Fenced' || role.source !== successor || role.attempt > attempt) return current;
+  const { promotion } = role;
+  return { role: promotion === null ? { state: 'Primary' } : { state: 'Promoted', promotion }, follower };
+}
+
+function notAStandby(): Failed {
+  return failed('follower', 'this cluster does not follow another cluster');
+}
+
+export function wrongState({ state }: Role): Failed {
+  return failed('follower', `this request is not valid in replication state ${state}`);
+}
+
+function wrongRevision(store: StoreFacts, revision: number): Failed {
+  return failed('revision_mismatch', `the store is at revision ${store.revision}, not at ${revision}`);
+}
