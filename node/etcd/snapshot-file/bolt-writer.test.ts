@@ -1,6 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { buffer } from 'node:stream/consumers';
+import { BRANCH } from './bolt-pages.ts';
 import { type Bucket, boltFile } from './bolt-writer.ts';
+import { numberedBuckets } from './testing/numbered-buckets.ts';
 
 test('bytes go out while pages are counted, on a first page that tells of a state without anything', async () => {
   const value = Buffer.alloc(256 * 1024);
@@ -39,3 +42,29 @@ test('bytes go out while pages are counted, on a first page that tells of a stat
   assert.deepEqual([root.readUInt16LE(8), root.readUInt16LE(10)], [2, 0], 'a leaf without elements');
   await pieces.return();
 });
+
+/** The number of children of each branch page. The first three pages belong to no tree. */
+function branchSizes(file: Buffer): number[] {
+  const sizes: number[] = [];
+  for (let at = 3 * 4096; at < file.length; at += (1 + file.readUInt32LE(at + 12)) * 4096) {
+    if (file.readUInt16LE(at + 8) === BRANCH) sizes.push(file.readUInt16LE(at + 10));
+  }
+  return sizes;
+}
+
+// Each entry fills a leaf. A branch holds 123 of etcd's 17-byte keys, 4 keys of 1,000 bytes and 1 key of 3,000 bytes.
+for (const { keyBytes, from, to } of [
+  { keyBytes: 17, from: 120, to: 126 },
+  { keyBytes: 17, from: 243, to: 249 },
+  { keyBytes: 1000, from: 2, to: 90 },
+  { keyBytes: 3000, from: 2, to: 20 },
+]) {
+  test(`every branch has at least two children with ${from} to ${to} keys of ${keyBytes} bytes`, async () => {
+    for (let count = from; count <= to; count += 1) {
+      const sizes = branchSizes(await buffer(boltFile(numberedBuckets({ count, keyBytes, entryBytes: 4000 }))));
+      assert.ok(Math.min(...sizes) >= 2, `${count} keys: branches with ${sizes} children`);
+      const children = sizes.reduce((sum, size) => sum + size, 0);
+      assert.equal(children, count + sizes.length - 1, 'every page except the root has one parent');
+    }
+  });
+}

@@ -39,6 +39,7 @@ const TRANSACTION = 3n;
 const PIECE_BYTES = 256 * 1024;
 /** How many pieces are counted for each byte that is sent meanwhile: some a second, and enough for 60 GB. */
 const PIECES_A_BYTE = 64;
+const MIN_BRANCH_CHILDREN = 2;
 const IS_BUCKET = 1;
 const NOTHING = Buffer.alloc(0);
 
@@ -136,12 +137,23 @@ class Tree {
   }
 
   #add(level: number, element: Element): void {
-    const bytes = ELEMENT_BYTES + element.key.length + element.value.length;
     this.#levels[level] ??= { elements: [], bytes: PAGE_HEAD_BYTES };
-    // An entry that is larger than a page gets several for itself.
-    if (this.#levels[level].elements.length > 0 && this.#levels[level].bytes + bytes > PAGE_BYTES) this.#close(level);
-    this.#levels[level].elements.push(element);
-    this.#levels[level].bytes += bytes;
+    const { elements, bytes } = this.#levels[level];
+    // bbolt panics when it rebalances the only child of a branch. So a full branch passes its last child on to the
+    // next page, which then starts with two. A page that cannot be closed yet grows into overflow pages.
+    const minElements = level === 0 ? 1 : MIN_BRANCH_CHILDREN;
+    const carried = minElements - 1;
+    if (elements.length >= minElements + carried && bytes + sizeOf(element) > PAGE_BYTES) {
+      const tail = elements.splice(elements.length - carried);
+      this.#close(level);
+      for (const moved of tail) this.#append(level, moved);
+    }
+    this.#append(level, element);
+  }
+
+  #append(level: number, element: Element): void {
+    this.#levels[level]!.elements.push(element);
+    this.#levels[level]!.bytes += sizeOf(element);
   }
 
   #close(level: number): void {
@@ -156,9 +168,13 @@ class Tree {
   }
 }
 
+function sizeOf({ key, value }: Element): number {
+  return ELEMENT_BYTES + key.length + value.length;
+}
+
 function pageOf(kind: number, number: number, elements: readonly Element[]): Buffer {
   let bytes = PAGE_HEAD_BYTES;
-  for (const { key, value } of elements) bytes += ELEMENT_BYTES + key.length + value.length;
+  for (const element of elements) bytes += sizeOf(element);
   const pages = Math.ceil(bytes / PAGE_BYTES);
   const page = Buffer.alloc(pages * PAGE_BYTES);
   page.writeBigUInt64LE(BigInt(number), 0);
