@@ -159,7 +159,7 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
     `restored revision ${revision} for ${members.map(({ name }) => name).join(', ')} under the new cluster id ${clusterId}`,
   );
   if (options.json)
-    printJson({ cluster_id: clusterId, revision, directories: members.map(({ name }) => resolve(dataDir, name)) });
+    printJson({ cluster_id: clusterId, revision, folders: members.map(({ name }) => resolve(dataDir, name)) });
   else
     printLines([
       isForUp
