@@ -4,6 +4,7 @@ import { parseDurationMs, parseEndpoints, parseLease, parsePositive, parseUser, 
 
 test('durations need their unit and have bounds', () => {
   assert.deepEqual(['500ms', '5s', '0.5s', '1m'].map(parseDurationMs), [500, 5_000, 500, 60_000]);
+  assert.deepEqual(['1m0s', '1s500ms'].map(parseDurationMs), [60_000, 1_500]);
   for (const wrong of ['5', '-1s', '0ms', '2m', 'soon', '']) assert.throws(() => parseDurationMs(wrong), /It must be/);
 });
 

@@ -3,13 +3,13 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { InvalidArgumentError } from 'commander';
 import { unexpandedPathProblem } from '../node/config/unexpanded-path.ts';
+import { parseDuration } from '../node/config/duration.ts';
 import { readSize } from '../node/config/values.ts';
 
 /** The milliseconds in `500ms`, `5s` or `2m`. */
 export function parseDurationMs(text: string): number {
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m)$/.exec(text);
-  if (match === null) throw new InvalidArgumentError('It must be a duration such as 500ms, 5s or 1m.');
-  const durationMs = Number(match[1]) * { ms: 1, s: 1000, m: 60_000 }[match[2] as 'ms' | 's' | 'm'];
+  const durationMs = parseDuration(text);
+  if (durationMs === null) throw new InvalidArgumentError('It must be a duration such as 500ms, 5s or 1m.');
   if (durationMs < 1 || durationMs > 60_000) throw new InvalidArgumentError('It must be from 1ms to 60s.');
   return durationMs;
 }

@@ -1,5 +1,6 @@
 /** Prints and reads lengths of time as kubectl does. */
 import { InvalidArgumentError } from 'commander';
+import { parseDuration } from '../node/config/duration.ts';
 
 const SECONDS = { s: 1, m: 60, h: 3600, d: 86_400 } as const;
 
@@ -17,15 +18,11 @@ export function formatAge(ms: number): string {
 
 /** The milliseconds in `500ms`, `90s`, `10m` or `1h30m`. */
 export function parseDurationMs(text: string): number {
-  if (!/^(?:\d+(?:\.\d+)?(?:ms|h|m|s))+$/.test(text))
+  const ms = parseDuration(text);
+  // For kubectl a bare 0 means no limit, so it must not turn into the shortest one.
+  if (ms === null || /^\+?0$/.test(text))
     throw new InvalidArgumentError('It must be a duration such as 90s, 10m or 1h30m.');
-  const parts = text.matchAll(/(\d+(?:\.\d+)?)(ms|h|m|s)/g);
-  const unitMs = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
-  const sumMs = [...parts].reduce(
-    (sum, [, count, unit]) => sum + Number(count) * unitMs[unit as keyof typeof unitMs],
-    0,
-  );
-  return Math.max(1, Math.ceil(sumMs));
+  return Math.max(1, Math.ceil(ms));
 }
 
 /** The same in whole seconds. */

@@ -173,6 +173,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       'cli/table.ts',
       'cli/user-error.ts',
       'cli/values.ts',
+      'node/config/duration.ts',
       'node/storage/errors.ts',
       'node/storage/snapshot-chain.ts',
       'node/storage/sync-file.ts',

@@ -260,3 +260,9 @@ test('a time is kept to the millisecond, or refused', () => {
     assert.match(refusal({ flags: { 'request-timeout': text } }), /must be a duration such as/, text);
   }
 });
+
+test('--auto-compaction-retention accepts the values that etcd accepts', () => {
+  const retention = (text: string): number =>
+    parse({ flags: { 'auto-compaction-retention': text } }).historyRetentionMs;
+  assert.deepEqual(['0', '1', '5m0s', '1h30m', '7d'].map(retention), [0, 3_600_000, 300_000, 5_400_000, 604_800_000]);
+});

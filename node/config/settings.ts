@@ -7,6 +7,7 @@ import { authToken } from './auth-token-setting.ts';
 import {
   bool,
   durationMs,
+  durationOrHoursMs,
   filePath,
   hostAndPort,
   integer,
@@ -198,9 +199,9 @@ const shape = {
     placeholder: 'SIZE',
     help: 'With more space than this they are accepted again. Not below --min-free-space.',
   }),
-  historyRetentionMs: always(durationMs('0', '3650d'), 'Disk', 'auto-compaction-retention', '1h', {
+  historyRetentionMs: always(durationOrHoursMs('0', '3650d'), 'Disk', 'auto-compaction-retention', '1h', {
     placeholder: 'TIME',
-    help: 'How long old revisions are kept for reads and watches of the past; 0 keeps all until someone compacts.',
+    help: 'How long old revisions are kept for historical reads and watches. A number without a unit is hours, as in etcd. 0 disables automatic compaction.',
   }),
 
   peerTlsCert: maybe(filePath, 'Security', 'peer-tls-cert', {

@@ -1,5 +1,6 @@
 /** Kinds of values that a setting can have. Whatever the source, a value arrives as text. */
 import { z } from 'zod';
+import { parseDuration } from './duration.ts';
 
 export type TextType<T> = z.ZodType<T, string>;
 
@@ -32,20 +33,24 @@ export function integer(min: number, max: number): TextType<number> {
   return parsed(`a whole number from ${min} to ${max}`, (text) => (/^\d+$/.test(text) ? inRange(Number(text)) : null));
 }
 
-const durationUnitsMs = { ms: 1, s: 1000, m: 60_000, h: 3_600_000, d: 86_400_000 } as const;
-
 /** A duration, which becomes milliseconds. A number needs its unit, so that nobody has to guess; 0 is always 0. */
 export function durationMs(min: string, max: string): TextType<number> {
   const inRange = between(readDuration(min)!, readDuration(max)!);
   return parsed(`a duration such as 100ms, 1s, 5m or 2h, from ${min} to ${max}`, (text) => inRange(readDuration(text)));
 }
 
+/** Like `durationMs`, but a whole number without a unit is hours, as in etcd's `--auto-compaction-retention`. */
+export function durationOrHoursMs(min: string, max: string): TextType<number> {
+  return z
+    .string()
+    .transform((text) => (/^\d+$/.test(text.trim()) ? `${text.trim()}h` : text))
+    .pipe(durationMs(min, max));
+}
+
 /** The duration in milliseconds; null also when that is no whole number: a duration is kept exactly or not at all. */
 function readDuration(text: string): number | null {
-  if (text === '0') return 0;
-  const match = /^(\d+(?:\.\d+)?)(ms|s|m|h|d)$/.exec(text);
-  if (match === null) return null;
-  const exactMs = Number(match[1]) * durationUnitsMs[match[2] as keyof typeof durationUnitsMs];
+  const exactMs = parseDuration(text);
+  if (exactMs === null) return null;
   const wholeMs = Math.round(exactMs);
   // To a computer 1.005 s are not quite 1005 ms, so a tiny difference is allowed.
   return Math.abs(exactMs - wholeMs) <= 1e-6 * wholeMs ? wholeMs : null;

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
-import { test } from 'node:test';
 import { buffer } from 'node:stream/consumers';
+import { test } from 'node:test';
 import { BRANCH } from './bolt-pages.ts';
 import { type Bucket, boltFile } from './bolt-writer.ts';
 import { numberedBuckets } from './testing/numbered-buckets.ts';
