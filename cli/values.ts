@@ -2,8 +2,8 @@
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { InvalidArgumentError } from 'commander';
-import { unexpandedPathProblem } from '../node/config/unexpanded-path.ts';
 import { parseDuration } from '../node/config/duration.ts';
+import { unexpandedPathProblem } from '../node/config/unexpanded-path.ts';
 import { readSize } from '../node/config/values.ts';
 
 /** The milliseconds in `500ms`, `5s` or `2m`. */

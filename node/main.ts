@@ -13,7 +13,10 @@ import type { HttpServer } from './api/http-server.ts';
 import { authTokens } from './auth-tokens.ts';
 import { startClientPort } from './client-port.ts';
 import type { Config } from './config/config.ts';
+import { etcdDataProblem } from './config/etcd-data.ts';
+import { ignoredEtcdVariables } from './config/etcd-settings.ts';
 import { ConfigError, type Environment, type Flags, parseConfig } from './config/parse-config.ts';
+import { settingVariables } from './config/settings.ts';
 import { unexpandedPathProblem } from './config/unexpanded-path.ts';
 import { memberOptions } from './member-options.ts';
 import { createMetrics, type Metrics } from './metrics/metrics.ts';
@@ -68,6 +71,8 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
   const addresses = resolveAddresses(config, { hostname: hostname(), interfaces: networkInterfaces() });
   const tokens = authTokens(config.authToken);
   const logger = createLogger({ level: config.logLevel, member: addresses.name });
+  for (const ignored of ignoredEtcdVariables(env, settingVariables))
+    logger.log('warn', 'etcd_variable_ignored', ignored);
   const peerTls = config.peerTls === null ? null : reloadingTls('peer', config.peerTls, logger.log);
   const clientTls = config.clientTls === null ? null : reloadingTls('client', config.clientTls, logger.log);
   const ending = Promise.withResolvers<number>();
@@ -165,6 +170,9 @@ async function lockOwnDirectory(directory: string): Promise<DirectoryLock> {
       `${directory} is a folder of quorate up, with a folder for each member: run quorate up --data-dir ${directory}, or name a member's folder`,
     ]);
   }
+  // A member that already lives next to etcd's files keeps working.
+  const etcdProblem = existsSync(join(directory, 'identity')) ? null : etcdDataProblem(directory);
+  if (etcdProblem !== null) throw new ConfigError([etcdProblem]);
   return lockDataDirectory(directory).catch((error: unknown) => {
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     const owner = statSync(directory, { throwIfNoEntry: false })?.uid;

@@ -1,6 +1,7 @@
 /** Runs a whole cluster on this machine until Ctrl-C. */
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { etcdDataProblem } from '../../node/config/etcd-data.ts';
 import type { DirectoryLock } from '../../node/storage/directory-lock.ts';
 import { UserError } from '../user-error.ts';
 import { LocalCluster } from './local-cluster.ts';
@@ -17,6 +18,8 @@ export async function up(options: UpOptions): Promise<number> {
   const { dataDir } = options;
   const recordFile = join(dataDir, 'cluster.json');
   const recorded = existsSync(recordFile) ? readFileSync(recordFile, 'utf8') : null;
+  const etcdProblem = recorded === null ? etcdDataProblem(dataDir) : null;
+  if (etcdProblem !== null) throw new UserError(etcdProblem);
   const plan = decidePlan(options, recorded, dataDir);
   const members = plannedMembers(plan);
   // A restore by an earlier version was broken off here: its members would start, some of them empty.

@@ -1,5 +1,6 @@
 /** The settings as options of a command. */
 import { type Command, Option } from 'commander';
+import { etcdSettingAdvice } from './etcd-settings.ts';
 import type { Flags } from './parse-config.ts';
 import { type About, aboutSetting, configFile, settingNames, variableOf } from './settings.ts';
 
@@ -7,7 +8,14 @@ import { type About, aboutSetting, configFile, settingNames, variableOf } from '
 export function addSettings(command: Command): Command {
   command.addOption(optionOf(configFile));
   for (const name of settingNames) command.addOption(optionOf(aboutSetting(name)));
-  return command;
+  return command.configureOutput({ outputError: (message, write) => write(explainEtcdFlag(message)) });
+}
+
+/** Replaces commander's suggestion of a similar flag, which misleads for etcd's flags. */
+function explainEtcdFlag(message: string): string {
+  const flag = /^error: unknown option '--([\w-]+)/.exec(message)?.[1];
+  const advice = flag === undefined ? null : etcdSettingAdvice(flag);
+  return advice === null ? message : `error: --${flag} is an etcd flag: ${advice}\n`;
 }
 
 /**

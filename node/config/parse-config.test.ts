@@ -266,3 +266,12 @@ test('--auto-compaction-retention accepts the values that etcd accepts', () => {
     parse({ flags: { 'auto-compaction-retention': text } }).historyRetentionMs;
   assert.deepEqual(['0', '1', '5m0s', '1h30m', '7d'].map(retention), [0, 3_600_000, 300_000, 5_400_000, 604_800_000]);
 });
+
+test('keys of an etcd.conf.yml get their replacement instead of a similar name', () => {
+  const file = 'name: m1\nsnapshot-count: 10000\ninitial-cluster-state: new\nlog-rotation: true\n';
+  assert.deepEqual(refusal({ file }).split('\n'), [
+    "quorate.yaml: 'snapshot-count' is an etcd setting: remove it, Quorate truncates the Raft log by size (--max-log-size)",
+    "quorate.yaml: 'initial-cluster-state' is an etcd setting: use --initial-cluster for a new cluster, or --join with client URLs for an existing one",
+    "quorate.yaml: 'log-rotation' is not a setting",
+  ]);
+});

@@ -3,9 +3,10 @@ import { parse as parseYaml, YAMLParseError } from 'yaml';
 import type { z } from 'zod';
 import { reasonOf } from '../file-error-reason.ts';
 import { type Config, configSchema } from './config.ts';
-import { aboutSetting, configFile, type SettingName, settingNames, variableOf } from './settings.ts';
+import { aboutSetting, configFile, type SettingName, settingNames, variableOf, settingVariables } from './settings.ts';
 import { suggestName } from './suggest-name.ts';
 import { unexpandedPathProblem } from './unexpanded-path.ts';
+import { etcdSettingAdvice } from './etcd-settings.ts';
 
 /** Thrown at mistakes of the user: the message has one line for each, and is complete without a stack. */
 export class ConfigError extends Error {
@@ -96,10 +97,9 @@ function fromEnvironment(env: Environment, flag: string): Found | undefined {
  * and the command line client have QUORATE_* variables of their own.
  */
 function refuseAlmostKnown(env: Environment): void {
-  const known = [...settingNames.map((name) => variableOf(aboutSetting(name).flag)), variableOf(configFile.flag)];
   for (const variable of Object.keys(env)) {
-    if (!variable.startsWith('QUORATE_') || known.includes(variable)) continue;
-    const meant = suggestName(variable, known, 2);
+    if (!variable.startsWith('QUORATE_') || settingVariables.includes(variable)) continue;
+    const meant = suggestName(variable, settingVariables, 2);
     if (meant !== null) throw new ConfigError([`${variable} is not a setting; did you mean ${meant}?`]);
   }
 }
@@ -115,11 +115,11 @@ function readSettingsFile(
   const known = settingNames.map((name) => aboutSetting(name).flag);
   const found = new Map<string, Found>();
   const problems: string[] = [];
+  const isEtcdFile = Object.keys(content).some((key) => etcdSettingAdvice(key) !== null);
   for (const [key, value] of Object.entries(content)) {
     if (value === null) continue;
     if (!known.includes(key)) {
-      const meant = suggestName(key, known, Math.max(2, Math.floor(key.length / 2)));
-      problems.push(`${file.text}: '${key}' is not a setting${meant === null ? '' : `; did you mean '${meant}'?`}`);
+      problems.push(`${file.text}: ${describeUnknownKey(key, known, isEtcdFile)}`);
     } else if (typeof value === 'object' && !isListOfTexts(value)) {
       problems.push(`${file.text}: '${key}' must be a text, a number or a list of texts; ${QUOTES}`);
     } else {
@@ -128,6 +128,14 @@ function readSettingsFile(
   }
   if (problems.length > 0) throw new ConfigError(problems);
   return found;
+}
+
+/** In an etcd configuration file an unknown key is not a typo, and a similar name would mean something else. */
+function describeUnknownKey(key: string, known: readonly string[], isEtcdFile: boolean): string {
+  const advice = etcdSettingAdvice(key);
+  if (advice !== null) return `'${key}' is an etcd setting: ${advice}`;
+  const meant = suggestName(key, known, isEtcdFile ? 2 : Math.max(2, Math.floor(key.length / 2)));
+  return `'${key}' is not a setting${meant === null ? '' : `; did you mean '${meant}'?`}`;
 }
 
 function isListOfTexts(value: object): boolean {

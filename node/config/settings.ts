@@ -275,3 +275,7 @@ export const configFile: About = {
 export function variableOf(flag: string): string {
   return `QUORATE_${flag.toUpperCase().replaceAll('-', '_')}`;
 }
+
+export const settingVariables: readonly string[] = [...settingNames.map(aboutSetting), configFile].map(({ flag }) =>
+  variableOf(flag),
+);
