@@ -38,9 +38,10 @@ export const rocksDbFiles: EngineFiles = {
   },
 
   /**
-   * Deletes all rows of a linked copy, and has that merged: RocksDB then reads each block of each table, compares it with its
-   * checksum, and writes nothing. That takes a twentieth of what it takes to read the rows across the binding. Merges that were
-   * due at the sender begin as the copy is opened, though, and do write: the binding cannot turn them off.
+   * Deletes all rows of a linked copy and compacts it. RocksDB then reads the data and index blocks of every table,
+   * verifies their checksums, and writes nothing. It does not read filter blocks, so damage there goes unnoticed. This
+   * takes a twentieth of the time needed to read the rows through the binding. Compactions that were pending on the
+   * sender do write: they start when the copy is opened, and the binding cannot turn them off.
    */
   async check(directory, scratch) {
     try {

@@ -80,3 +80,27 @@ test('orders and bounds are not for it', async (t) => {
     assert.equal(code, 12);
   }
 });
+
+test('a sort target without an order sorts ascending across all parts', async (t) => {
+  const etcd = await startTestEtcd(t);
+  const keys = Array.from({ length: 35 }, (_, n) => `k${99 - n}`);
+  for (const [n, key] of keys.entries()) {
+    await etcd.call('KV/Put', 'PutRequest', { key: Buffer.from(key), value: Buffer.from([n]) });
+  }
+  const [CREATE, VALUE] = [2, 4];
+  for (const sort_target of [CREATE, VALUE]) {
+    const responses = await parts(etcd, { ...all, sort_target });
+    assert.deepEqual(sizes(responses), [10, 20, 5]);
+    assert.deepEqual(
+      responses.flatMap((response) => response['kvs'].map((item: Message) => String(item['key']))),
+      keys,
+    );
+    assert.equal(Number(responses.at(-1)!['count']), keys.length);
+    const { code } = await etcd.client.outcome('/etcdserverpb.KV/RangeStream', types, {
+      ...all,
+      sort_target,
+      sort_order: 1,
+    });
+    assert.equal(code, 12);
+  }
+});

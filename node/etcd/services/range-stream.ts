@@ -10,6 +10,7 @@ import type { RangePart } from '../proto/kv-responses.ts';
 import { toRange } from './kv-commands.ts';
 
 const FIRST_PART_KEYS = 10;
+const NO_SORT_ORDER = 0;
 
 export async function rangeStream(
   etcd: EtcdContext,
@@ -18,12 +19,14 @@ export async function rangeStream(
   send: Send<RangePart>,
 ): Promise<void> {
   const range = toRange(request);
-  if (range.sort !== null || hasBounds(range)) {
+  // Like etcd, accept a sort target that comes without an order. It means ascending.
+  if ((range.sort !== null && request.sortOrder !== NO_SORT_ORDER) || hasBounds(range)) {
     throw new GrpcError(Code.Unimplemented, 'etcdserver: range stream takes no sort order and no bounds on revisions');
   }
   const consistency = request.serializable ? 'serializable' : 'linearizable';
   if (consistency === 'linearizable') etcd.assertNotLearner();
   const options = { timeoutMs: call.timeoutMs, consistency } as const;
+  if (range.sort !== null) return sendInParts(etcd, await etcd.memberOf(call).range(range, options), call, send);
   const first = await etcd.memberOf(call).range({ ...range, limit: lowerLimit(FIRST_PART_KEYS, range.limit) }, options);
   const revision = range.revision === 0 ? first.revision : range.revision;
   let part = first;
@@ -41,6 +44,20 @@ export async function rangeStream(
     part = await etcd.memberOf(call).range(next, { ...options, consistency: 'serializable' });
   }
   await send({ header: etcd.header(first.revision), items: part.items, more: part.more, count: first.count });
+}
+
+/** Sorting needs the whole range, so a sorted range is read at once, as in `KV.Range`, and only sent in parts. */
+async function sendInParts(etcd: EtcdContext, whole: RangeResult, call: Call, send: Send<RangePart>): Promise<void> {
+  let from = 0;
+  for (let partKeys = FIRST_PART_KEYS; from + partKeys < whole.items.length; ) {
+    if (call.isOver) return;
+    const items = whole.items.slice(from, from + partKeys);
+    await send({ header: null, items, more: false, count: 0 });
+    from += partKeys;
+    partKeys = nextPartKeys(partKeys, { ...whole, items }, etcd.limits.maxRequestBytes);
+  }
+  const { revision, more, count } = whole;
+  await send({ header: etcd.header(revision), items: whole.items.slice(from), more, count });
 }
 
 function hasBounds(range: Range): boolean {
