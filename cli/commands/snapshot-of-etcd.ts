@@ -2,7 +2,8 @@
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ifDiskIsFull } from '../../backup/full-disk.ts';
-import type { SnapshotSummary } from '../../node/bootstrap/restore-snapshot.ts';
+import { type SnapshotSummary } from '../../node/bootstrap/restore-snapshot.ts';
+import { compressionOf, decompress } from '../../node/etcd/snapshot-file/compressed.ts';
 import { isOfEtcd, withEtcdSnapshot } from '../../node/etcd/snapshot-file/etcd-snapshot.ts';
 import type { MovedIn } from '../../node/etcd/snapshot-file/from-etcd.ts';
 import { withTemporary } from '../all-or-nothing.ts';
@@ -11,6 +12,33 @@ import { UserError } from '../user-error.ts';
 
 /** The default of --max-request-size. */
 const USUAL_REQUEST_BYTES = 1.5 * 2 ** 20;
+
+/**
+ * Calls `use` with the file, or with a temporary decompressed copy if the file is compressed with gzip or zip.
+ *
+ * @param directory for the copy
+ */
+export async function withDecompressed<T>(
+  file: string,
+  directory: string,
+  use: (file: string) => Promise<T>,
+): Promise<T> {
+  const compression = await compressionOf(file);
+  if (compression === null) return use(file);
+  return withTemporary(join(directory, 'decompressed'), async (copy) => {
+    await decompress(file, compression, copy).catch((error: unknown) => {
+      throw ifDiskIsFull(
+        error,
+        `not enough space in ${directory} to decompress ${file}: free some space and try again`,
+      );
+    });
+    return use(copy).catch((error: unknown) => {
+      // The user has never seen the name of the copy.
+      if (error instanceof Error) error.message = error.message.replaceAll(copy, `the content of ${file}`);
+      throw error;
+    });
+  });
+}
 
 /**
  * Calls `use` with the file, or with what it was converted to.
@@ -57,9 +85,11 @@ export async function verifyEtcdSnapshot(file: string): Promise<void> {
 
 /** Converts the file where it lies; one of Quorate stays as it is. */
 export function makeOwn(file: string, goesOn: boolean): Promise<void> {
-  return withOwnSnapshot(file, dirname(file), goesOn, async (own) => {
-    if (own !== file) await rename(own, file);
-  });
+  return withDecompressed(file, dirname(file), (plain) =>
+    withOwnSnapshot(plain, dirname(file), goesOn, async (own) => {
+      if (own !== file) await rename(own, file);
+    }),
+  );
 }
 
 function describe(moved: MovedIn, goesOn: boolean): readonly string[] {

@@ -17,7 +17,7 @@ import { decidePlan, HOST, plannedMembers, recordOf } from '../up/plan.ts';
 import { UserError } from '../user-error.ts';
 import { parseDataDirectory, parsePositive } from '../values.ts';
 import type { Fetch } from './snapshot-fetch.ts';
-import { makeOwn, summaryOfEtcd, verifyEtcdSnapshot, withOwnSnapshot } from './snapshot-of-etcd.ts';
+import { makeOwn, summaryOfEtcd, verifyEtcdSnapshot, withDecompressed, withOwnSnapshot } from './snapshot-of-etcd.ts';
 
 type SaveOptions = ConnectionOptions & { serializable?: true; format?: 'etcd' };
 type RestoreOptions = {
@@ -216,11 +216,11 @@ async function withSnapshotFile<T>(file: string, directory: string, use: (file: 
       throw error.code === 'ENOENT' ? new UserError(`there is no file ${file}`) : error;
     });
     if (!found.isFile()) throw new UserError(`${file} is no file`);
-    return use(file);
+    return withDecompressed(file, directory, use);
   }
   return withTemporary(join(directory, 'standard-input'), async (copy) => {
     await pipeline(process.stdin, createWriteStream(copy, { mode: 0o600 }));
-    return use(copy);
+    return withDecompressed(copy, directory, use);
   });
 }
 

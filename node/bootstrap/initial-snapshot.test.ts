@@ -9,7 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import type { InitialSnapshot } from '../server/types.ts';
+import { type InitialSnapshot } from '../server/types.ts';
+import { zipOf } from '../etcd/snapshot-file/testing/zip.ts';
 import { verifySnapshotFile } from '../storage/snapshot-file.ts';
 import { systemDisk } from '../storage/system-disk.ts';
 import { initialSnapshot, refusalOf } from './initial-snapshot.ts';
@@ -141,4 +142,21 @@ test('a server that is ill is asked again, and a stop ends the waiting', async (
   const silent = await serve(() => stop.abort());
   await assert.rejects(bring(silent, stop.signal), { code: 'not_ready' });
   assert.deepEqual(await readdir(directory), []);
+});
+
+test('a compressed etcd snapshot bootstraps the same state, from a file or a URL', async (t) => {
+  const { bring, serve, directory } = await place(t);
+  const gzipped = await readFile(new URL('../etcd/snapshot-file/testing/etcd-3.7.snapshot.gz', import.meta.url));
+  const files = { plain: gunzipSync(gzipped), gzipped, zipped: zipOf({ snapshot: gunzipSync(gzipped) }) };
+  for (const [name, bytes] of Object.entries(files)) await writeFile(join(directory, name), bytes);
+  const url = await serve((_request, response) => response.end(files.zipped));
+  const hashes = new Set<string>();
+  for (const source of [...Object.keys(files).map((name) => join(directory, name)), url]) {
+    const snapshot = await bring(source);
+    assert.equal((await verifySnapshotFile(systemDisk, snapshot.path)).header.revision, 57);
+    hashes.add(snapshot.sha256);
+    await snapshot.release();
+  }
+  assert.equal(hashes.size, 1);
+  assert.deepEqual((await readdir(directory)).sort(), Object.keys(files).sort());
 });

@@ -5,6 +5,7 @@
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { rm } from 'node:fs/promises';
+import { compressionOf, decompress } from '../etcd/snapshot-file/compressed.ts';
 import { isOfEtcd } from '../etcd/snapshot-file/etcd-snapshot.ts';
 import { convertEtcdSnapshot } from '../etcd/snapshot-file/from-etcd.ts';
 import type { Observer } from '../server/observer.ts';
@@ -32,20 +33,27 @@ export async function initialSnapshot(options: InitialSnapshotOptions): Promise<
   const brought = await bring(options);
   const converted = `${options.downloadTo}-of-etcd`;
   const scratchDirectory = `${converted}-scratch`;
+  const decompressed = `${options.downloadTo}-decompressed`;
   const release = async (): Promise<void> => {
     await brought.release();
-    await rm(converted, { force: true });
+    for (const path of [converted, decompressed]) await rm(path, { force: true });
   };
   try {
-    if (!(await reading(() => isOfEtcd(brought.path)))) {
-      const sha256 = await sha256OfFile(brought.path);
-      if (brought.path !== options.source) options.log('info', 'snapshot_downloaded', { sha256 });
-      return { ...brought, sha256 };
-    }
-    // A process that was killed meanwhile has left its own there.
-    for (const path of [converted, scratchDirectory]) await rm(path, { recursive: true, force: true });
+    // A process that was killed here has left its temporary files behind.
+    for (const path of [decompressed, converted, scratchDirectory]) await rm(path, { recursive: true, force: true });
     const { signal } = options;
-    const moved = await convertEtcdSnapshot(brought.path, converted, { goesOn: false, scratchDirectory, signal });
+    const compression = await reading(() => compressionOf(brought.path));
+    if (compression !== null) {
+      await decompress(brought.path, compression, decompressed, signal);
+      await brought.release();
+    }
+    const path = compression === null ? brought.path : decompressed;
+    if (!(await reading(() => isOfEtcd(path)))) {
+      const sha256 = await sha256OfFile(path);
+      if (brought.path !== options.source) options.log('info', 'snapshot_downloaded', { sha256 });
+      return { path, sha256, release };
+    }
+    const moved = await convertEtcdSnapshot(path, converted, { goesOn: false, scratchDirectory, signal });
     const sha256 = await sha256OfFile(converted);
     options.log('info', 'snapshot_of_etcd_converted', { ...moved, sha256 });
     return { path: converted, sha256, release };
