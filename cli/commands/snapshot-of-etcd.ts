@@ -2,7 +2,7 @@
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ifDiskIsFull } from '../../backup/full-disk.ts';
-import { type SnapshotSummary } from '../../node/bootstrap/restore-snapshot.ts';
+import type { SnapshotSummary } from '../../node/bootstrap/restore-snapshot.ts';
 import { compressionOf, decompress } from '../../node/etcd/snapshot-file/compressed.ts';
 import { isOfEtcd, withEtcdSnapshot } from '../../node/etcd/snapshot-file/etcd-snapshot.ts';
 import type { MovedIn } from '../../node/etcd/snapshot-file/from-etcd.ts';

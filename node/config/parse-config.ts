@@ -3,10 +3,10 @@ import { parse as parseYaml, YAMLParseError } from 'yaml';
 import type { z } from 'zod';
 import { reasonOf } from '../file-error-reason.ts';
 import { type Config, configSchema } from './config.ts';
-import { aboutSetting, configFile, type SettingName, settingNames, variableOf, settingVariables } from './settings.ts';
+import { etcdSettingAdvice } from './etcd-settings.ts';
+import { aboutSetting, configFile, type SettingName, settingNames, settingVariables, variableOf } from './settings.ts';
 import { suggestName } from './suggest-name.ts';
 import { unexpandedPathProblem } from './unexpanded-path.ts';
-import { etcdSettingAdvice } from './etcd-settings.ts';
 
 /** Thrown at mistakes of the user: the message has one line for each, and is complete without a stack. */
 export class ConfigError extends Error {

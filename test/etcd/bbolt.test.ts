@@ -26,17 +26,18 @@ function range(from: number, to: number): number[] {
   return Array.from({ length: to - from + 1 }, (_, n) => from + n);
 }
 
-// A branch holds 123 of etcd's 17-byte keys. The writer leaves 122 in each full branch.
+// A branch holds 123 of etcd's 17-byte keys, and the writer leaves 122 in each full branch. bbolt merges a leaf with a
+// sibling only if keys remain in it, so most cases put two entries into each leaf.
 const cases = [
   { name: "etcd's keys, first leaves", keyBytes: 17, entryBytes: 1000, counts: range(0, 13) },
   {
     name: "etcd's keys, second level",
     keyBytes: 17,
-    entryBytes: 4000,
-    counts: [...range(120, 127), ...range(243, 249)],
+    entryBytes: 2000,
+    counts: [...range(243, 250), ...range(487, 495)],
   },
-  { name: "etcd's keys, third level", keyBytes: 17, entryBytes: 2100, counts: [15_007, 15_008, 123 * 123 + 1] },
-  { name: 'four children per branch, five levels', keyBytes: 1000, entryBytes: 4000, counts: range(1, 130) },
+  { name: "etcd's keys, third level", keyBytes: 17, entryBytes: 2000, counts: [30_014, 30_016, 30_260] },
+  { name: 'four children per branch, five levels', keyBytes: 1000, entryBytes: 2000, counts: range(1, 170) },
   { name: 'keys and values on overflow pages', keyBytes: 3000, entryBytes: 9000, counts: range(1, 20) },
 ];
 
