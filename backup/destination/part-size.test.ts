@@ -10,3 +10,10 @@ test('an object of any size has fewer parts than S3 takes, each of a size that i
   }
   assert.equal(partBytesFor(1e9), 16 << 20);
 });
+
+test('stays below 1,000 parts as long as memory allows', () => {
+  const memoryBytes = 512 << 20;
+  for (const sizeBytes of [17 * 2 ** 30, 50e9]) assert.ok(sizeBytes / partBytesFor(sizeBytes, memoryBytes) < 1000);
+  assert.equal(partBytesFor(200e9, memoryBytes), 64 << 20);
+  assert.ok(5e12 / partBytesFor(5e12, memoryBytes) < 10_000);
+});

@@ -1,9 +1,22 @@
-const MIB = 1 << 20;
-const SMALLEST = 16 * MIB;
-/** S3 takes 10,000, Azure more, and the size may be a little more than what was said. */
-const MOST_PARTS = 9_000;
+import { totalmem } from 'node:os';
 
-/** The size of the parts in which a large object is uploaded, of which each is held in memory. */
-export function partBytesFor(sizeBytes: number): number {
-  return Math.max(SMALLEST, Math.ceil(sizeBytes / MOST_PARTS / MIB) * MIB);
+const MIB = 1 << 20;
+const MIN_PART_BYTES = 16 * MIB;
+/** Both counts leave a margin, because the size is an estimate. S3 allows 10,000 parts, and Azure more. */
+const MAX_PARTS = 9_000;
+/** Scaleway allows only 1,000. */
+const PREFERRED_PARTS = 900;
+/** An upload holds several copies of a part: its chunks, the part itself, and earlier ones that await garbage collection. */
+const MEMORY_PER_PART = 8;
+const MAX_PREFERRED_BYTES = 1024 * MIB;
+
+/** The part size for a multipart upload: large enough for every store's limit on parts, as far as memory allows. */
+export function partBytesFor(sizeBytes: number, memoryBytes: number = memoryLimitBytes()): number {
+  const preferred = Math.min(sizeBytes / PREFERRED_PARTS, memoryBytes / MEMORY_PER_PART, MAX_PREFERRED_BYTES);
+  return Math.ceil(Math.max(MIN_PART_BYTES, sizeBytes / MAX_PARTS, preferred) / MIB) * MIB;
+}
+
+/** The container's limit, or the machine's memory. */
+function memoryLimitBytes(): number {
+  return Math.min(process.constrainedMemory() || Number.POSITIVE_INFINITY, totalmem());
 }

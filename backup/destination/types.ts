@@ -45,3 +45,6 @@ export class ObjectMissing extends BackupError {
 
 /** Thrown when a store, or the way to it, does not work at present. */
 export class StoreUnavailable extends BackupError {}
+
+/** How long a request to an object store may make no progress. Longer than a store needs to assemble a large multipart upload. */
+export const IDLE_TIMEOUT_MS = 120_000;

@@ -7,14 +7,16 @@ import { inParts } from '../../streams/in-parts.ts';
 import { partBytesFor } from '../part-size.ts';
 import { patient } from '../patient.ts';
 import { readOn } from '../read-on.ts';
-import { type Destination, ObjectExists, ObjectMissing, type Patience } from '../types.ts';
+import { type Destination, IDLE_TIMEOUT_MS, ObjectExists, ObjectMissing, type Patience } from '../types.ts';
 import { toBackupError } from './errors.ts';
+import { IdleTimeout } from './idle-timeout.ts';
 
 export type AzureOptions = {
   readonly container: ContainerClient;
   /** What the names of all blobs begin with: empty, or ending with a slash. */
   readonly prefix: string;
   readonly patience: Patience;
+  readonly idleTimeoutMs?: number;
 };
 
 /** The metadata that tells one's own blob from that of another. */
@@ -26,22 +28,25 @@ export class AzureDestination implements Destination {
   readonly #container: ContainerClient;
   readonly #prefix: string;
   readonly #patience: Patience;
+  readonly #idleTimeoutMs: number;
 
-  constructor({ container, prefix, patience }: AzureOptions) {
+  constructor({ container, prefix, patience, idleTimeoutMs = IDLE_TIMEOUT_MS }: AzureOptions) {
     this.#container = container;
     this.#prefix = prefix;
     this.#patience = patience;
+    this.#idleTimeoutMs = idleTimeoutMs;
   }
 
   async list(directory: string): Promise<readonly string[]> {
     const prefix = this.#prefix + (directory === '' ? '' : `${directory}/`);
     const names: string[] = [];
+    const address = this.#addressOf(prefix);
+    const timeout = new IdleTimeout(address, this.#idleTimeoutMs);
     try {
-      for await (const { name } of this.#container.listBlobsByHierarchy('/', { prefix })) {
-        names.push(name.slice(prefix.length));
-      }
+      const listing = this.#container.listBlobsByHierarchy('/', { prefix, abortSignal: timeout.abortSignal });
+      for await (const { name } of timeout.each(listing)) names.push(name.slice(prefix.length));
     } catch (error) {
-      throw toBackupError(error, this.#addressOf(prefix));
+      throw toBackupError(error, address);
     }
     return names.filter(Boolean).sort();
   }
@@ -55,12 +60,16 @@ export class AzureDestination implements Destination {
       const first = await parts.next();
       const body = first.done === true ? Buffer.alloc(0) : first.value;
       if (body.length < partBytes) {
-        return await this.#makeNew(blob, metadata, () => blob.upload(body, body.length, { ...asNew, metadata }));
+        return await this.#makeNew(blob, metadata, (timeout) =>
+          blob.upload(timeout.upload(body), body.length, { ...asNew, metadata, abortSignal: timeout.abortSignal }),
+        );
       }
       // Nobody sees the blocks before their list is there, and what is in none goes after a week.
       const blocks = [await this.#stage(blob, body, 0)];
       for await (const part of parts) blocks.push(await this.#stage(blob, part, blocks.length));
-      await this.#makeNew(blob, metadata, () => blob.commitBlockList(blocks, { ...asNew, metadata }));
+      await this.#makeNew(blob, metadata, ({ abortSignal }) =>
+        blob.commitBlockList(blocks, { ...asNew, metadata, abortSignal }),
+      );
     } finally {
       await parts.return();
     }
@@ -75,9 +84,12 @@ export class AzureDestination implements Destination {
       try {
         // Another blob may have taken the place of this one.
         const conditions = whole?.etag === undefined ? {} : { conditions: { ifMatch: whole.etag } };
-        const answer = await blob.download(at, undefined, conditions);
+        const timeout = new IdleTimeout(address, this.#idleTimeoutMs);
+        const answer = await timeout.wait(
+          blob.download(at, undefined, { ...conditions, abortSignal: timeout.abortSignal }),
+        );
         whole ??= answer;
-        return bodyOf(answer, address);
+        return bodyOf(answer, timeout, address);
       } catch (error) {
         if ((error as { code?: string }).code !== 'ConditionNotMet') throw toBackupError(error, address);
         throw new BackupError(`${address} was replaced while it was read`, { cause: error });
@@ -88,11 +100,7 @@ export class AzureDestination implements Destination {
 
   async remove(name: string): Promise<void> {
     const blob = this.#container.getBlockBlobClient(this.#prefix + name);
-    try {
-      await blob.deleteIfExists();
-    } catch (error) {
-      throw toBackupError(error, this.#addressOf(blob.name));
-    }
+    await this.#request(blob.name, ({ abortSignal }) => blob.deleteIfExists({ abortSignal }));
   }
 
   async #stage(blob: BlockBlobClient, part: Buffer, number: number): Promise<string> {
@@ -100,9 +108,12 @@ export class AzureDestination implements Destination {
     const id = Buffer.from(`${randomUUID()}-${String(number).padStart(5, '0')}`).toString('base64');
     const transactionalContentMD5 = createHash('md5').update(part).digest();
     await patient(this.#patience).until(() =>
-      blob.stageBlock(id, part, part.length, { transactionalContentMD5 }).catch((error: unknown) => {
-        throw toBackupError(error, this.#addressOf(blob.name));
-      }),
+      this.#request(blob.name, (timeout) =>
+        blob.stageBlock(id, timeout.upload(part), part.length, {
+          transactionalContentMD5,
+          abortSignal: timeout.abortSignal,
+        }),
+      ),
     );
     return id;
   }
@@ -111,13 +122,12 @@ export class AzureDestination implements Destination {
   async #makeNew(
     blob: BlockBlobClient,
     metadata: Readonly<Record<string, string>>,
-    send: () => Promise<unknown>,
+    send: (timeout: IdleTimeout) => Promise<unknown>,
   ): Promise<void> {
     await patient(this.#patience).until(async () => {
       try {
-        await send();
-      } catch (exception) {
-        const error = toBackupError(exception, this.#addressOf(blob.name));
+        await this.#request(blob.name, send);
+      } catch (error) {
         // Where an answer was lost, the next request finds a blob that is ours.
         if (!(error instanceof ObjectExists) || (await this.#makerOf(blob)) !== metadata[MAKER]) throw error;
       }
@@ -126,11 +136,22 @@ export class AzureDestination implements Destination {
 
   async #makerOf(blob: BlockBlobClient): Promise<string | undefined> {
     try {
-      return (await blob.getProperties()).metadata?.[MAKER];
-    } catch (exception) {
-      const error = toBackupError(exception, this.#addressOf(blob.name));
+      const { metadata } = await this.#request(blob.name, ({ abortSignal }) => blob.getProperties({ abortSignal }));
+      return metadata?.[MAKER];
+    } catch (error) {
       if (error instanceof ObjectMissing) return undefined;
       throw error;
+    }
+  }
+
+  /** Sends one request with a timeout, and translates its error. */
+  async #request<T>(name: string, send: (timeout: IdleTimeout) => Promise<T>): Promise<T> {
+    const address = this.#addressOf(name);
+    const timeout = new IdleTimeout(address, this.#idleTimeoutMs);
+    try {
+      return await timeout.wait(send(timeout));
+    } catch (error) {
+      throw toBackupError(error, address);
     }
   }
 
@@ -139,9 +160,13 @@ export class AzureDestination implements Destination {
   }
 }
 
-async function* bodyOf(answer: BlobDownloadResponseParsed, address: string): AsyncGenerator<Uint8Array, void> {
+async function* bodyOf(
+  answer: BlobDownloadResponseParsed,
+  timeout: IdleTimeout,
+  address: string,
+): AsyncGenerator<Uint8Array, void> {
   try {
-    yield* answer.readableStreamBody as AsyncIterable<Uint8Array>;
+    yield* timeout.each(answer.readableStreamBody as AsyncIterable<Uint8Array>);
   } catch (error) {
     throw toBackupError(error, address);
   }

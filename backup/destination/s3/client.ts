@@ -3,8 +3,6 @@ import { S3Client } from '@aws-sdk/client-s3';
 import { codeOf, toBackupError } from './errors.ts';
 
 const CONNECT_WITHIN_MS = 10_000;
-/** Longer than a store takes to put the parts of a large object together. */
-const SILENCE_MS = 120_000;
 /** What stores say that want the bucket in the host name: Alibaba OSS, Tencent COS, Volcengine TOS. */
 const PATH_STYLE_REFUSALS: ReadonlySet<string> = new Set([
   'SecondLevelDomainForbidden',
@@ -16,7 +14,7 @@ const PATH_STYLE_REFUSALS: ReadonlySet<string> = new Set([
  * @param address of the bucket, for errors
  * @param endpoint the URL of a store that is not AWS; null: as the SDK's own settings say
  */
-export function openClient(address: string, endpoint: string | null): S3Client {
+export function openClient(address: string, endpoint: string | null, idleTimeoutMs: number): S3Client {
   const isElsewhere = endpoint !== null || process.env['AWS_ENDPOINT_URL_S3'] || process.env['AWS_ENDPOINT_URL'];
   const isBehindProxy = Object.keys(process.env).some((name) => /^https?_proxy$/i.test(name));
   const client = new S3Client({
@@ -27,7 +25,7 @@ export function openClient(address: string, endpoint: string | null): S3Client {
     responseChecksumValidation: 'WHEN_REQUIRED',
     requestHandler: {
       connectionTimeout: CONNECT_WITHIN_MS,
-      socketTimeout: SILENCE_MS,
+      socketTimeout: idleTimeoutMs,
       // Without this, the SDK's agents know of no proxy. It gives the same to what fetches the credentials.
       httpAgent: { proxyEnv: process.env },
       httpsAgent: { proxyEnv: process.env },

@@ -10,7 +10,7 @@ import {
 import { BackupError, LastingError } from '../../error.ts';
 import { patient } from '../patient.ts';
 import { readOn } from '../read-on.ts';
-import { type Destination, ObjectExists, ObjectMissing, type Patience } from '../types.ts';
+import { type Destination, IDLE_TIMEOUT_MS, ObjectExists, ObjectMissing, type Patience } from '../types.ts';
 import { openClient } from './client.ts';
 import { toBackupError } from './errors.ts';
 import { type S3Object, S3ObjectMaker } from './object-maker.ts';
@@ -22,6 +22,7 @@ export type S3Options = {
   /** The URL of a store that is not AWS; null: as the SDK's own settings say. */
   readonly endpoint: string | null;
   readonly patience: Patience;
+  readonly idleTimeoutMs?: number;
 };
 
 export class S3Destination implements Destination {
@@ -31,11 +32,11 @@ export class S3Destination implements Destination {
   readonly #maker: S3ObjectMaker;
   readonly #patience: Patience;
 
-  constructor({ bucket, prefix, endpoint, patience }: S3Options) {
+  constructor({ bucket, prefix, endpoint, patience, idleTimeoutMs = IDLE_TIMEOUT_MS }: S3Options) {
     this.#bucket = bucket;
     this.#prefix = prefix;
     this.#patience = patience;
-    this.#client = openClient(`s3://${bucket}/`, endpoint);
+    this.#client = openClient(`s3://${bucket}/`, endpoint, idleTimeoutMs);
     this.#maker = new S3ObjectMaker(this.#client, patience);
   }
 

@@ -12,8 +12,17 @@ type Answer = {
   readonly body?: string | Buffer;
 };
 
-/** `lost`: what is asked for is done, and the connection ends before the answer. `cut`: it ends within the answer. */
-export type AzureTrouble = { readonly status: number; readonly code: string } | 'lost' | 'cut' | null;
+/**
+ * `lost`: the request is executed, and the connection closes before the response. `cut`: it closes within the response.
+ * `silent`: no response is sent. `stuck`: the response stops halfway, and the connection stays open.
+ */
+export type AzureTrouble =
+  | { readonly status: number; readonly code: string }
+  | 'lost'
+  | 'cut'
+  | 'silent'
+  | 'stuck'
+  | null;
 
 export class AzureStore {
   /** What each request was, as `PUT block`, and how it was authorized. */
@@ -31,12 +40,14 @@ export class AzureStore {
     const what = `${request.method} ${query.get('comp') ?? 'blob'}`;
     this.calls.push({ what, authorization: request.headers.authorization, query: search });
     const trouble = this.trouble(what);
+    if (trouble === 'silent') return;
     const isRefused = trouble !== null && typeof trouble === 'object';
     const answer = isRefused ? failure(trouble.status, trouble.code) : this.#answer(request, name, query, body);
     if (trouble === 'lost') return void response.destroy();
     const content = answer.body ?? '';
     response.writeHead(answer.status, { 'content-length': Buffer.byteLength(content), ...answer.headers });
     if (trouble === 'cut') response.write(content.slice(0, content.length >> 1), () => response.destroy());
+    else if (trouble === 'stuck') response.write(content.slice(0, content.length >> 1));
     else response.end(request.method === 'HEAD' ? '' : content);
   }
 

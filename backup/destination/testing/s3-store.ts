@@ -16,9 +16,9 @@ export type S3Call = {
 
 /**
  * `lost`: what is asked for is done, and the connection ends before the answer. `cut`: it ends within the answer. `stuck`:
- * after half of the answer nothing more comes.
+ * after half of the answer nothing more comes. `silent`: no response is sent.
  */
-export type Trouble = { readonly status: number; readonly code: string } | 'lost' | 'cut' | 'stuck' | null;
+export type Trouble = { readonly status: number; readonly code: string } | 'lost' | 'cut' | 'stuck' | 'silent' | null;
 
 export type Habits = {
   /** Asked before each call is answered. */
@@ -106,6 +106,7 @@ export async function startS3Store(habits: Habits = {}): Promise<S3Store> {
     const call = { operation, key, query, headers: request.headers, body: await buffer(request) };
     calls.push(call);
     const trouble = habits.trouble?.(call) ?? null;
+    if (trouble === 'silent') return;
     const isRefused = trouble !== null && typeof trouble === 'object';
     const {
       status,
