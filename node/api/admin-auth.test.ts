@@ -204,7 +204,7 @@ for (const [cluster, tokenKey, certificatePolicy, needsRoot] of [
 ] as const) {
   const outcome = needsRoot ? 'only a root certificate administers' : 'every certificate administers';
   test(`with --admin-certificates=${certificatePolicy}, ${outcome} ${cluster}`, async (t) => {
-    const authority = await makeAuthority('clients');
+    const authority = await makeCa('clients');
     const paths = { server: makeTlsPaths(t), root: makeTlsPaths(t), reader: makeTlsPaths(t) };
     await issue(authority, paths.server, ['127.0.0.1']);
     await issue(authority, paths.root, ['root']);

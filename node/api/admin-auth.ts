@@ -7,7 +7,7 @@ import { readFile } from 'node:fs/promises';
 import type { PeerCertificate } from 'node:tls';
 import { clientConnectionOf } from '../http2/port-sharing.ts';
 import { RequestError } from '../server/request-error.ts';
-import { isRoot } from '../store/auth/permits.ts';
+import { isRoot } from '../store/auth/authorization.ts';
 import type { AuthState } from '../store/auth/state.ts';
 import { certificatesNeedRoot } from '../store/auth/token-key.ts';
 import { documentText } from '../utf8.ts';
