@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { createClient } from './client.ts';
 import { QuorateError } from './errors.ts';
 import { deadEndpoint, FakeMember, failure, hangUp, inTurn, json } from './testing/fake-member.ts';
+import { mockTime } from './testing/mock-time.ts';
 
 const put = json(200, { revision: 7 });
 
@@ -32,17 +33,20 @@ test('a write whose connection broke is sent again elsewhere with the same idemp
   assert.match(keys[0] as string, /.{16}/);
 });
 
-test('a write whose answer was lost may have happened, though all later attempts were refused', async () => {
+test('a write whose answer was lost may have happened, though all later attempts were refused', async (t) => {
+  let nowMs = 0;
+  t.mock.method(performance, 'now', () => nowMs);
   const refusal = { status: 503, code: 'no_leader' };
   const answers = [{ status: 504, code: 'timeout' }];
   let asked = 0;
   // Answers that come at once: an attempt that the end of the call cuts short would have an error of its own.
   const fetch = async (): Promise<Response> => {
     asked += 1;
+    nowMs += 30_000;
     const { status, code } = answers.shift() ?? refusal;
     return Response.json({ error: { code, message: code } }, { status });
   };
-  const client = createClient({ endpoints: ['http://a'], timeoutMs: 300, fetch });
+  const client = createClient({ endpoints: ['http://a'], timeoutMs: 60_000, fetch });
   await assert.rejects(client.put('a', '1'), isCode('outcome_unknown'));
   assert.ok(asked > 1);
   // The member goes on refusing: what was never taken has not happened.
@@ -124,8 +128,9 @@ test('a write without an idempotency key is not sent again when its outcome is u
   assert.equal(second.asked[0]!.headers['idempotency-key'], 'order 17');
 });
 
-test('a write that is not sent again leaves the member that hangs to nobody after it', async () => {
-  await using silent = await FakeMember.start(() => undefined);
+test('a write that is not sent again leaves the member that hangs to nobody after it', async (t) => {
+  const time = mockTime(t);
+  await using silent = await FakeMember.start(() => time.advance(500));
   await using member = await FakeMember.start(put);
   const client = createClient({ endpoints: [silent.url, member.url], attemptTimeoutMs: 500 });
   await assert.rejects(client.put('a', '1', { idempotencyKey: null }), isCode('unreachable'));
@@ -201,10 +206,10 @@ test('an error that a retry would not mend is thrown as it came', async () => {
   assert.equal(member.asked[0]!.headers['if-none-match'], '*');
 });
 
-test('when no member answers, the error says so of each', async () => {
+test('when no member answers, the error says so of each', async (t) => {
   const endpoints = [await deadEndpoint(), await deadEndpoint()];
-  // The timeout is long enough that even a busy machine asks each endpoint once.
-  await assert.rejects(createClient({ endpoints, timeoutMs: 2_000 }).get('a'), (error) => {
+  const fetch = mockTime(t).slowFetch(1_000);
+  await assert.rejects(createClient({ endpoints, timeoutMs: 2_000, fetch }).get('a'), (error) => {
     assert.ok(error instanceof QuorateError && error.code === 'unreachable');
     for (const endpoint of endpoints) assert.match(error.message, new RegExp(`${endpoint}: connection refused`));
     return true;
@@ -247,23 +252,28 @@ test('where one member answers that there is no leader, it is not said that none
   await assert.rejects(call, { message: 'no leader is known; http://b: connection refused' });
 });
 
-test('an attempt that the deadline cut short does not hide why the one before it failed', async () => {
-  await using member = await FakeMember.start(inTurn(hangUp, () => undefined));
-  const client = createClient({ endpoints: [member.url], timeoutMs: 2_000 });
+test('an attempt that the deadline cut short does not hide why the one before it failed', async (t) => {
+  const time = mockTime(t);
+  await using member = await FakeMember.start(inTurn(hangUp, () => time.advance(1_000)));
+  // The client sets the timer for its backoff right after `onRetry`.
+  const onRetry = (): void => queueMicrotask(() => time.advance(1_000));
+  const client = createClient({ endpoints: [member.url], timeoutMs: 2_000, onRetry });
   await assert.rejects(client.get('a'), { message: /^no member answered: .*: (?!no answer within).*$/ });
   assert.equal(member.asked.length, 2);
 });
 
-test('a member that does not answer is given up after the attempt timeout', async () => {
-  await using silent = await FakeMember.start(() => undefined);
+test('a member that does not answer is given up after the attempt timeout', async (t) => {
+  const time = mockTime(t);
+  await using silent = await FakeMember.start(() => time.advance(500));
   await using member = await FakeMember.start(put);
   await createClient({ endpoints: [silent.url, member.url], attemptTimeoutMs: 500 }).put('a', '1');
   assert.equal(member.asked.length, 1);
   assert.equal(member.asked[0]!.query.get('timeout'), '0.45');
 });
 
-test('in a short call a silent member leaves the next one its share, unless a repeat might write twice', async () => {
-  await using silent = await FakeMember.start(() => undefined);
+test('in a short call a silent member leaves the next one its share, unless a repeat might write twice', async (t) => {
+  const time = mockTime(t);
+  await using silent = await FakeMember.start(() => time.advance(500));
   await using member = await FakeMember.start(put);
   const endpoints = [silent.url, member.url];
   await createClient({ endpoints, timeoutMs: 1_000 }).put('a', '1');
@@ -294,7 +304,7 @@ test('an answer that breaks off half way is asked for again', async () => {
   assert.equal((await createClient({ endpoints: [member.url] }).put('a', '1')).revision, 7);
 });
 
-test('a port that does not speak HTTP, as that for peers, is named', async () => {
+test('a port that does not speak HTTP, as that for peers, is named', async (t) => {
   await using peers = createServer(
     (socket) =>
       void socket
@@ -304,7 +314,8 @@ test('a port that does not speak HTTP, as that for peers, is named', async () =>
   );
   await once(peers.listen(0, '127.0.0.1'), 'listening');
   const { port } = peers.address() as AddressInfo;
-  const call = createClient({ endpoints: [`http://127.0.0.1:${port}`], timeoutMs: 100 }).get('a');
+  const fetch = mockTime(t).slowFetch(100);
+  const call = createClient({ endpoints: [`http://127.0.0.1:${port}`], timeoutMs: 100, fetch }).get('a');
   await assert.rejects(call, /does not speak HTTP; is it a member's client port/);
 });
 
@@ -312,7 +323,7 @@ test('something that is not Quorate is named', async () => {
   // As Kubernetes answers in place of a member. It does not say whether the member saw the request.
   const status = { kind: 'Status', status: 'Failure', message: 'no endpoints available', code: 503 };
   await using proxy = await FakeMember.start(json(503, status));
-  const write = createClient({ endpoints: [proxy.url], timeoutMs: 1_000 }).put('a', '1', { idempotencyKey: null });
+  const write = createClient({ endpoints: [proxy.url] }).put('a', '1', { idempotencyKey: null });
   await assert.rejects(write, isCode('invalid_answer'));
   assert.equal(proxy.asked.length, 1);
   await using other = await FakeMember.start((response) => response.writeHead(404).end('<html>'));

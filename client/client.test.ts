@@ -6,6 +6,7 @@ import { createClient } from './client.ts';
 import { QuorateError } from './errors.ts';
 import { KeyValue } from './key-value.ts';
 import { FakeMember, failure, json } from './testing/fake-member.ts';
+import { mockTime } from './testing/mock-time.ts';
 import { compare, operation } from './transaction.ts';
 
 test('get reads value and revisions of a key', async () => {
@@ -158,16 +159,18 @@ test('a backup that breaks off half way is an error, not a short backup', async 
 });
 
 test('a backup from a member that hangs half way is an error soon', async (t) => {
-  t.mock.timers.enable({ apis: ['setInterval'] });
+  const time = mockTime(t);
   await using member = await FakeMember.start((response, { path }) => {
     if (path === '/v1/snapshot') response.writeHead(200).write('first half');
+    // The liveness check times out.
+    else time.advance(100);
   });
   const { chunks } = await createClient({ endpoints: [member.url], attemptTimeoutMs: 100 }).snapshot();
   const reading = chunks[Symbol.asyncIterator]();
   await reading.next();
   const next = reading.next();
   await turn();
-  t.mock.timers.tick(6_000);
+  time.advance(6_000);
   await assert.rejects(next, { code: 'unreachable', message: /nothing came for 6 s/ });
 });
 

@@ -1,23 +1,29 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { QuorateError } from './errors.ts';
 import { HeldLease } from './lease.ts';
+import { mockTime } from './testing/mock-time.ts';
 
 function leases(keepAlive: (id: string) => Promise<{ ttlSeconds: number }>) {
   const revoked: string[] = [];
   return { revoked, keepAlive, revokeLease: async (id: string) => void revoked.push(id) };
 }
 
-test('a lease is renewed several times within its life, and revoked on release', async () => {
-  const renewals = Promise.withResolvers<void>();
+test('a lease is renewed several times within its life, and revoked on release', async (t) => {
+  const time = mockTime(t);
   let count = 0;
   const fake = leases(async () => {
-    if (++count === 3) renewals.resolve();
+    count++;
     return { ttlSeconds: 1.5 };
   });
   const lease = new HeldLease(fake, '7', 1.5, performance.now());
-  await Promise.race([renewals.promise, once(lease.lost, 'abort')]);
+  for (let renewals = 1; renewals <= 6; renewals++) {
+    time.advance(500);
+    await setImmediate();
+    assert.equal(count, renewals);
+  }
   assert.equal(lease.lost.aborted, false);
   await lease.release();
   assert.deepEqual(fake.revoked, ['7']);
@@ -35,11 +41,13 @@ test('a lease that no member renews is lost when its time is over, and not befor
   assert.equal(lease.lost.reason.code, 'lease_lost');
 });
 
-test('a lease that is gone at the members is lost at once', async () => {
+test('a lease that is gone at the members is lost at once', async (t) => {
+  const time = mockTime(t);
   const fake = leases(async () => {
     throw new QuorateError('lease_not_found', 'no lease 7', { status: 404 });
   });
   const lease = new HeldLease(fake, '7', 1.5, performance.now());
+  time.advance(500);
   await once(lease.lost, 'abort');
   assert.match(lease.lost.reason.message, /no lease 7/);
   await lease.release();

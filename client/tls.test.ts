@@ -5,6 +5,7 @@ import { startTestApi } from '../node/api/testing/start-test-api.ts';
 import { issue, makeCa, makeTlsPaths } from '../node/transport/testing/certificates.ts';
 import { ReloadingTls } from '../node/transport/tls.ts';
 import { createClient } from './client.ts';
+import { mockTime } from './testing/mock-time.ts';
 import { tlsFetch } from './tls.ts';
 
 test('a certificate that was renewed on disk is shown on the next connection', async (t) => {
@@ -44,8 +45,9 @@ test('what was mistaken about TLS is said', async (t) => {
   });
   const plain = await startTestApi(t, {});
   const trusting = (paths: { readonly caPath: string }) => tlsFetch(() => ({ ca: readFileSync(paths.caPath, 'utf8') }));
+  const time = mockTime(t);
   const call = (endpoint: string, fetch?: typeof globalThis.fetch) =>
-    createClient({ endpoints: [endpoint], timeoutMs: 1000, fetch }).get('a');
+    createClient({ endpoints: [endpoint], timeoutMs: 1000, fetch: time.slowFetch(1000, fetch) }).get('a');
   await assert.rejects(call(url.replace('https:', 'http:')), /without an answer; is it https:\/\/ there\?$/);
   await assert.rejects(call(url, trusting(server)), /without an answer; does it want a client certificate, /);
   await assert.rejects(call(url, trusting(own)), /no authority that is trusted here has signed its certificate; /);

@@ -1,9 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
+import { until } from '../test/harness/until.ts';
 import { createClient } from './client.ts';
 import { CompactedError } from './errors.ts';
 import { type Answering, deadEndpoint, eventStream, FakeMember, failure, inTurn } from './testing/fake-member.ts';
+import { mockTime } from './testing/mock-time.ts';
 import type { Watch } from './watch.ts';
 
 const change = (revision: number) =>
@@ -133,17 +135,24 @@ test('events cut anywhere on the wire are put together again', async () => {
 });
 
 test('a watch leaves a member that hangs, and goes on at the next one', async (t) => {
-  t.mock.timers.enable({ apis: ['setInterval'] });
+  const time = mockTime(t);
   await using hanging = await FakeMember.start((response, asked) => {
     if (asked.path === '/v1/watch') eventStream([progress(4)], 'open')(response, asked);
   });
   await using member = await FakeMember.start(eventStream([change(5)], 'open'));
-  const client = createClient({ endpoints: [hanging.url, member.url], attemptTimeoutMs: 500 });
+  const fetch = t.mock.fn(globalThis.fetch);
+  const client = createClient({ endpoints: [hanging.url, member.url], attemptTimeoutMs: 500, fetch });
   const watch = client.watch({ key: 'k' });
   await watch.start();
   const taken = take(watch, 1);
   await turn();
-  t.mock.timers.tick(6_000);
+  time.advance(6_000);
+  await until('the liveness check', () => hanging.asked.length === 2);
+  // Time passes only until the client has sent its request to the next member.
+  while (fetch.mock.callCount() < 3) {
+    time.advance(100);
+    await turn();
+  }
   assert.deepEqual(await taken, [5]);
   assert.deepEqual(
     hanging.asked.map(({ path }) => path),
@@ -163,12 +172,12 @@ test('members that are away are not asked without a pause, however short a call 
     if (++refusals === 50) ending.abort();
     throw Object.assign(new Error('refused'), { code: 'ECONNREFUSED' });
   };
+  t.mock.timers.enable({ apis: ['setTimeout'] });
   const watch = createClient({ endpoints: [member.url], fetch, timeoutMs: 1_000 }).watch({ key: 'k', signal });
   await watch.start();
   isAway = true;
   let nowMs = 0;
   t.mock.method(performance, 'now', () => (nowMs += 1_000));
-  t.mock.timers.enable({ apis: ['setTimeout'] });
   const next = watch[Symbol.asyncIterator]().next();
   while (refusals === 0) {
     t.mock.timers.tick(1_000);

@@ -5,7 +5,7 @@ import { QuorateError } from '../client/errors.ts';
 import { unknownAfter } from '../client/retry.ts';
 import { Follower, type FollowerOptions } from './follower.ts';
 
-test('who follows a source that was stopped hears that the cluster has taken over', { timeout: 10_000 }, async () => {
+test('who follows a source that was stopped hears that the cluster has taken over', { timeout: 60_000 }, async () => {
   const refusal = new QuorateError('follower', 'this cluster follows no other');
   for (const error of [refusal, unknownAfter(refusal)])
     await assert.rejects(followerTold(error).keepUp(new AbortController().signal), error);

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { until } from '../../test/harness/until.ts';
 import { drillInJob } from './drill-in-job.ts';
 import { type FaultResult, injectFaults } from './inject-faults.ts';
 import { FakeKubernetes, type Script } from './testing/fake-kubernetes.ts';
@@ -80,10 +81,12 @@ test('nothing is broken where the newest backup cannot be restored', async () =>
   assert.deepEqual([model.actions, model.jobs], [[], 0]);
 });
 
-test('a fault that does not heal ends it, and the pod is named', async () => {
+test('a fault that does not heal ends it, and the pod is named', async (t) => {
   const model = new FakeKubernetes({ endAt: 9, heals: false });
   const workload = new WorkloadProgress();
   const writing = setInterval(() => workload.writes++, 1);
+  const deadline = new AbortController();
+  t.mock.method(AbortSignal, 'timeout', () => deadline.signal);
   const breaking = injectFaults({
     target: {
       api: model.access.api,
@@ -99,6 +102,10 @@ test('a fault that does not heal ends it, and the pod is named', async () => {
     onFaultResult: () => {},
     lostTimeoutMs: 50,
   });
+  await until('the eviction', () => model.actions.length === 2);
+  const list = t.mock.method(model, 'list');
+  await until('the drill to check the pods twice', () => list.mock.callCount() >= 2);
+  deadline.abort();
   await assert.rejects(breaking, /evict a follower: given up after .* since db-2 is not back/);
   clearInterval(writing);
   assert.deepEqual(model.actions, ['transfer', 'evict db-2']);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import fc from '../../test/fast-check.ts';
+import { ManualClock } from '../../test/harness/manual-clock.ts';
 import { until } from '../../test/harness/until.ts';
 import { SnapshotRejected } from './snapshot-sender.ts';
 import { call, linkAll, startMember, startRelay, type TestMember, type TestMemberSettings } from './testing/members.ts';
@@ -202,28 +203,25 @@ test('the rate holds, and frames of the main stream do not wait behind the snaps
   const inbox = new Inbox();
   const chunkCount = 100;
   const rate = 4 * 1024 * 1024;
-  const { one, two } = await pair(t, { snapshotOffered: inbox.offered }, { snapshotBytesPerSecond: rate });
-  const startedAtMs = performance.now();
+  const clock = new ManualClock();
+  const { one, two } = await pair(t, { snapshotOffered: inbox.offered }, { snapshotBytesPerSecond: rate, clock });
   let isDone = false;
   const sending = one.network.sendSnapshot(2, OFFER, new Source(chunkCount).chunks).finally(() => (isDone = true));
-  const latenciesMs: number[] = [];
-  for (let id = 0; !isDone; id++) {
-    const sentAtMs = performance.now();
+  for (let id = 0; ; id++) {
+    const pauseMs = await until('the rate limit or the end', () =>
+      isDone ? 0 : clock.delaysMs.find((ms) => ms < 100),
+    );
+    if (isDone) break;
+    // The clock stands still, so a frame that waited behind the snapshot would never arrive.
     one.network.send(2, call(id));
     await until(() => two.frames.length === id + 1);
-    latenciesMs.push(performance.now() - sentAtMs);
+    clock.advance(pauseMs);
   }
   await sending;
-  const tookSeconds = (performance.now() - startedAtMs) / 1000;
+  assert.ok(two.frames.length > chunkCount / 2, `${two.frames.length} frames`);
+  const tookSeconds = clock.nowMs() / 1000;
   const leastSeconds = (chunkCount * CHUNK_BYTES) / rate - 0.1;
   assert.ok(tookSeconds >= leastSeconds * 0.95, `${tookSeconds} s, at least ${leastSeconds} s are due`);
-  // Had heartbeats waited behind the snapshot, few would have come before its end.
-  latenciesMs.sort((a, b) => a - b);
-  const medianMs = latenciesMs[latenciesMs.length >> 1]!;
-  assert.ok(
-    medianMs < (tookSeconds * 1000) / 5,
-    `median ${medianMs} ms of ${latenciesMs.length}, ${tookSeconds} s in all`,
-  );
 });
 
 async function pair(

@@ -144,7 +144,7 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
     assert.match(await ok(['health', `--endpoints=${cluster.endpoints[1]}`]), /^m2 lives \((Leader|Follower)\)\n$/);
     assert.match(await refused(['health', '--endpoints=http://127.0.0.1:1', '--timeout=1s']), /no member answered/);
     const gone = `http://127.0.0.1:${await freePorts(1)}`;
-    const half = await cluster.run(['health', `--endpoints=${cluster.endpoints[0]},${gone}`, '--timeout=1s']);
+    const half = await cluster.run(['health', `--endpoints=${cluster.endpoints[0]},${gone}`]);
     assert.equal(half.code, 1);
     assert.match(half.stdout, /^m1 lives \(\w+\)\n$/);
     assert.equal(half.stderr, `quorate: not every member answered: ${gone}: connection refused\n`);

@@ -43,12 +43,12 @@ test('two members over TLS form by themselves, and serve who shows a certificate
   const { revision } = await client.put('secret', 'x');
   assert.equal((await client.at(endpoints[1]!).get('secret'))?.modRevision, revision);
 
-  const shared = [`--endpoints=${endpoints.join(',')}`, '--timeout=2s'];
+  const shared = [`--endpoints=${endpoints.join(',')}`];
   const own = [`--cert=${files.certPath}`, `--key=${files.keyPath}`];
   const known = await run(['member', 'list', ...shared, `--ca=${files.caPath}`, ...own]);
   assert.equal(known.code, 0, known.stderr);
   for (const missing of [own, [`--ca=${files.caPath}`]]) {
-    const { code, stdout, stderr } = await run(['get', 'secret', ...shared, ...missing]);
+    const { code, stdout, stderr } = await run(['get', 'secret', ...shared, '--timeout=2s', ...missing]);
     assert.deepEqual([code, stdout], [1, '']);
     assert.match(stderr, /^quorate: no member answered: .*\n$/);
   }

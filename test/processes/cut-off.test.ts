@@ -1,7 +1,7 @@
 /** Tests a member that its clients reach and the other members do not. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { acquireLock, joinCluster, QuorateError } from '../../client/index.ts';
+import { acquireLock, type Client, createClient, joinCluster, type QuorateError } from '../../client/index.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { TcpRelay } from '../harness/tcp-relay.ts';
@@ -37,9 +37,8 @@ test('whoever listens to a member that is cut off hears of it, and goes on at an
     await (await waiting).unlock();
 
     const alone = cluster.client([cutOff]);
-    const refused = (error: unknown): boolean => error instanceof QuorateError && error.code === 'no_leader';
-    await assert.rejects(alone.snapshot({ timeoutMs: 1000 }), refused);
-    await assert.rejects(alone.log(1, { timeoutMs: 1000 }), refused);
+    await assertNoLeader(cutOff, (only, signal) => only.snapshot({ signal }));
+    await assertNoLeader(cutOff, (only, signal) => only.log(1, { signal }));
     for await (const _ of (await alone.snapshot({ consistency: 'serializable' })).chunks);
     await watch.close();
   } finally {
@@ -47,3 +46,16 @@ test('whoever listens to a member that is cut off hears of it, and goes on at an
     await cluster.remove();
   }
 });
+
+/** Asserts that the member refuses the call with `no_leader`. The client's retries end at the first such refusal. */
+async function assertNoLeader(
+  { url }: Member,
+  call: (client: Client, signal: AbortSignal) => Promise<unknown>,
+): Promise<void> {
+  const refused = new AbortController();
+  const onRetry = (error: QuorateError): void => {
+    if (error.code === 'no_leader') refused.abort(error);
+  };
+  const client = createClient({ endpoints: [url], timeoutMs: 60_000, attemptTimeoutMs: 1000, onRetry });
+  await assert.rejects(call(client, refused.signal), { code: 'no_leader' });
+}

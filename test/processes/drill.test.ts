@@ -53,7 +53,10 @@ test('the leader dies: told, proved, and nothing is left behind', async () => {
 });
 
 test('it hands leadership over by itself, and tells programs what happens', async () => {
-  const { code, stdout } = await run(['drill', endpoints(), '--for=2s', '--transfer-leader-every=200ms', '--json']);
+  await using program = start(['drill', endpoints(), '--transfer-leader-every=200ms', '--json']);
+  await program.printed(/"LeaderAsked".* leads"/);
+  program.child.kill('SIGINT');
+  const { code, stdout } = await program.ended;
   assert.equal(code, 0, stdout);
   const news = stdout
     .trim()
@@ -64,6 +67,12 @@ test('it hands leadership over by itself, and tells programs what happens', asyn
     stdout,
   );
   assert.equal(news.at(-1).verdict, 'PASSED');
+});
+
+test('--for ends the drill without a signal', async () => {
+  const { code, stdout } = await run(['drill', endpoints(), '--for=1s', '--json']);
+  assert.equal(code, 0, stdout);
+  assert.equal((JSON.parse(stdout.trim().split('\n').at(-1)!) as Report).verdict, 'PASSED');
 });
 
 const lies: readonly { readonly lie: Lie; readonly found: RegExp }[] = [
