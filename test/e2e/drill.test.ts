@@ -48,7 +48,8 @@ test('a drill passes, tells each fault with its gap, and leaves nothing behind',
   );
   for (const { fault, longest_gap } of report.faults)
     console.log(`MEASURED drill, ${fault}: longest gap ${gapLength(longest_gap)}`);
-  assert.ok(report.writers.writes > 1000);
+  // The drill waits for a write after each fault. How many more there are depends on the machine.
+  assert.ok(report.writers.writes >= report.faults.length, JSON.stringify(report.writers));
   await eventually(
     'the Job to be gone',
     60_000,

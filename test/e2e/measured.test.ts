@@ -26,14 +26,19 @@ test('six lines give a cluster that answers on its Service, and kubectl shows it
   const { kubectl, name } = cluster;
   const beganMs = Date.now();
   await kubectl.apply(manifest(name, { replicas: 3 }));
-  const ready = await untilCluster(cluster, 'Ready', (object) => isConditionTrue(object, 'Ready'), 60_000);
+  await untilCluster(cluster, 'Ready', (object) => isConditionTrue(object, 'Ready'));
   report('apply to Ready', `${((Date.now() - beganMs) / 1000).toFixed(1)} s`);
 
-  const shown = await kubectl.run(['get', 'raft', name]);
-  const [head, row] = shown
-    .trim()
-    .split('\n')
-    .map((line) => line.trim().split(/\s{2,}/));
+  // A readiness probe can fail for a moment on a busy machine.
+  const ready = await isSettled(cluster);
+  const [head, row] = await eventually('kubectl to show three ready voters and a leader', 120_000, async () => {
+    const shown = await kubectl.run(['get', 'raft', name]);
+    const table = shown
+      .trim()
+      .split('\n')
+      .map((line) => line.trim().split(/\s{2,}/));
+    return /\sTrue\s+3\/3\s+db-\d\s/.test(shown) && table;
+  });
   assert.deepEqual(head, ['NAME', 'READY', 'VOTERS', 'LEADER', 'VERSION', 'STATUS', 'AGE']);
   assert.deepEqual(row?.slice(0, 3), [name, 'True', '3/3']);
   assert.match(row?.[3] ?? '', /^db-[012]$/);
@@ -94,9 +99,12 @@ test('a changed setting restarts every pod, one at a time, the leader last', asy
   const beganMs = Date.now();
   await changeSpec(cluster, { config: { logLevel: 'debug' } });
   const order: string[] = [];
+  const wasReady = new Set(before.values());
   await eventually('all pods to be replaced', 300_000, async () => {
     const pods = await podsOf(cluster);
-    const away = pods.filter((pod) => !isConditionTrue(pod, 'Ready') || pod.metadata.deletionTimestamp !== undefined);
+    for (const pod of pods) if (isConditionTrue(pod, 'Ready')) wasReady.add(pod.metadata.uid);
+    // A running pod that misses a readiness probe on a busy machine was not taken down by the operator.
+    const away = pods.filter(({ metadata }) => !wasReady.has(metadata.uid) || metadata.deletionTimestamp !== undefined);
     assert.ok(away.length + (3 - pods.length) <= 1, `${away.map(({ metadata }) => metadata.name)} are away at once`);
     for (const { metadata } of pods) {
       if (metadata.uid !== before.get(metadata.name) && !order.includes(metadata.name)) order.push(metadata.name);

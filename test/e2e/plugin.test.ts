@@ -34,11 +34,21 @@ test('kubectl quorate does what it says, and its report holds no secret', async 
     client.put(planted.key, planted.value),
   );
 
-  const status = await quorate('status');
-  assert.match(status, /^db: ready\./);
-  assert.equal(status.match(/^db-\d +(?:Leader|Follower) +\d+ +\d+ +\S+ +\S+ +ready$/gm)?.length, 3, status);
+  // A readiness probe can fail for a moment on a busy machine, so the output of a healthy cluster is awaited.
+  const outputOf = (subcommand: string, isExpected: (output: string) => boolean): Promise<string> =>
+    eventually(
+      `${subcommand} to report a healthy cluster`,
+      120_000,
+      () => quorate(subcommand).then((output) => isExpected(output) && output),
+      () => quorate(subcommand),
+    );
+  const readyMember = /^db-\d +(?:Leader|Follower) +\d+ +\d+ +\S+ +\S+ +ready$/gm;
+  const status = await outputOf(
+    'status',
+    (output) => output.startsWith('db: ready.') && output.match(readyMember)?.length === 3,
+  );
 
-  assert.equal(await quorate('plan'), 'Nothing to do: the cluster is as it shall be.\n');
+  await outputOf('plan', (output) => output === 'Nothing to do: the cluster is as it shall be.\n');
   const growth = await quorate('plan', '--replicas=5');
   assert.match(growth, /add db-3 as a member without a vote[\s\S]*give db-4 a vote[\s\S]*Then it is done\.\n$/);
   await assert.rejects(quorate('plan', '--replicas=99'), /spec\.replicas/);

@@ -1,7 +1,7 @@
 /** Tests the way back: a cluster that is gone with its volumes is made again of its backups, as it was at any moment. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { logArchiver } from '../../operator/api/names.ts';
 import { eventually } from './kubectl.ts';
 import {
   conditionOf,
@@ -9,6 +9,7 @@ import {
   isConditionTrue,
   isSettled,
   manifest,
+  memberStatus,
   type RaftClusterUnderTest,
   readCluster,
   runInMember,
@@ -16,6 +17,7 @@ import {
   useNamespace,
   volumeClaim,
 } from './raft-cluster.ts';
+import { report } from './report.ts';
 import { restrictedPod } from './restricted-pod.ts';
 
 /** A number that was written, when that was asked for, and when it was acknowledged. */
@@ -34,9 +36,20 @@ test('a cluster that is gone with its volumes comes back as it was at a second, 
   });
   await untilCluster(cluster, 'the log to be archived', ({ status }) => status.backup?.log?.archived);
   await startWriting(cluster);
-  await sleep(12_000);
-  const wantedMs = Math.floor(Date.now() / 1000) * 1000;
-  await sleep(12_000);
+  await eventually(
+    'the first backup',
+    180_000,
+    async () => (await backupFiles(cluster, 'snapshots/*.json')).length > 0,
+  );
+  // A whole second that is later than the backup and the first write.
+  const wantedMs = Math.ceil(Date.now() / 1000) * 1000 + 1000;
+  const archived = await eventually('a write after the target time', 60_000, async () =>
+    (await writtenNumbers(cluster)).find(({ sentMs }) => sentMs > wantedMs + 1000),
+  );
+  const { applied } = await memberStatus(cluster, `${cluster.name}-0`);
+  await eventually(`entry ${applied} to be archived`, 120_000, async () =>
+    (await backupFiles(cluster, 'log/*.entries')).some((file) => Number(/(\d+)\.entries$/.exec(file)![1]) >= applied!),
+  );
   const deletedMs = Date.now();
   await kubectl.run(['delete', 'raftcluster', cluster.name, '--timeout=60s']);
   await eventually('the volume to be gone', 60_000, async () => (await kubectl.list('pvc')).length === 1);
@@ -54,7 +67,10 @@ test('a cluster that is gone with its volumes comes back as it was at a second, 
 
   await isSettled(last);
   const found = await numberIn(last);
-  assert.ok(found >= lastBefore(deletedMs - 10_000), `${found} is older than 10 s before the end`);
+  assert.ok(found >= archived.number, `${found} was restored, but ${archived.number} was archived`);
+  // The lag depends on the machine. backup/log/archive-entries.test.ts checks its bound.
+  const lagMs = deletedMs - written.findLast(({ number }) => number <= found)!.acknowledgedMs;
+  report('age of the last restorable write at the deletion', `${Math.max(0, lagMs)} ms`);
   await isSettled(then);
   const { restored } = (await readCluster(then)).status;
   assert.ok(Date.parse(restored.asOf) <= wantedMs, `${JSON.stringify(restored)} is not as of ${wantedMs}`);
@@ -88,6 +104,12 @@ async function startWriting({ kubectl, environment, name }: RaftClusterUnderTest
     restrictedPod({ name: 'writer' }, { image: environment.image, command: ['node', '-e', program] }, {}),
   );
   await eventually('a number', 60_000, async () => (await kubectl.run(['logs', 'writer'])).includes('number'));
+}
+
+/** The files of the cluster's backups that match a glob pattern. */
+async function backupFiles({ kubectl, name }: RaftClusterUnderTest, pattern: string): Promise<readonly string[]> {
+  const program = `console.log(JSON.stringify(require('node:fs').globSync('/data/backups/*/${pattern}')))`;
+  return JSON.parse(await kubectl.run(['exec', `deployment/${logArchiver(name)}`, '--', 'node', '-e', program]));
 }
 
 async function writtenNumbers({ kubectl }: RaftClusterUnderTest): Promise<readonly Written[]> {
