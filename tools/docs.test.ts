@@ -6,14 +6,14 @@ import { parse } from 'yaml';
 import { annotations, argoCdProtection, labels } from '../operator/api/names.ts';
 
 const root = path.join(import.meta.dirname, '..');
-const pages = [...globSync('docs/**/*.md', { cwd: root }), 'README.md', 'CONTRIBUTING.md'].map((file) => ({
+const pages = globSync(['*.md', 'docs/**/*.md', 'client/README.md'], { cwd: root }).map((file) => ({
   file,
   text: readFileSync(path.join(root, file), 'utf8'),
 }));
 
 type Schema = { readonly properties?: Readonly<Record<string, Schema>>; readonly items?: Schema };
 
-test('every field of RaftCluster that a page names is one', () => {
+test('every RaftCluster field that a page names exists', () => {
   const crd = parse(readFileSync(path.join(root, 'crds/quorate.dev_raftclusters.yaml'), 'utf8'));
   const schema: Schema = crd.spec.versions[0].schema.openAPIV3Schema;
   const named = pages.flatMap(({ file, text }) =>
@@ -29,8 +29,8 @@ function isIn(schema: Schema, [first, ...rest]: readonly string[]): boolean {
   return inner !== undefined && isIn(inner, rest);
 }
 
-test('kubectl explain names what a field is', () => {
-  // Whoever asks for one field sees its text alone, and not the fields around it.
+test('no CRD description depends on the fields around it', () => {
+  // kubectl explain shows the description of a single field without any context.
   const withoutNoun = /^(?:Of|That|Whose|As in|In|There) /;
   for (const file of globSync('crds/*.yaml', { cwd: root })) {
     const crd = parse(readFileSync(path.join(root, file), 'utf8'));
@@ -47,20 +47,20 @@ function descriptionsIn(schema: unknown): readonly string[] {
   );
 }
 
-test('every file that a page leads to is there', () => {
+test('every link to a file resolves', () => {
   for (const { file, text } of pages) {
     for (const [, target = ''] of text.matchAll(/\]\((?!https?:|#)([^)#]+)(?:#[^)]*)?\)/g)) {
       const found = globSync(path.posix.join(path.posix.dirname(file), target), { cwd: root });
-      assert.equal(found.length, 1, `${file} leads to ${target}`);
+      assert.equal(found.length, 1, `${file} links to ${target}, which does not exist`);
     }
   }
 });
 
-test('every `file: function` that a page names is a function of that file', () => {
+test('every `file: function` that a page names exists', () => {
   const named = pages.flatMap(({ file, text }) =>
     [...text.matchAll(/`([\w./-]+\.ts): (\w+)`/g)].map((match) => ({ file, source: match[1]!, name: match[2]! })),
   );
-  assert.ok(named.length > 10, 'the way of a put is told by its functions');
+  assert.ok(named.length > 10, 'the architecture page names the functions of the write path');
   for (const { file, source, name } of named) {
     const definition = new RegExp(
       `^(?:export )?(?:async )?function ${name}\\b|^ {2}(?:async )?#?${name}(?:<.*>)?\\(`,
@@ -68,23 +68,44 @@ test('every `file: function` that a page names is a function of that file', () =
     );
     const isThere =
       existsSync(path.join(root, source)) && definition.test(readFileSync(path.join(root, source), 'utf8'));
-    assert.ok(isThere, `${file} names ${name} in ${source}, which is not there`);
+    assert.ok(isThere, `${file} names ${name} in ${source}, which does not exist`);
   }
 });
 
-test('every file and folder of the tree that a page names is there', () => {
-  const rooms = 'node|operator|client|cli|kubectl|monitoring|charts|crds|deploy|bin|tools|bench|examples|test|docs';
+test('every source path that a page names exists', () => {
+  const modules =
+    'backup|follow|node|operator|client|cli|kubectl|monitoring|charts|crds|deploy|bin|tools|bench|examples|test|docs';
   for (const { file, text } of pages) {
-    for (const [, named] of text.matchAll(new RegExp(`\`((?:${rooms})/[\\w./-]*)\``, 'g'))) {
-      assert.ok(existsSync(path.join(root, named!)), `${file} names ${named}, which is not there`);
+    for (const [, named] of text.matchAll(new RegExp(`\`((?:${modules})/[\\w./-]*)\``, 'g'))) {
+      assert.ok(existsSync(path.join(root, named!)), `${file} names ${named}, which does not exist`);
     }
   }
 });
 
-test('the manual leads to every page of docs/', () => {
+test('the index of the manual links to every page', () => {
   const manual = pages.find(({ file }) => file === 'docs/README.md')!.text;
-  const others = pages.filter(({ file }) => /^docs\/[\w-]+\.md$/.test(file) && file !== 'docs/README.md');
-  for (const { file } of others) assert.ok(manual.includes(`(${path.basename(file)}`), `docs/README.md lacks ${file}`);
+  const others = pages.filter(({ file }) => /^docs\/(?!runbooks\/|README\.md)/.test(file));
+  assert.ok(others.length > 20);
+  for (const { file } of others) {
+    assert.ok(manual.includes(`(${path.posix.relative('docs', file)})`), `docs/README.md does not link to ${file}`);
+  }
+});
+
+test('every page that the code, the chart or an example names exists', () => {
+  const sources = globSync(
+    ['{backup,cli,client,follow,kubectl,monitoring,node,operator}/**/*.ts', '{charts,crds,deploy,examples}/**/*.*'],
+    { cwd: root },
+  );
+  const named = sources.flatMap((file) =>
+    [...readFileSync(path.join(root, file), 'utf8').matchAll(/(?<![\w/])docs\/[\w/-]+\.md/g)]
+      .map(([page]) => ({ file, page }))
+      .filter(({ page }) => !page.endsWith('/NAME.md')),
+  );
+  assert.ok(named.length > 20);
+  assert.deepEqual(
+    named.filter(({ page }) => !existsSync(path.join(root, page))),
+    [],
+  );
 });
 
 test('every label and annotation of the operator is explained', () => {
@@ -109,19 +130,19 @@ test('every reason of a condition is explained', () => {
   }
 });
 
-test('every heading that a page leads to is there', () => {
+test('every link to a heading resolves', () => {
   for (const { file, text } of pages) {
     for (const [, target = '', heading] of text.matchAll(/\]\((?!https?:)([^)#]*)#([^)]+)\)/g)) {
       const to = target === '' ? file : path.posix.join(path.posix.dirname(file), target);
       const anchors = [...readFileSync(path.join(root, to), 'utf8').matchAll(/^#+ (.+)$/gm)].map(([, title]) =>
         anchorOf(title!),
       );
-      assert.ok(anchors.includes(heading!), `${file} leads to ${to}#${heading}, which is not there`);
+      assert.ok(anchors.includes(heading!), `${file} links to ${to}#${heading}, which does not exist`);
     }
   }
 });
 
-/** What GitHub makes of a heading. */
+/** Returns the anchor that GitHub generates for a heading. */
 function anchorOf(heading: string): string {
   return heading
     .toLowerCase()

@@ -223,7 +223,7 @@ export type VolumeView = {
   /** Whether Argo CD is told, by the operator or by its user, what to do with it. */
   readonly hasArgoCdProtection: boolean;
   readonly disk: Disk;
-  /** Annotations by which a volume may be known, and destroyed: docs/internals/operator-contract.md, "Destroying a volume". */
+  /** Annotations by which a volume may be known, and destroyed: docs/internals/operator-contract.md, "Deleting a member's data". */
   readonly incarnation: string | null;
   readonly clusterId: string | null;
   readonly memberId: number | null;

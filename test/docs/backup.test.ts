@@ -38,7 +38,7 @@ test('some keys come back out of a backup', { timeout: 180_000 }, async () => {
   await using restored = await UpCluster.start(1);
   await restored.client.put('config/colour', 'green');
   await restored.client.put('other', 'old');
-  const [copy] = linesOf('docs/guides/backup-restore.md', 'Only some keys');
+  const [copy] = linesOf('docs/guides/backup-restore.md', 'Restore individual keys');
   await using terminal = await Terminal.open(directory.path, {});
   await terminal.type(
     `${copy!.text.replace('http://127.0.0.1:2579', restored.endpoints[0]!).replace('http://127.0.0.1:2379', cluster.endpoints[0]!)} &`,
@@ -57,7 +57,7 @@ test('who has written a key is told by the cluster, and by the archive', { timeo
   await cluster.client.put('config/colour', 'green');
   const shell = shellIn(directory.path);
   await shell.run(`export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}`);
-  const lines = linesOf('docs/guides/backup-restore.md', 'Who has written it');
+  const lines = linesOf('docs/guides/backup-restore.md', 'Audit who changed a key');
   assert.equal(lines.length, 2);
   for (const { text, shown } of lines) {
     // This cluster has no users.

@@ -18,8 +18,10 @@ export function linesOf(page: string, heading?: string): readonly Line[] {
   const text = readFileSync(path.join(root, page), 'utf8');
   const lines: { text: string; shown: string[] }[] = [];
   const part = heading === undefined ? text : sectionOf(text, heading);
-  for (const [, block] of part.matchAll(/^```console\n([\s\S]*?)^```/gm)) {
-    for (const line of block!.replaceAll('\\\n', ' ').split('\n')) {
+  // A block inside a list item is indented.
+  for (const [, indent, indented] of part.matchAll(/^( *)```console\n([\s\S]*?)^\1```/gm)) {
+    const block = indented!.replaceAll(new RegExp(`^${indent}`, 'gm'), '');
+    for (const line of block.replaceAll('\\\n', ' ').split('\n')) {
       const last = lines.at(-1);
       if (line.startsWith('$ ')) lines.push({ text: line.slice(2), shown: [] });
       else if (last !== undefined && isOpen(last.text)) last.text += `\n${line}`;

@@ -10,6 +10,6 @@ test('a drill passes as the page says', { timeout: 180_000 }, async () => {
   await using cluster = await UpCluster.start();
   const shell = shellIn(directory.path);
   await shell.run(`export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}`);
-  for (const line of linesOf('docs/guides/failure-drills.md', 'Members of your own'))
+  for (const line of linesOf('docs/guides/failure-drills.md', 'Drill on machines'))
     assertPrints(line, await shell.run(line.text));
 });

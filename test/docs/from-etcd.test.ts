@@ -27,14 +27,14 @@ test('an etcd moves in by its snapshot', {
   await etcdctl(etcd.url, 'put', 'kept', 'safe');
   const port = await freePorts(2);
   const shell = shellIn(directory.path);
-  const [save, restore, up] = linesOf(PAGE, 'Bring everything along').map(({ text }) => text);
+  const [save, restore, up] = linesOf(PAGE, 'Offline migration').map(({ text }) => text);
   await shell.run(save!.replace('http://10.0.1.1:2379', etcd.url));
   await shell.run(`${restore} --members=1 --port=${port}`);
   await using program = start(up!.replace(' moved', ` ${directory.path}/moved`).split(' ').slice(1));
   await program.printed('The cluster is ready');
   assert.match(await etcdctl(`http://127.0.0.1:${port}`, 'get', 'kept', '--write-out=fields'), /"ModRevision" : 2\n/);
   await shell.run(`export QUORATE_ENDPOINTS=http://127.0.0.1:${port}`);
-  const back = linesOf(PAGE, 'Back to etcd').map(({ text }) => text);
+  const back = linesOf(PAGE, 'Roll back to etcd').map(({ text }) => text);
   assert.equal(back.pop(), 'etcd --data-dir back');
   for (const text of back) await shell.run(text);
   // The same, on ports of its own.
@@ -70,7 +70,7 @@ test('a cluster takes over from a running etcd', {
   t.after(() => etcd.remove());
   const [old, ours] = [etcd.url, cluster.endpoints[0]!];
   await etcdctl(old, 'put', 'a', '1');
-  const [follow, takeOver] = linesOf(PAGE, 'Take over from a running etcd').map(({ text }) =>
+  const [follow, takeOver] = linesOf(PAGE, 'Live migration').map(({ text }) =>
     text.replaceAll('http://10.0.1.1:2379', old).replaceAll('http://10.0.0.1:2379', ours),
   );
   {

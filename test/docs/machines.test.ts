@@ -24,7 +24,7 @@ test('the three commands form a cluster', limits, async () => {
   const loopback = await Loopback.reserve();
   const shell = shellIn(directory.path);
   await using members = new AsyncDisposableStack();
-  for (const line of linesOf(PAGE, 'Three commands')) {
+  for (const line of linesOf(PAGE, 'Bootstrap a cluster')) {
     const text = loopback.exchange(line.text);
     const [, name] = /^quorate node --name (\w+) /.exec(text) ?? [];
     // A follower may have to catch up before all are healthy.

@@ -1,6 +1,6 @@
 /**
- * Follows the README's tour of Kubernetes, line by line, with builder and cluster exchanged: the lines of docker and
- * kind have been done already, and the images are those that the nodes have.
+ * Runs docs/getting-started/kubernetes.md line by line. The docker and kind commands are skipped, because the test
+ * cluster already exists and has the images.
  */
 import assert from 'node:assert/strict';
 import { globSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -17,11 +17,11 @@ import { useNamespace } from './raft-cluster.ts';
 const NAMESPACE = 'quorate-tour';
 const LINE_TIMEOUT_MS = 600_000;
 
-test('the tour of Kubernetes in the README', async (t) => {
+test('the Kubernetes tutorial works', async (t) => {
   const environment = readEnvironment();
   const upgradeImage = e2eSetting('UPGRADE_IMAGE');
   const shell = await openShell(t, environment);
-  const lines = linesOf('README.md', 'On Kubernetes');
+  const lines = linesOf('docs/getting-started/kubernetes.md');
   for (const part of ['docker build', 'helm', 'apply', 'scale', 'delete pod', 'drain', 'metrics', 'uninstall']) {
     assert.ok(
       lines.some(({ text }) => text.includes(part)),

@@ -20,7 +20,7 @@ async function served(): Promise<Set<string>> {
 /** The methods in the first column of the table: `Service.Method`, and methods of the same service after it. */
 async function documented(): Promise<Set<string>> {
   const page = await readFile(PAGE, 'utf8');
-  const table = page.slice(page.indexOf('| call | state |'));
+  const table = page.slice(page.indexOf('| RPC | Notes |'));
   const names = new Set<string>();
   for (const [, cell] of table.slice(0, table.indexOf('\n\n')).matchAll(/^\| ([^|]*) \|/gm)) {
     let service = '';

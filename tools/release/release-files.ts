@@ -50,8 +50,8 @@ export async function writeReleaseFiles(
   write('operator.yaml', operatorManifest(chart, version));
 
   const isTemplateChanged = await isPodTemplateChangedSince(lastRelease.commit, workDirectory('last-release'));
-  const upgrading = readFileSync(path.join(root, 'docs/guides/upgrading.md'), 'utf8');
-  write('release-notes.md', releaseNotes({ version, lastVersion: lastRelease.version, isTemplateChanged, upgrading }));
+  const changelog = readFileSync(path.join(root, 'CHANGELOG.md'), 'utf8');
+  write('release-notes.md', releaseNotes({ version, lastVersion: lastRelease.version, isTemplateChanged, changelog }));
 }
 
 function operatorManifest(chart: string, version: string): string {

@@ -2,22 +2,33 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { releaseNotes } from './release-notes.ts';
 
-test('a link to another page of the documentation is told as a path', () => {
-  const upgrading = `# Upgrading
+const changelog = `# Changelog
 
-## Since 1.0.0
+## 1.1.0-rc.1
 
-- Whoever lists leases needs a right: [grant it](../reference/etcd-api.md#users-and-roles).
-- The condition \`Stalled\` ([operator.md](../kubernetes/operator.md#what-it-shows)), and a package ([README](../../README.md#start)).
+- Candidate.
+
+## 1.1.0 (2027-01-02)
+
+- Listing leases needs a permission: [grant it](docs/reference/etcd-api.md#users-and-roles).
+- See the [README](README.md).
 - [Elsewhere](https://example.com/page.md).
 
-## Since 0.9.0
+## 1.0.0
 
 - Old.
 `;
-  const notes = releaseNotes({ version: '1.1.0', lastVersion: '1.0.0', isTemplateChanged: false, upgrading });
+const notesFor = (version: string): string =>
+  releaseNotes({ version, lastVersion: '1.0.0', isTemplateChanged: false, changelog });
+
+test('the notes contain only the released version, with relative links as paths', () => {
+  const notes = notesFor('1.1.0');
   assert.ok(notes.includes('grant it (docs/reference/etcd-api.md).'), notes);
-  assert.ok(notes.includes('`Stalled` (docs/kubernetes/operator.md), and a package (README.md).'), notes);
+  assert.ok(notes.includes('See the README (README.md).'), notes);
   assert.ok(notes.includes('[Elsewhere](https://example.com/page.md).'), notes);
-  assert.ok(!notes.includes('Old.'), notes);
+  assert.doesNotMatch(notes, /Old\.|Candidate\.|2027/);
+});
+
+test('a version without a changelog section cannot be released', () => {
+  assert.throws(() => notesFor('1.2.0'), /CHANGELOG\.md has no section "## 1\.2\.0"/);
 });

@@ -1,31 +1,29 @@
-/**
- * Writes the release notes for those who run Quorate. docs/guides/upgrading.md tells what has changed for them, in the words
- * of whoever changed it.
- */
-import path from 'node:path';
+/** Writes the release notes from the version's section of CHANGELOG.md. */
 
 export type NotesFacts = {
   readonly version: string;
-  /** The version of the release before. */
+  /** The version of the previous release. */
   readonly lastVersion: string;
-  /** Whether members restart that keep their image. */
+  /** Whether the pod template has changed, which restarts even the members that keep their image. */
   readonly isTemplateChanged: boolean;
-  /** The text of docs/guides/upgrading.md. */
-  readonly upgrading: string;
+  /** The text of CHANGELOG.md. */
+  readonly changelog: string;
 };
 
-export function releaseNotes({ version, lastVersion, isTemplateChanged, upgrading }: NotesFacts): string {
+export function releaseNotes({ version, lastVersion, isTemplateChanged, changelog }: NotesFacts): string {
   return `# Quorate ${version}
+
+Before you upgrade, read the version-specific steps in docs/guides/upgrading.md.
 
 ## Do members restart?
 
-**Yes**, when the operator is upgraded from ${lastVersion}: it gives its new image to every cluster that names none of its own,
-one cluster after the other, and there one member after the other, the leader last. A cluster with \`spec.image\` keeps
-its image. Its members ${isTemplateChanged ? 'restart all the same, for their pod template has changed' : 'do not restart'}.
+**Yes**, when the operator is upgraded from ${lastVersion}. It rolls out its new image to every cluster without \`spec.image\`:
+one cluster at a time, one member at a time, and the leader last. A cluster with \`spec.image\` keeps its image, and its
+members ${isTemplateChanged ? 'restart anyway, because their pod template has changed' : 'do not restart'}.
 
-## What has changed since ${lastVersion}
+## Changes since ${lastVersion}
 
-${changesSince(lastVersion, upgrading)}
+${withoutRelativeLinks(sectionOf(version, changelog))}
 
 ## Install
 
@@ -34,8 +32,8 @@ $ sha256sum --check SHA256SUMS
 $ helm upgrade --install quorate quorate-chart-${version}.tgz --namespace quorate-system --create-namespace
 \`\`\`
 
-Without Helm: \`kubectl apply --server-side -f operator.yaml\`. Where nodes reach no registry: \`images.txt\` names the image to
-mirror, and \`quorate-image-${version}.tar\` holds it for x64 and arm64. A node takes it without a mirror, too:
+Without Helm, run \`kubectl apply --server-side -f operator.yaml\`. For air-gapped clusters, \`images.txt\` names the image to
+mirror, and \`quorate-image-${version}.tar\` contains it for x64 and arm64. You can also import it directly on each node:
 
 \`\`\`console
 $ ctr --namespace k8s.io images import quorate-image-${version}.tar
@@ -43,18 +41,13 @@ $ ctr --namespace k8s.io images import quorate-image-${version}.tar
 `;
 }
 
-/**
- * The section of the page that tells what has changed since the last release. Links to other pages would lead nowhere
- * from here, so those pages are named instead.
- */
-function changesSince(lastVersion: string, page: string): string {
-  const heading = `## Since ${lastVersion}\n`;
-  const [, rest] = page.split(heading);
-  if (rest === undefined) throw new Error(`docs/guides/upgrading.md has no heading "${heading.trimEnd()}"`);
-  const section = rest.split(/^## /m)[0]!.trim();
-  return section.replaceAll(/\[([^\]]+)\]\((?!https?:)([^)#]+)(?:#[^)]*)?\)/g, (_, text: string, target: string) => {
-    const file = path.posix.join('docs/guides', target);
-    const isNameOfFile = path.posix.basename(text, '.md') === path.posix.basename(file, '.md');
-    return isNameOfFile ? file : `${text} (${file})`;
-  });
+function sectionOf(version: string, changelog: string): string {
+  const section = changelog.split(/^## /m).find((text) => text.split(/\s/, 1)[0] === version);
+  if (section === undefined) throw new Error(`CHANGELOG.md has no section "## ${version}": add one before the release`);
+  return section.slice(section.indexOf('\n')).trim();
+}
+
+/** Relative links would be broken outside the repository, so they become plain paths. */
+function withoutRelativeLinks(text: string): string {
+  return text.replaceAll(/\[([^\]]+)\]\((?!https?:)([^)#]+)(?:#[^)]*)?\)/g, '$1 ($2)');
 }

@@ -26,7 +26,7 @@ const SLOWEST_FIRST: readonly string[] = [
   'test/etcd/kube-apiserver.test.ts',
   'test/kubectl/commands.test.ts',
   'test/processes/kill.test.ts',
-  'test/docs/readme.test.ts',
+  'test/docs/local-tutorial.test.ts',
   'test/e2e/drill.test.ts',
   'test/e2e/released-image.test.ts',
   'test/e2e/measured.test.ts',

@@ -43,7 +43,7 @@ class Regions implements AsyncDisposable {
 
   /** Brings a learner in as the page says, for m4 or one after it. */
   async bringIn(number: number): Promise<Client> {
-    const [starts, adds] = linesOf(PAGE, 'Bring it in').map(({ text }) =>
+    const [starts, adds] = linesOf(PAGE, 'Add a learner').map(({ text }) =>
       text.replaceAll('m4', `m${number}`).replaceAll('10.1.0.4', `10.1.0.${number}`),
     );
     const { client } = await this.start(starts!);
@@ -75,7 +75,7 @@ test('a learner in another region joins, and goes on when the voters are lost', 
   first.child.kill('SIGKILL');
   await first.ended;
   while ((await learner.status()).leader !== 0) await new Promise((resolve) => setTimeout(resolve, 20));
-  await regions.type('When the voters are lost');
+  await regions.type('Recover after losing the voters');
 });
 
 test('three learners in another region become the voters in one change', limits, async () => {
@@ -83,5 +83,5 @@ test('three learners in another region become the voters in one change', limits,
   await using regions = new Regions(await Loopback.reserve(6), directory.path);
   await regions.startFirst();
   for (const number of [4, 5, 6]) await regions.bringIn(number);
-  await regions.type('Move as planned');
+  await regions.type('Move a cluster to another region');
 });

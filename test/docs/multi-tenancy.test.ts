@@ -16,7 +16,7 @@ test('a team is limited, and told so', { timeout: 180_000 }, async () => {
       const all = await Promise.all(cluster.endpoints.map((endpoint) => cluster.client.at(endpoint).limits()));
       return all.flat().every(({ usage }) => usage !== null) ? true : null;
     });
-  for (const line of linesOf('docs/guides/multi-tenancy.md', 'Limits')) {
+  for (const line of linesOf('docs/guides/multi-tenancy.md', 'Quotas')) {
     const isRefused = line.shown.some((shown) => shown.startsWith('quorate: '));
     assertPrints(line, await shell.run(`{ ${isRefused ? '! ' : ''}${line.text}\n} 2>&1`));
     await areCounted();

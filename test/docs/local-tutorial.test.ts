@@ -1,0 +1,83 @@
+/** Runs the walkthrough of the local tutorial in a terminal, against a cluster like that of `npm start` on other ports. */
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { test } from 'node:test';
+import { start } from '../cli/testing/program.ts';
+import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { freePorts } from '../harness/free-ports.ts';
+import { until } from '../harness/until.ts';
+import { assertPrints, linesOf, root } from './console-lines.ts';
+import { Terminal } from './terminal.ts';
+
+/** Where each block of ports that the README names begins here. */
+const BLOCKS: readonly (readonly [first: number, offset: number])[] = [
+  [2379, 0],
+  [2479, 6],
+  [2579, 8],
+];
+const PORTS = 14;
+
+test('the walkthrough of the local tutorial works', {
+  timeout: 600_000,
+  skip: process.platform === 'linux' ? false : 'platform: the terminal is one of Linux',
+}, async () => {
+  await using directory = await temporaryDirectory();
+  const first = await freePorts(PORTS);
+  const portOf = (port: number): number => {
+    const [begin, offset] = BLOCKS.findLast(([begin]) => begin <= port)!;
+    return first + offset + port - begin;
+  };
+  const exchange = (text: string): string =>
+    text.replace(/(127\.0\.0\.1:|--port )(\d+)/g, (_, before, port) => `${before}${portOf(Number(port))}`);
+  const data = `${directory.path}/.quorate`;
+  await using cluster = start(['up', `--port=${first}`, `--data-dir=${data}`]);
+  await cluster.printed('The cluster is ready');
+
+  const endpoints = [2379, 2381, 2383].map((port) => exchange(`http://127.0.0.1:${port}`)).join(',');
+  const env = { QUORATE_ENDPOINTS: endpoints, PATH: `${root}/bin:${process.env['PATH']}` };
+  await using terminal = await Terminal.open(directory.path, env);
+  for (const line of linesOf('docs/getting-started/local-cluster.md', 'Walkthrough')) {
+    const text = exchange(line.text);
+    if (text.startsWith('pkill ')) {
+      // The same, for the member of this cluster alone.
+      process.kill(processWith(`--data-dir=${data}/m1`), 'SIGKILL');
+    } else if (text.startsWith('quorate watch')) {
+      // The revisions that follow count what was written in the background.
+      await terminal.type('wait');
+      await terminal.type(text);
+      // It tells what happens from its connection on, and whoever types has that behind him when he begins with the put.
+      await until('the watch to be connected', () => isWatched(endpoints.split(',')));
+    } else if (text.startsWith('quorate put config/')) {
+      await terminal.type(text);
+      for (const shown of line.shown) await terminal.prints(shown);
+    } else if (text.startsWith('quorate member list')) {
+      await until('m4 to join', async () => (/m4 +Voter/.test(await terminal.type(text)) ? true : null));
+    } else if (text.startsWith('quorate rewind')) {
+      const shown = line.shown.map((each) => each.replace(/(Type yes: )yes/, '$1'));
+      assertPrints({ text, shown }, await terminal.answer(text, 'Type yes: ', 'yes\n'));
+    } else if (text.startsWith('quorate up')) {
+      assert.match(await terminal.answer(text, 'The cluster is ready', '\x03'), /127\.0\.0\.1/);
+    } else {
+      assertPrints(line, await terminal.type(text));
+    }
+  }
+});
+
+async function isWatched(endpoints: readonly string[]): Promise<true | null> {
+  const metrics = await Promise.all(
+    endpoints.map(async (url) => (await fetch(`${url}/metrics`).catch(() => null))?.text() ?? ''),
+  );
+  return metrics.some((text) => /^quorate_watchers [1-9]/m.test(text)) ? true : null;
+}
+
+function processWith(argument: string): number {
+  const found = readdirSync('/proc').find((id) => {
+    try {
+      return /^\d+$/.test(id) && readFileSync(`/proc/${id}/cmdline`, 'utf8').split('\0').includes(argument);
+    } catch {
+      return false;
+    }
+  });
+  assert.ok(found !== undefined, `no process has ${argument}`);
+  return Number(found);
+}
