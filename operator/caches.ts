@@ -33,6 +33,7 @@ import { grafanaDashboardKind } from './resources/grafana-dashboard.ts';
 import { podMonitorKind } from './resources/pod-monitor.ts';
 import { prometheusRuleKind } from './resources/prometheus-rule.ts';
 import { trimmingApi, trimNode, trimPersistentVolume, trimPod } from './trim-objects.ts';
+import { clusterKeyOf } from './users/raft-user.ts';
 
 export type OperatorCaches = Caches & {
   readonly secrets: Cache<Secret>;
@@ -182,22 +183,24 @@ export function onUserChange({ clusters, users, secrets }: OperatorCaches, chang
   clusters.onChange(({ namespace, name, before, after }) => {
     if (factsForUsers(before) !== factsForUsers(after)) changed(`${namespace}/${name}`);
   });
-  users?.onChange(({ namespace, before, after }) => {
-    const name = (after ?? before)?.spec?.clusterName;
-    if (name !== undefined) changed(`${namespace}/${name}`);
+  users?.onChange(({ before, after }) => {
+    const user = after ?? before;
+    if (user) changed(clusterKeyOf(user));
   });
   secrets.onChange(({ namespace, before, after }) => {
-    changed(`${namespace}/${(after ?? before)?.metadata.labels?.[labels.cluster]}`);
+    const found = (after ?? before)?.metadata.labels;
+    changed(`${found?.[labels.clusterNamespace] ?? namespace}/${found?.[labels.cluster]}`);
   });
 }
 
 /** What RaftUsers depend on of their RaftCluster, whose status says something new at each step of a rollout. */
 function factsForUsers(cluster: Stored<RaftClusterObject> | null): string {
-  const { clusterID, conditions, plan, follow } = cluster?.status ?? {};
+  const { clusterID, conditions, plan, follow, members } = cluster?.status ?? {};
   const isAvailable = conditions?.find(({ type }) => type === 'Available')?.status === 'True';
+  const hasReadyVoter = members?.some(({ ready, role }) => ready && (role === 'Leader' || role === 'Follower'));
   const { uid, generation } = cluster?.metadata ?? {};
   const hasNewRights = plan?.action === 'SetAuthentication';
-  return JSON.stringify([uid, generation, clusterID, isAvailable, hasNewRights, follow?.state]);
+  return JSON.stringify([uid, generation, clusterID, isAvailable, hasReadyVoter, hasNewRights, follow?.state]);
 }
 
 /**

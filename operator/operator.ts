@@ -18,6 +18,7 @@ import { Reconciler } from './reconcile/reconciler.ts';
 import { templateHash } from './resources/pod-template.ts';
 import { statusOf } from './status/status-of.ts';
 import { UserController } from './user-controller.ts';
+import { clusterKeyOf } from './users/raft-user.ts';
 
 export type OperatorParts = {
   readonly api: KubeApi;
@@ -150,6 +151,8 @@ export class Operator {
       this.#backupQueue.add(key);
       this.#userQueue.add(key);
     }
+    // A RaftUser whose RaftCluster does not exist needs a status too.
+    for (const user of this.#parts.caches.users?.list() ?? []) this.#userQueue.add(clusterKeyOf(user));
     this.#leaderPoller.start();
   }
 

@@ -1,25 +1,16 @@
-/** The certificate by which the application of a RaftUser logs in, and whether all members know what it is for. */
-import { hash } from 'node:crypto';
+/** Issues the client certificate of a RaftUser, and checks that all members restrict it to that user. */
 import type { RaftCluster } from './api/types.ts';
 import { type CaSecret, freshClientCertificate } from './certificates/rotation.ts';
 import type { Members } from './members/types.ts';
 import type { ClientCertificate, SecretTexts } from './users/secret-data.ts';
 
 /**
- * The user whom the certificates of a RaftUser let in, numbered as users with passwords are. A RaftUser that is made anew has another
- * one: certificates that somebody has copied from the one before are good for weeks.
- */
-export function certifiedUser(role: string, uid: string): string {
-  return `${role}/${1 + Number.parseInt(hash('sha256', uid).slice(0, 7), 16)}`;
-}
-
-/**
- * The certificate that its Secret has, or another where that one ends soon.
+ * Returns the certificate in the Secret, or a new one if it is missing, invalid or due for renewal.
  *
- * @param trusted the authorities that members trust, as PEM
+ * @param trusted the CA bundle that the members trust, as PEM
  */
 export async function userCertificate(
-  user: string,
+  login: string,
   secret: SecretTexts | null,
   ca: SecretTexts,
   trusted: string,
@@ -27,18 +18,18 @@ export async function userCertificate(
 ): Promise<ClientCertificate> {
   const { 'tls.crt': certificatePem, 'tls.key': keyPem } = secret ?? {};
   const current = certificatePem === undefined || keyPem === undefined ? null : { certificatePem, keyPem };
-  const fresh = await freshClientCertificate(user, ca as CaSecret, trusted, current, nowMs);
+  const fresh = await freshClientCertificate(login, ca as CaSecret, trusted, current, nowMs);
   return { certificate: fresh.certificatePem, key: fresh.keyPem };
 }
 
 /**
- * A member that may take every certificate for an administrator's, as older versions do; null when there is none. Those that know
- * better also tell whether users are needed.
+ * A member that may treat every certificate as an administrator's, or null. The version that introduced user certificates also
+ * introduced `auth_enabled` in the member status.
  */
 export async function memberWithoutUserAuth({ status }: RaftCluster, members: Members): Promise<string | null> {
   for (const { name } of status.members ?? []) {
-    const said = await members.status(name).catch(() => null);
-    if (said?.auth_enabled === undefined) return name;
+    const reported = await members.status(name).catch(() => null);
+    if (reported?.auth_enabled === undefined) return name;
   }
   return null;
 }

@@ -26,25 +26,25 @@ const crd = {
         storage: true,
         subresources: { status: {} },
         additionalPrinterColumns: [
-          column('Cluster', '.spec.clusterName', 'string', 'RaftCluster that it is a user of.'),
+          column('Cluster', '.spec.clusterName', 'string', 'Name of the RaftCluster.'),
           column('Ready', `${ready}.status`, 'string', 'Whether the application can log in, and its limits are set.'),
-          column('Status', `${ready}.reason`, 'string', 'What is wrong, if anything is.'),
-          column('Age', '.metadata.creationTimestamp', 'date', 'Since when it exists.'),
-          column('Message', `${ready}.message`, 'string', 'More of its status.', 1),
+          column('Status', `${ready}.reason`, 'string', 'Reason of the Ready condition.'),
+          column('Age', '.metadata.creationTimestamp', 'date', 'Time since creation.'),
+          column('Message', `${ready}.message`, 'string', 'Message of the Ready condition.', 1),
         ],
         schema: {
           openAPIV3Schema: {
             type: 'object',
             required: ['spec'],
             description:
-              'A user of a RaftCluster: what an application may do there, and a Secret by which it logs in. Deleting it deletes the user.',
+              "An application's permissions in a RaftCluster, and a Secret with its credentials. Deleting the RaftUser revokes them.",
             properties: {
               apiVersion: { type: 'string', description: 'Version of this schema.' },
               kind: { type: 'string', description: 'RaftUser.' },
               metadata: { type: 'object' },
-              spec: schemaOf(raftUserSpec.describe('What the user may do, and where.')),
+              spec: schemaOf(raftUserSpec.describe('Desired cluster, permissions and credentials.')),
               status: {
-                ...schemaOf(raftUserStatus.describe('Whether the user can log in, and its limits are set.')),
+                ...schemaOf(raftUserStatus.describe('Observed state of the user.')),
                 default: { observedGeneration: -1 },
               },
             },

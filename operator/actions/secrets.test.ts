@@ -112,3 +112,28 @@ test('Secrets that a deleted RaftCluster has let go with its pods get their new 
   );
   for (const { body } of patches) assert.deepEqual(Object.keys(body as object), ['metadata']);
 });
+
+test('spec.secretTemplate is patched into every generated Secret, and removed again', async () => {
+  const nowMs = Date.now();
+  const api = new MemoryApi();
+  const tls = { client: { mode: 'OperatorManaged' } } as const;
+  await writeAll(clusterOf({ tls }), nowMs, api);
+  const patchesFor = async (cluster: RaftCluster): Promise<readonly unknown[]> => {
+    assert.deepEqual(dueOf(cluster, await secretsIn(api), nowMs), all);
+    const { length } = api.writes;
+    await writeAll(cluster, nowMs, api);
+    return api.writes.slice(length).map(({ patch }) => patch);
+  };
+  const labeled = clusterOf({ tls, secretTemplate: { labels: { team: 'shop' } } });
+  const added = { labels: { team: 'shop' }, annotations: { 'quorate.dev/template-keys': 'labels:team' } };
+  assert.deepEqual(await patchesFor(labeled), Array(all.length).fill({ metadata: added }));
+
+  const read = await secretsIn(api);
+  for (const secret of all.map((name) => read(name)!)) {
+    const metadata = { ...secret.metadata, ...added, labels: { ...secret.metadata.labels, ...added.labels } };
+    api.put('Secret', { ...secret, metadata });
+  }
+  assert.deepEqual(dueOf(labeled, await secretsIn(api), nowMs), []);
+  const removed = { labels: { team: null }, annotations: { 'quorate.dev/template-keys': null } };
+  assert.deepEqual(await patchesFor(clusterOf({ tls })), Array(all.length).fill({ metadata: removed }));
+});

@@ -29,6 +29,7 @@ import { type Secret, secretKind } from '../kube/kinds.ts';
 import type { KubeApi, Stored } from '../kube/types.ts';
 import { adminTokenSecretOf } from '../resources/admin-token-secret.ts';
 import { childMeta } from '../resources/child-meta.ts';
+import { metadataPatch, templateMetadata } from '../resources/secret-template.ts';
 import type { Fence } from './fence.ts';
 
 export type ReadSecret = (name: string) => Stored<Secret> | null;
@@ -68,12 +69,14 @@ export function checkSecrets(cluster: RaftCluster, read: ReadSecret, around: Sur
   const { name } = cluster.metadata;
   const due: DueSecrets[] = [];
   const token = read(adminTokenSecret(name));
-  if (token === null || isLetGo(token)) due.push({ group: 'token', names: [adminTokenSecret(name)] });
+  const needsPatch = (secret: Stored<Secret> | null): boolean =>
+    isLetGo(secret) || templatePatch(cluster, secret) !== null;
+  if (token === null || needsPatch(token)) due.push({ group: 'token', names: [adminTokenSecret(name)] });
   const certificates: { name: string; notAfter: string }[] = [];
   for (const use of managedUses(cluster)) {
     const current = currentOf(cluster, use, read);
     const { isCaChanged, isCertificateChanged } = dueCertificates(requestOf(cluster, use, around), current);
-    const isDue = (secret: string, isChanged: boolean): boolean => isChanged || isLetGo(read(secret));
+    const isDue = (secret: string, isChanged: boolean): boolean => isChanged || needsPatch(read(secret));
     const names = [
       ...(isDue(caSecret(name, use), isCaChanged) ? [caSecret(name, use)] : []),
       ...(isDue(tlsSecret(name, use), isCertificateChanged) ? [tlsSecret(name, use)] : []),
@@ -105,7 +108,7 @@ export async function writeSecrets(
   }
   const read: ReadSecret = (secret) => present.get(secret) ?? null;
   if (group === 'token') {
-    if (present.size > 0) return;
+    if (present.size > 0) return applyTemplate(cluster, present.values(), api, fence);
     const token = randomBytes(TOKEN_BYTES).toString('hex');
     await api.create(secretKind, adminTokenSecretOf(cluster, token), fence.options);
     return;
@@ -114,6 +117,8 @@ export async function writeSecrets(
     requestOf(cluster, group, around),
     currentOf(cluster, group, read),
   );
+  // The template gets a write of its own, so that an invalid label never blocks a renewal.
+  if (!isCaChanged && !isCertificateChanged) return applyTemplate(cluster, present.values(), api, fence);
   // The authority is written first: a certificate whose authority was lost on the way could not be followed by another.
   if (isCaChanged) await write(cluster, caSecret(name, group), 'Opaque', ca, read, api, fence);
   if (isCertificateChanged) {
@@ -140,6 +145,26 @@ function takeOver(
   const { ownerReferences } = childMeta(cluster, name);
   const version = { uid, resourceVersion, ...fence.options };
   return api.patch(secretKind, { namespace, name }, { metadata: { ownerReferences } }, version);
+}
+
+/** Null if the Secret matches `spec.secretTemplate`, or if the operator did not generate it. */
+function templatePatch({ spec }: RaftCluster, secret: Stored<Secret> | null): ReturnType<typeof metadataPatch> {
+  if (secret?.metadata.labels?.[labels.managedBy] !== operatorName) return null;
+  return metadataPatch(secret.metadata, templateMetadata(spec.secretTemplate));
+}
+
+async function applyTemplate(
+  cluster: RaftCluster,
+  secrets: Iterable<Stored<Secret>>,
+  api: KubeApi,
+  fence: Fence,
+): Promise<void> {
+  for (const secret of secrets) {
+    const metadata = templatePatch(cluster, secret);
+    if (metadata === null) continue;
+    const { name, namespace = '', uid, resourceVersion } = secret.metadata;
+    await api.patch(secretKind, { namespace, name }, { metadata }, { uid, resourceVersion, ...fence.options });
+  }
 }
 
 function managedUses({ spec }: RaftCluster): readonly Use[] {

@@ -12,6 +12,8 @@ export type SetName = 'Voters' | 'Readers';
 export const labels = {
   /** The name of the RaftCluster, on every object of it. */
   cluster: 'quorate.dev/cluster',
+  /** The namespace of the RaftCluster, on the Secret of a RaftUser in another namespace. */
+  clusterNamespace: 'quorate.dev/cluster-namespace',
   /** `voters` or `readers`; on pods, volumes and StatefulSets. */
   set: 'quorate.dev/set',
   /** `voter` or `learner`, on a pod while its member is that: what the PodDisruptionBudget counts. */
@@ -58,6 +60,8 @@ export const annotations = {
   kubectlRestartedAt: 'kubectl.kubernetes.io/restartedAt',
   /** On pods: `spec.restartedAt`, so that a change of it makes them outdated. */
   restartedAt: 'quorate.dev/restarted-at',
+  /** On generated Secrets: the label and annotation keys that come from a `secretTemplate`. */
+  templateKeys: 'quorate.dev/template-keys',
 } as const;
 
 /**

@@ -7,15 +7,18 @@ import { z } from 'zod';
 import { backupSpec } from './backup.ts';
 import { networkPolicySpec } from './network-policy.ts';
 import { listMap, quantityCompare, rules } from './rules.ts';
+import { auxiliaryResources } from './spec/auxiliary-resources.ts';
 import { disruption, healing, maintenance, quorumRecovery, updateStrategy } from './spec/availability.ts';
 import { bootstrap } from './spec/bootstrap.ts';
 import { config } from './spec/config.ts';
 import { opaque } from './spec/fields.ts';
 import { monitoring } from './spec/monitoring.ts';
 import { podTemplate, resources, scheduling } from './spec/pod.ts';
+import { secretTemplate } from './spec/secrets.ts';
 import { services } from './spec/services.ts';
 import { storage } from './spec/storage.ts';
 import { tlsModes } from './spec/tls.ts';
+import { users } from './spec/users.ts';
 
 const localObject = z.object({ name: z.string().min(1).max(253).describe('Name of a Secret in this namespace.') });
 
@@ -56,6 +59,9 @@ export const raftClusterSpec = z
     resources: resources
       .prefault({ requests: { cpu: '100m', memory: '256Mi' }, limits: { memory: '1Gi' } })
       .describe("Processor time and memory of the member's container, as in a Container."),
+    auxiliaryResources: auxiliaryResources
+      .optional()
+      .describe('CPU and memory of pods that are not members. Each entry defaults to spec.resources.'),
     scheduling: scheduling.prefault({}).describe('Where the pods run.'),
     podTemplate: podTemplate.prefault({}).describe('What else the pods have.'),
     podSecurityContext: opaque
@@ -87,6 +93,12 @@ export const raftClusterSpec = z
       .optional()
       .describe(
         'Whether every call needs a user. Enabled locks out each client that shows none, so give them RaftUsers first; Disabled lets everybody in again. When not given, it stays as it is.',
+      ),
+    users: users.optional().describe('Namespaces that may create RaftUsers for this cluster, and the root password.'),
+    secretTemplate: secretTemplate
+      .optional()
+      .describe(
+        'Metadata of the Secrets that the operator generates for this cluster: the admin token, the CAs and the member certificates. Each RaftUser has its own secretTemplate.',
       ),
     bootstrap: bootstrap
       .optional()

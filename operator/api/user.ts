@@ -1,10 +1,9 @@
-/**
- * The kind RaftUser: what an application may do in a RaftCluster, and the Secret by which it gets there. It lies beside the
- * application, and goes with it.
- */
+/** The RaftUser resource: an application's permissions in a RaftCluster, and the Secret that holds its credentials. */
 import { z } from 'zod';
 import { quantityBetween } from './quantity-fields.ts';
-import { listMap, rules } from './rules.ts';
+import { listMap, type Rule, rules } from './rules.ts';
+import { passwordSecretRef, secretTemplate } from './spec/secrets.ts';
+import { namespaceName } from './spec/users.ts';
 
 export const userPlural = 'raftusers';
 export const userKindName = 'RaftUser';
@@ -13,41 +12,39 @@ const count = z.int().min(1).optional();
 
 const limits = z
   .object({
-    keys: count.describe('The most keys.'),
+    keys: count.describe('Maximum number of keys.'),
     size: quantityBetween('limits.size', '1Ki', '64Ti')
       .optional()
-      .describe('The most bytes of keys and values, such as 256Mi.'),
-    writesPerSecond: count.describe('How many keys may be put in a second.'),
+      .describe('Maximum total size of keys and values, such as 256Mi.'),
+    writesPerSecond: count.describe('Maximum number of keys written per second.'),
   })
   .meta(
     rules({
       rule: 'has(self.keys) || has(self.size) || has(self.writesPerSecond)',
-      message: 'limits need one or more of keys, size and writesPerSecond',
+      message: 'limits must set at least one of keys, size and writesPerSecond',
     }),
   );
 
 const permission = z
   .object({
-    prefix: z
-      .string()
-      .max(1024)
-      .optional()
-      .describe('All keys that begin with this text, as orders/. Empty for all keys there are.'),
-    key: z.string().min(1).max(1024).optional().describe('One key.'),
-    access: z.enum(['Read', 'Write', 'ReadWrite']).describe('What the user may do with these keys.'),
+    prefix: z.string().max(1024).optional().describe('Key prefix, such as orders/. An empty prefix matches all keys.'),
+    key: z.string().min(1).max(1024).optional().describe('A single key.'),
+    access: z.enum(['Read', 'Write', 'ReadWrite']).describe('Operations that the user may perform on these keys.'),
     limits: limits
       .optional()
-      .describe('How much there may be below the prefix, whoever writes it. Limits that others have set there stay.'),
+      .describe(
+        'Quota for the prefix, which applies to all writers. The operator never replaces a quota it did not set.',
+      ),
   })
   .meta(
     rules(
       {
         rule: 'has(self.prefix) != has(self.key)',
-        message: 'a permission is for a prefix or for a key: give one of the two',
+        message: 'a permission must set exactly one of prefix and key',
       },
       {
         rule: "!has(self.limits) || (has(self.prefix) && self.prefix != '' && self.access != 'Read')",
-        message: 'limits are for a prefix that is not empty, and that the user may write',
+        message: 'limits require a non-empty prefix with Write or ReadWrite access',
       },
     ),
   );
@@ -58,25 +55,43 @@ const permissions = z
   .meta(
     rules({
       rule: 'self.all(p, !has(p.limits) || !has(p.prefix) || self.exists_one(q, has(q.limits) && has(q.prefix) && q.prefix.startsWith(p.prefix)))',
-      message: 'a key has one limit: no prefix with limits may be given twice, or begin with another one',
+      message: 'prefixes with limits must not overlap',
     }),
   );
 
+function immutable(field: string, presence: 'Required' | 'Optional'): Rule {
+  const isSame = `self.${field} == oldSelf.${field}`;
+  return {
+    rule:
+      presence === 'Required'
+        ? isSame
+        : `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || ${isSame})`,
+    message: `${field} cannot change: create another RaftUser`,
+    fieldPath: `.${field}`,
+  };
+}
+
 export const raftUserSpec = z
   .object({
-    clusterName: z
-      .string()
-      .min(1)
-      .max(45)
-      .describe('Name of the RaftCluster in this namespace that the user belongs to. It cannot change.'),
+    clusterName: z.string().min(1).max(45).describe('Name of the RaftCluster. Immutable.'),
+    clusterNamespace: namespaceName
+      .optional()
+      .describe(
+        'Namespace of the RaftCluster. Defaults to this namespace. A RaftCluster in another namespace must list this one in spec.users.allowedNamespaces. Immutable.',
+      ),
     permissions: permissions
       .default([])
-      .describe('What the user may do. Without any it can log in, and read or write nothing.'),
+      .describe('Keys that the user may access. Without permissions, the user can log in but cannot read or write.'),
     authentication: z
       .enum(['Password', 'Certificate'])
       .default('Password')
       .describe(
-        'How the application shows who it is. Certificate: by one that the operator renews; the RaftCluster needs tls.client.mode OperatorManaged, and clientCertificates Optional or Required. It cannot change.',
+        'How the application authenticates. Certificate uses a client certificate that the operator renews, and requires a RaftCluster with tls.client.mode OperatorManaged and clientCertificates Optional or Required. Immutable.',
+      ),
+    passwordSecretRef: passwordSecretRef
+      .optional()
+      .describe(
+        'Existing Secret with the password. A change replaces the old password within a minute. If unset, the operator generates a password.',
       ),
     secretName: z
       .string()
@@ -84,30 +99,25 @@ export const raftUserSpec = z
       .max(253)
       .optional()
       .describe(
-        'Name of the Secret that the operator makes for the application; NAME-quorate when not given. It cannot change.',
+        'Name of the Secret that the operator creates for the application. Defaults to NAME-quorate. Immutable.',
       ),
+    secretTemplate: secretTemplate.optional().describe('Metadata of the Secret that the operator creates.'),
   })
   .meta(
     rules(
+      immutable('clusterName', 'Required'),
+      immutable('clusterNamespace', 'Optional'),
+      immutable('authentication', 'Required'),
+      immutable('secretName', 'Optional'),
       {
-        rule: 'self.clusterName == oldSelf.clusterName',
-        message: 'clusterName cannot change: create another RaftUser',
-        fieldPath: '.clusterName',
-      },
-      {
-        rule: 'self.authentication == oldSelf.authentication',
-        message: 'authentication cannot change: create another RaftUser',
-        fieldPath: '.authentication',
-      },
-      {
-        rule: 'has(self.secretName) == has(oldSelf.secretName) && (!has(self.secretName) || self.secretName == oldSelf.secretName)',
-        message: 'secretName cannot change: create another RaftUser',
-        fieldPath: '.secretName',
+        rule: "!has(self.passwordSecretRef) || self.authentication == 'Password'",
+        message: 'passwordSecretRef requires authentication Password',
+        fieldPath: '.passwordSecretRef',
       },
     ),
   );
 
-/** With `raftuser/` before it, the name must fit into a certificate's common name (RFC 5280: 64 characters). */
+/** With the prefix `raftuser/`, the name must fit into a certificate's common name (64 characters in RFC 5280). */
 export const raftUserRules: Record<string, unknown> = rules({
   rule: 'self.metadata.name.size() <= 55',
   message: 'metadata.name must be at most 55 characters',
@@ -118,8 +128,11 @@ export const userReasons = [
   'ClusterMissing',
   'ClusterUnavailable',
   'ClusterPaused',
+  'NamespaceNotAllowed',
+  'PermissionNotAllowed',
   'CertificateRequired',
   'CertificateNotTaken',
+  'PasswordMissing',
   'SecretTaken',
   'LimitNotSet',
   'Failed',
@@ -130,22 +143,34 @@ export const raftUserStatus = z.object({
     .int()
     .min(-1)
     .optional()
-    .describe('The metadata.generation that the status is about; -1 until an operator has looked.'),
+    .describe('The metadata.generation that this status describes; -1 until the first reconciliation.'),
+  logins: z
+    .array(z.string())
+    .optional()
+    .describe(
+      'User names issued to this RaftUser: the current one, then the previous one if it is still valid. The operator revokes all others.',
+    ),
+  awaitsSwitchover: z
+    .boolean()
+    .optional()
+    .describe(
+      "True while the RaftCluster is a standby. After the switchover, the source cluster's newest login for this name stays valid.",
+    ),
   conditions: z
     .array(
       z.object({
-        type: z.string().describe('Type of the condition, which is Ready.'),
+        type: z.string().describe('Condition type, always Ready.'),
         status: z
           .enum(['True', 'False'])
-          .describe('Whether the application can log in with what the Secret has, and its limits are set.'),
-        observedGeneration: z.int().min(0).describe('The metadata.generation that the condition is about.'),
-        reason: z.string().describe(`The reason in one word: ${userReasons.join(', ')}.`),
-        message: z.string().describe('The reason in a sentence, for people.'),
-        lastTransitionTime: z.string().describe('Since when the condition has this status (RFC 3339).'),
+          .describe("True when the Secret's login works and all permissions and limits are applied."),
+        observedGeneration: z.int().min(0).describe('The metadata.generation that this condition describes.'),
+        reason: z.string().describe(`Machine-readable reason: ${userReasons.join(', ')}.`),
+        message: z.string().describe('Human-readable explanation.'),
+        lastTransitionTime: z.string().describe('When the status last changed (RFC 3339).'),
       }),
     )
     .optional()
-    .describe('The conditions of the user.')
+    .describe('Conditions of the RaftUser.')
     .meta(listMap('type')),
 });
 

@@ -1,4 +1,4 @@
-/** The operator's calls about users, made to a member. */
+/** The operator's user management calls against a real member. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -8,7 +8,7 @@ import { startTestEtcd } from '../../node/etcd/testing/start-test-etcd.ts';
 import { httpUsers } from './http-users.ts';
 import type { Permission, UserChange } from './users.ts';
 
-test('with the token alone the operator enables authentication, keeps users, and lets everybody in again', async (t) => {
+test('the admin token suffices to toggle authentication and to manage users, passwords and quotas', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-users-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const tokenFile = join(directory, 'token');
@@ -39,6 +39,15 @@ test('with the token alone the operator enables authentication, keeps users, and
     roles: new Map([[role, [prefix, key]]]),
     limits: [],
   });
+  const accepted = async () => [
+    await users.checkPassword('raftuser/a/1', 'p'),
+    await users.checkPassword('raftuser/a/1', 'new'),
+    await users.checkPassword('root', 'p'),
+  ];
+  assert.deepEqual(await accepted(), [true, false, false]);
+  await users.change({ kind: 'SetPassword', user: 'raftuser/a/1', password: 'new' });
+  await users.change({ kind: 'SetPassword', user: 'root', password: 'p' });
+  assert.deepEqual(await accepted(), [false, true, true]);
   const limit = { prefix: 'ä&=/', keys: 3, bytes: null, writesPerSecond: 5 };
   await users.change({ kind: 'SetLimit', limit });
   assert.deepEqual((await users.read('')).limits, [limit]);
@@ -54,7 +63,7 @@ test('with the token alone the operator enables authentication, keeps users, and
   assert.equal(await get(), 404);
 });
 
-test('a member of a version that knows no limits has none to tell, and its users are read all the same', async () => {
+test('users can be read from a member whose version has no quotas', async () => {
   const older: typeof fetch = async (input) =>
     new Request(input).url.includes('/v1/limits')
       ? Response.json({ error: { code: 'not_found', message: 'there is no such call' } }, { status: 404 })
@@ -63,7 +72,7 @@ test('a member of a version that knows no limits has none to tell, and its users
   assert.deepEqual(await users.read(''), { isAuthEnabled: false, users: new Map(), roles: new Map(), limits: null });
 });
 
-test('a change of users whose outcome is unknown is called so, and is not sent again', async () => {
+test('a change with an unknown outcome is reported and not retried', async () => {
   let attempts = 0;
   const timingOut: typeof fetch = async () =>
     ++attempts === 1

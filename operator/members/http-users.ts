@@ -1,18 +1,17 @@
-/** Implements `Users` by the calls of etcd's API about them, as JSON: `/v3/auth/`. Limits, which etcd has not, are the client's. */
+/** Implements `Users` with etcd's JSON gateway (`/v3/auth/`), and quotas with the HTTP API. */
 import { AuthApi } from '../../client/auth-api.ts';
 import { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import type { ClientOptions } from '../../client/options.ts';
 import type { ApiPrefixLimits } from '../../client/types.ts';
-import type { Permission, PrefixLimit, StoredUsers, UserChange, Users } from './users.ts';
+import { type Permission, type PrefixLimit, ROOT, type StoredUsers, type UserChange, type Users } from './users.ts';
 
-const ROOT = 'root';
-/** How many users or roles are asked for at once. */
-const AT_ONCE = 16;
+/** The number of users or roles that are read concurrently. */
+const CONCURRENT_READS = 16;
 
-const rights = { Read: 'READ', Write: 'WRITE', ReadWrite: 'READWRITE' } as const;
+const permTypes = { Read: 'READ', Write: 'WRITE', ReadWrite: 'READWRITE' } as const;
 
-/** A permission as the API has it, which leaves out what is zero: the right to read, and the end of a single key. */
+/** The gateway omits zero values: the type READ, and the range end of a single key. */
 type PermissionMessage = { readonly permType?: string; readonly key: string; readonly range_end?: string };
 
 export function httpUsers(options: ClientOptions): Users {
@@ -28,11 +27,11 @@ export function httpUsers(options: ClientOptions): Users {
       const { enabled = false } = await auth.read<{ enabled?: boolean }>('status', {});
       const { users = [] } = await auth.read<{ users?: string[] }>('user/list', {});
       const { roles = [] } = await auth.read<{ roles?: string[] }>('role/list', {});
-      const isAsked = (name: string): boolean => name.startsWith(prefix);
+      const hasPrefix = (name: string): boolean => name.startsWith(prefix);
       return {
         isAuthEnabled: enabled,
-        users: await mapOf(users.filter(isAsked), rolesOf),
-        roles: await mapOf(roles.filter(isAsked), permissionsOf),
+        users: await mapOf(users.filter(hasPrefix), rolesOf),
+        roles: await mapOf(roles.filter(hasPrefix), permissionsOf),
         limits: await readLimits(client),
       };
     },
@@ -41,10 +40,19 @@ export function httpUsers(options: ClientOptions): Users {
       else if (change.kind === 'RemoveLimit') await client.removeLimit(change.prefix);
       else await auth.change(...requestOf(change));
     },
+    checkPassword: async (name, password) => {
+      try {
+        await auth.read('authenticate', { name, password });
+        return true;
+      } catch (error) {
+        if (error instanceof QuorateError && error.code === 'unauthenticated') return false;
+        throw error;
+      }
+    },
     setAuthentication: async (isEnabled) => {
       if (isEnabled) {
         const { users = [] } = await auth.read<{ users?: string[] }>('user/list', {});
-        if (!users.includes(ROOT)) await auth.change('user/add', { name: ROOT, ...secretOf(null) });
+        if (!users.includes(ROOT)) await auth.change('user/add', { name: ROOT, ...passwordFields(null) });
         if (!(await rolesOf(ROOT)).includes(ROOT)) await auth.change('user/grant', { user: ROOT, role: ROOT });
       }
       await auth.setEnabled(isEnabled);
@@ -66,10 +74,10 @@ async function readLimits(client: Client): Promise<readonly PrefixLimit[] | null
 
 async function mapOf<T>(names: readonly string[], read: (name: string) => Promise<T>): Promise<Map<string, T>> {
   const found = new Map<string, T>();
-  for (let from = 0; from < names.length; from += AT_ONCE) {
-    const some = names.slice(from, from + AT_ONCE);
-    const values = await Promise.all(some.map(read));
-    for (const [index, name] of some.entries()) found.set(name, values[index]!);
+  for (let from = 0; from < names.length; from += CONCURRENT_READS) {
+    const batch = names.slice(from, from + CONCURRENT_READS);
+    const values = await Promise.all(batch.map(read));
+    for (const [index, name] of batch.entries()) found.set(name, values[index]!);
   }
   return found;
 }
@@ -82,9 +90,9 @@ function messageOfLimit({ keys, bytes, writesPerSecond }: PrefixLimit): ApiPrefi
   };
 }
 
-type ChangeOfUsers = Exclude<UserChange, { readonly kind: 'SetLimit' | 'RemoveLimit' }>;
+type AuthChange = Exclude<UserChange, { readonly kind: 'SetLimit' | 'RemoveLimit' }>;
 
-function requestOf(change: ChangeOfUsers): readonly [call: string, body: object] {
+function requestOf(change: AuthChange): readonly [call: string, body: object] {
   switch (change.kind) {
     case 'AddRole':
       return ['role/add', { name: change.role }];
@@ -92,12 +100,14 @@ function requestOf(change: ChangeOfUsers): readonly [call: string, body: object]
       return ['role/delete', { role: change.role }];
     case 'Grant': {
       const { access, ...keys } = change.permission;
-      return ['role/grant', { name: change.role, perm: { permType: rights[access], ...messageOf(keys) } }];
+      return ['role/grant', { name: change.role, perm: { permType: permTypes[access], ...messageOf(keys) } }];
     }
     case 'Revoke':
       return ['role/revoke', { role: change.role, ...messageOf(change.permission) }];
     case 'AddUser':
-      return ['user/add', { name: change.user, ...secretOf(change.password) }];
+      return ['user/add', { name: change.user, ...passwordFields(change.password) }];
+    case 'SetPassword':
+      return ['user/changepw', { name: change.user, password: change.password }];
     case 'GiveRole':
       return ['user/grant', { user: change.user, role: change.role }];
     case 'DeleteUser':
@@ -105,7 +115,7 @@ function requestOf(change: ChangeOfUsers): readonly [call: string, body: object]
   }
 }
 
-function secretOf(password: string | null): object {
+function passwordFields(password: string | null): object {
   return password === null ? { options: { no_password: true } } : { password };
 }
 
@@ -113,7 +123,7 @@ function messageOf({ key, end }: Pick<Permission, 'key' | 'end'>): PermissionMes
   return end === null ? { key } : { key, range_end: end };
 }
 
-function permissionOf({ permType = rights.Read, key, range_end: end }: PermissionMessage): Permission {
-  const access = (Object.keys(rights) as (keyof typeof rights)[]).find((right) => rights[right] === permType);
+function permissionOf({ permType = permTypes.Read, key, range_end: end }: PermissionMessage): Permission {
+  const access = (Object.keys(permTypes) as (keyof typeof permTypes)[]).find((one) => permTypes[one] === permType);
   return { access: access ?? 'Read', key, end: end ?? null };
 }

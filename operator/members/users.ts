@@ -1,14 +1,16 @@
-/** The users, roles and limits of a cluster, as the operator keeps them for RaftUsers. */
+/** The users, roles and quotas of a cluster, as the operator manages them. */
 
-/** A right to a key, or to all keys from it up to the end, which is left out; both in base64, as etcd's API has them. */
+export const ROOT = 'root';
+
+/** Access to one key, or to the half-open range from `key` to `end`. Both are base64, as in etcd's API. */
 export type Permission = {
   readonly access: 'Read' | 'Write' | 'ReadWrite';
   readonly key: string;
-  /** Null for one key. */
+  /** Null for a single key. */
   readonly end: string | null;
 };
 
-/** How much there may be below a prefix; null is without limit. */
+/** The quota of a prefix; null means unlimited. */
 export type PrefixLimit = {
   readonly prefix: string;
   readonly keys: number | null;
@@ -17,35 +19,37 @@ export type PrefixLimit = {
 };
 
 export type StoredUsers = {
-  /** Whether every call needs a user. */
   readonly isAuthEnabled: boolean;
-  /** The roles that each user has, by its name. */
+  /** The roles of each user. */
   readonly users: ReadonlyMap<string, readonly string[]>;
-  /** What each role permits, by its name. */
+  /** The permissions of each role. */
   readonly roles: ReadonlyMap<string, readonly Permission[]>;
-  /** The limits of all prefixes that are text; null where the member is of a version that knows none. */
+  /** The quotas of all UTF-8 prefixes; null if the member's version has no quotas. */
   readonly limits: readonly PrefixLimit[] | null;
 };
 
 export type UserChange =
   | { readonly kind: 'AddRole'; readonly role: string }
   | { readonly kind: 'DeleteRole'; readonly role: string }
-  /** For the same keys, the new access takes the place of the old one. */
+  /** Replaces an existing permission for the same range. */
   | { readonly kind: 'Grant'; readonly role: string; readonly permission: Permission }
   | { readonly kind: 'Revoke'; readonly role: string; readonly permission: Permission }
-  /** Without a password, a user can only show a certificate of its name. */
+  /** A user without a password can authenticate only with a certificate. */
   | { readonly kind: 'AddUser'; readonly user: string; readonly password: string | null }
+  | { readonly kind: 'SetPassword'; readonly user: string; readonly password: string }
   | { readonly kind: 'GiveRole'; readonly user: string; readonly role: string }
   | { readonly kind: 'DeleteUser'; readonly user: string }
-  /** Takes the place of the limit that the prefix has. */
+  /** Replaces an existing quota for the same prefix. */
   | { readonly kind: 'SetLimit'; readonly limit: PrefixLimit }
   | { readonly kind: 'RemoveLimit'; readonly prefix: string };
 
-/** Every call throws the client's `QuorateError`. */
+/** All methods throw the client's `QuorateError`. */
 export interface Users {
-  /** Reads, linearizably, the users and roles whose names begin with this prefix, and all limits. */
+  /** A linearizable read of the users and roles with this name prefix, and of all quotas. */
   read(prefix: string): Promise<StoredUsers>;
   change(change: UserChange): Promise<void>;
-  /** Lets in only users, or everybody. Can be repeated. A user `root` without a password is made where there is none. */
+  /** Whether the user can log in with this password. Requires authentication to be enabled. */
+  checkPassword(user: string, password: string): Promise<boolean>;
+  /** Enables or disables authentication. Idempotent. Creates a root user without a password if there is none. */
   setAuthentication(isEnabled: boolean): Promise<void>;
 }

@@ -45,6 +45,7 @@ function problemOf({ state, lastState, restartCount }: ContainerStatus): string 
   // What fails once may pass by itself, and is tried again at once.
   const ended = state?.terminated ?? lastState?.terminated;
   if (ended === undefined || restartCount === 0) return null;
-  if (ended.reason === 'OOMKilled') return 'it needs more memory than spec.resources.limits allows';
+  if (ended.reason === 'OOMKilled')
+    return 'it needs more memory than spec.resources.limits allows, or spec.auxiliaryResources.restore if set';
   return ended.message ? errorMessageIn(ended.message) : (ended.reason ?? `it ended with code ${ended.exitCode}`);
 }

@@ -37,6 +37,7 @@ export function backupPod(
   const location = destinationParts(backup);
   const members = memberParts(cluster, leader);
   const spec = commandPod(cluster, image, {
+    task: 'backup',
     args: [
       'backup',
       command!,

@@ -1,8 +1,9 @@
 /**
- * The pod that runs one command of `quorate`, from the members' image, beside them. It has their resources, since it may
- * hold as much, and what their user has given them: a proxy, an authority to trust.
+ * A pod that runs one `quorate` command from the members' image. It inherits their environment and volumes, such as a proxy or a CA
+ * bundle, and by default their resources.
  */
 import { commandContainer } from '../api/names.ts';
+import type { AuxiliaryTask } from '../api/spec/auxiliary-resources.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { Pod } from '../kube/kinds.ts';
 import { podVariables } from './member-arguments.ts';
@@ -12,6 +13,8 @@ import { restrictedPod } from './security-context.ts';
 type PodSpec = NonNullable<Pod['spec']>;
 
 export type QuorateCommand = {
+  /** Selects the entry in `spec.auxiliaryResources`. */
+  readonly task: AuxiliaryTask;
   readonly args: readonly string[];
   readonly env: Variables;
   readonly envFrom: NonNullable<Container['envFrom']>;
@@ -47,6 +50,7 @@ export function commandPod(cluster: RaftCluster, image: string, command: Quorate
   const { spec } = cluster;
   const { env, volumes, volumeMounts } = spec.podTemplate;
   const { nodeSelector, tolerations, priorityClassName } = spec.scheduling;
+  const resources = spec.auxiliaryResources?.[command.task] ?? spec.resources;
   return {
     automountServiceAccountToken: false,
     // Otherwise a Service named `quorate` would set variables that the command reads as settings.
@@ -62,8 +66,8 @@ export function commandPod(cluster: RaftCluster, image: string, command: Quorate
         name: commandContainer,
         args: [...command.args],
         ...(command.envFrom.length > 0 ? { envFrom: [...command.envFrom] } : {}),
-        env: [...podVariables, ...heapVariable(cluster), ...command.env, ...(env as Variables)],
-        resources: spec.resources as NonNullable<Container['resources']>,
+        env: [...podVariables, ...heapVariable(resources), ...command.env, ...(env as Variables)],
+        resources: resources as NonNullable<Container['resources']>,
         volumeMounts: [...command.mounts, ...(volumeMounts as NonNullable<Container['volumeMounts']>)],
       },
     ],

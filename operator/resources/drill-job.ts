@@ -38,6 +38,7 @@ export function drillJob(cluster: RaftCluster, image: string, { name, forMs, use
   const members = memberParts(cluster, undefined);
   const user = userParts(userSecretName);
   const pod = commandPod(cluster, image, {
+    task: 'drill',
     args: ['drill', '--json', `--for=${forMs}ms`],
     env: [...members.env, ...user.env],
     envFrom: [],

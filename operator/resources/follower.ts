@@ -28,6 +28,7 @@ export function follower(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
   const secret =
     secretName === undefined ? [] : [{ name: credentials, secret: { secretName, defaultMode: 0o440 } } as const];
   const spec = commandPod(cluster, image, {
+    task: 'follower',
     args: [
       ...['follow', endpoints.join(','), ...(isWrittenDown ? MODES[mode] : [])],
       ...(secretName === undefined ? [] : [`--source-credentials=${paths.source}`]),

@@ -111,6 +111,12 @@ export function logArchiveVariable({ backup, storage }: RaftClusterSpec): typeof
   return [{ name: 'QUORATE_LOG_ARCHIVE_SIZE', value: size(Math.min(bytes(storage.size) / 10, 1024 * MIB)) }];
 }
 
+/** An environment variable instead of a flag, because an older image would reject an unknown flag. */
+export function adminCertificatesVariable({ tls: { client } }: RaftClusterSpec): typeof podVariables {
+  const policy = client.adminCertificates;
+  return policy === undefined ? [] : [{ name: 'QUORATE_ADMIN_CERTIFICATES', value: policy.toLowerCase() }];
+}
+
 function tls({ tls: { peer, client } }: RaftClusterSpec): Readonly<Record<string, string | true>> {
   return {
     ...(peer.mode === 'Disabled'

@@ -261,3 +261,17 @@ test('what pods are not made of changes nothing', () => {
   const moved = { ...other, status: { hasFormed: true }, metadata: { ...other.metadata, generation: 9 } };
   assert.equal(hash(moved), hash(other));
 });
+
+test('tls.client.adminCertificates reaches a member as a variable, which older images ignore', () => {
+  for (const [adminCertificates, expected] of [
+    [undefined, 'auto'],
+    ['Root', 'root'],
+    ['Any', 'any'],
+  ] as const) {
+    const { args = [], env = [] } = memberOf(podOf({ tls: { client: { adminCertificates } } }));
+    const variables = Object.fromEntries(env.filter(({ name }) => name.includes('ADMIN')).map(({ name, value }) => [name, value]));
+    assert.equal(parseConfig({}, variables, () => '').adminCertificates, expected);
+    assert.equal(Object.keys(variables).length, adminCertificates === undefined ? 0 : 1);
+    assert.ok(!args.some((arg) => arg.startsWith('--admin-certificates')));
+  }
+});

@@ -8,6 +8,7 @@ import { adminTokenMount, adminTokenVolume } from './admin-token-secret.ts';
 import { clusterLabels } from './child-meta.ts';
 import { hashOf } from './hash.ts';
 import {
+  adminCertificatesVariable,
   clientScheme,
   gracePeriodSeconds,
   logArchiveVariable,
@@ -120,8 +121,9 @@ function memberContainer(
     env: [
       ...podVariables,
       ...forExec,
-      ...heapVariable(cluster),
+      ...heapVariable(spec.resources),
       ...logArchiveVariable(spec),
+      ...adminCertificatesVariable(spec),
       ...(spec.podTemplate.env as Variables),
     ],
     ports: [

@@ -18,8 +18,8 @@ export function quorateContainer({ spec }: RaftCluster, image: string): Omit<Con
   };
 }
 
-export function heapVariable({ spec }: RaftCluster): Variables {
-  const value = heapOptions(spec.resources);
+export function heapVariable(resources: RaftCluster['spec']['resources']): Variables {
+  const value = heapOptions(resources);
   return value === null ? [] : [{ name: 'NODE_OPTIONS', value }];
 }
 

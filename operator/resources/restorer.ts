@@ -23,6 +23,7 @@ export function restorer(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
   const location = destinationParts(archive);
   const { serviceAccountName } = archive;
   const spec = commandPod(cluster, image, {
+    task: 'restore',
     args: [
       ...['backup', 'restore', `--from=${location.address}`, ...location.storeArguments, ...location.keyArguments],
       ...(archive.clusterId === undefined ? [] : [`--cluster-id=${archive.clusterId}`]),

@@ -1,32 +1,40 @@
-/** The Secret of a RaftUser. It belongs to the RaftUser, and goes with it. */
-import { userSecret } from '../api/names.ts';
+/** The Secret of a RaftUser. The RaftUser owns it, so Kubernetes deletes both together. */
+import { labels, userSecret } from '../api/names.ts';
 import { apiVersion, type RaftCluster } from '../api/types.ts';
 import { type RaftUserSpec, userKindName } from '../api/user.ts';
 import type { Secret } from '../kube/kinds.ts';
-import { clusterLabels } from './child-meta.ts';
+import { type ChildMeta, clusterLabels } from './child-meta.ts';
+import { templateMetadata } from './secret-template.ts';
 
-export type SecretOwner = { readonly name: string; readonly uid: string; readonly spec: RaftUserSpec };
+type SecretOwner = {
+  readonly namespace: string;
+  readonly name: string;
+  readonly uid: string;
+  readonly spec: RaftUserSpec;
+};
 
-/** @param texts what the Secret has, by key */
-export function userSecretOf(
-  cluster: RaftCluster,
-  { name, uid, spec }: SecretOwner,
-  texts: Readonly<Record<string, string>>,
-): Secret {
+export function userSecretMeta(cluster: RaftCluster, { namespace, name, uid, spec }: SecretOwner): ChildMeta {
+  const template = templateMetadata(spec.secretTemplate);
+  const home = cluster.metadata.namespace;
   return {
-    apiVersion: 'v1',
-    kind: 'Secret',
-    metadata: {
-      name: userSecret(name, spec.secretName),
-      namespace: cluster.metadata.namespace,
-      labels: clusterLabels(cluster),
-      ownerReferences: [{ apiVersion, kind: userKindName, name, uid, controller: true, blockOwnerDeletion: false }],
+    name: userSecret(name, spec.secretName),
+    namespace,
+    labels: {
+      ...template.labels,
+      ...clusterLabels(cluster),
+      ...(namespace === home ? {} : { [labels.clusterNamespace]: home }),
     },
-    type: 'Opaque',
-    data: secretData(texts),
+    annotations: template.annotations,
+    ownerReferences: [{ apiVersion, kind: userKindName, name, uid, controller: true, blockOwnerDeletion: false }],
   };
 }
 
-export function secretData(texts: Readonly<Record<string, string>>): Record<string, string> {
+export function encodeSecretData(texts: Readonly<Record<string, string>>): Record<string, string> {
   return Object.fromEntries(Object.entries(texts).map(([key, text]) => [key, Buffer.from(text).toString('base64')]));
+}
+
+export function decodeSecretData({ data = {} }: Secret): Readonly<Record<string, string>> {
+  return Object.fromEntries(
+    Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString('utf8')]),
+  );
 }

@@ -1,13 +1,13 @@
-/** Goes through all ways in which limits that are asked for, set, and set by others can meet. */
+/** Explores all combinations of requested, existing and manually set quotas. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ModelUsers } from '../members/testing/model-users.ts';
 import type { PrefixLimit } from '../members/users.ts';
-import { changesOfLimits, hindranceOfLimits, limitsOf } from './limits.ts';
+import { limitChanges, limitProblem, limitsOf } from './limits.ts';
 
 const NAME = 'orders';
 const limit = (prefix: string, keys: number): PrefixLimit => ({ prefix, keys, bytes: null, writesPerSecond: null });
-const wishes: readonly (readonly PrefixLimit[])[] = [
+const specs: readonly (readonly PrefixLimit[])[] = [
   [],
   [limit('a/', 1)],
   [limit('a/', 2)],
@@ -15,47 +15,47 @@ const wishes: readonly (readonly PrefixLimit[])[] = [
   [limit('a/b/', 1), limit('c/', 1)],
 ];
 
-/** Makes the changes that are due, but dies before this one. */
-function pass(members: ModelUsers, wanted: readonly PrefixLimit[], dies = Number.POSITIVE_INFINITY): void {
-  for (const change of changesOfLimits(NAME, wanted, members.stored('')).slice(0, dies)) members.apply(change);
+/** Applies the planned changes, and crashes before the one at this index. */
+function reconcile(members: ModelUsers, wanted: readonly PrefixLimit[], crashAt = Number.POSITIVE_INFINITY): void {
+  for (const change of limitChanges(NAME, wanted, members.stored('')).slice(0, crashAt)) members.apply(change);
 }
 
-test('whoever dies between two steps, the next pass ends with the limits that are asked for, and none is left behind', () => {
-  for (const before of wishes)
-    for (const between of wishes)
-      for (const after of wishes)
-        for (let dies = 0; dies < 8; dies++) {
+test('after a crash between any two steps, the next reconciliation sets exactly the requested quotas', () => {
+  for (const before of specs)
+    for (const between of specs)
+      for (const after of specs)
+        for (let crashAt = 0; crashAt < 8; crashAt++) {
           const members = new ModelUsers();
-          pass(members, before);
-          pass(members, between, dies);
-          pass(members, after);
+          reconcile(members, before);
+          reconcile(members, between, crashAt);
+          reconcile(members, after);
           assert.deepEqual(new Set(members.limits), new Set(after));
-          assert.deepEqual(changesOfLimits(NAME, after, members.stored('')), []);
-          assert.equal(hindranceOfLimits(NAME, after, members.stored('')), null);
-          pass(members, []);
+          assert.deepEqual(limitChanges(NAME, after, members.stored('')), []);
+          assert.equal(limitProblem(NAME, after, members.stored('')), null);
+          reconcile(members, []);
           assert.deepEqual([members.limits, members.roles.size], [[], 0]);
         }
 });
 
-test('a limit that others have set stays, also where it took the place of one of the RaftUser', () => {
-  for (const before of wishes)
-    for (const byHand of [limit('a/', 9), limit('a/b/', 9)])
-      for (const after of wishes) {
+test('a manually set quota is kept, even if it replaced a quota of the RaftUser', () => {
+  for (const before of specs)
+    for (const manual of [limit('a/', 9), limit('a/b/', 9)])
+      for (const after of specs) {
         const members = new ModelUsers();
-        pass(members, before);
-        const isRefused = before.some(({ prefix }) => prefix !== byHand.prefix && prefix.startsWith('a/'));
+        reconcile(members, before);
+        const isRefused = before.some(({ prefix }) => prefix !== manual.prefix && prefix.startsWith('a/'));
         if (isRefused) continue;
-        members.apply({ kind: 'SetLimit', limit: byHand });
-        pass(members, after);
-        assert.ok(members.limits?.includes(byHand));
-        const isInTheWay = after.some(({ prefix }) => prefix.startsWith('a/'));
-        assert.equal(hindranceOfLimits(NAME, after, members.stored('')) !== null, isInTheWay);
-        pass(members, []);
-        assert.deepEqual([members.limits, members.roles.size], [[byHand], 0]);
+        members.apply({ kind: 'SetLimit', limit: manual });
+        reconcile(members, after);
+        assert.ok(members.limits?.includes(manual));
+        const conflicts = after.some(({ prefix }) => prefix.startsWith('a/'));
+        assert.equal(limitProblem(NAME, after, members.stored('')) !== null, conflicts);
+        reconcile(members, []);
+        assert.deepEqual([members.limits, members.roles.size], [[manual], 0]);
       }
 });
 
-test('limits are those of the permissions that have some, in bytes', () => {
+test('quotas come from the permissions that have limits, with sizes in bytes', () => {
   const limits = { keys: 5, size: '1.5Ki', writesPerSecond: 7 };
   assert.deepEqual(
     limitsOf([

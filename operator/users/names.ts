@@ -1,30 +1,63 @@
 /**
- * The names under which RaftUsers are known in the cluster. No other user or role begins like these: by the name alone the
- * operator tells its own from those that people have made.
+ * The names of a RaftUser's users and roles in the cluster. The operator manages every name with this prefix and no others.
  *
- * Each password has a user of its own, with a number: a new password is a new user, and the one before works on beside it.
- * All have the same role, so that they may do the same. The certificates of a RaftUser are all of one user.
+ * Each password is a separate numbered user, called a login, so that the previous password can stay valid during a rotation. All
+ * logins of a RaftUser share one role. All certificates of a RaftUser share one login.
  */
+import { hash } from 'node:crypto';
 import type { PrefixLimit } from '../members/users.ts';
 
 export const userPrefix = 'raftuser/';
 
-export const roleOf = (raftUser: string): string => `${userPrefix}${raftUser}`;
-export const loginOf = (raftUser: string, number: number): string => `${roleOf(raftUser)}/${number}`;
+const MAX_LOGIN_NUMBER = 999_999_999;
+
+type ObjectName = { readonly namespace: string; readonly name: string };
+
+/** `NAME` in the cluster's namespace and `NAME@NAMESPACE` elsewhere. Kubernetes names cannot contain `@`, so IDs never collide. */
+export function userIdOf({ namespace, name }: ObjectName, clusterNamespace: string): string {
+  return namespace === clusterNamespace ? name : `${name}@${namespace}`;
+}
+
+export function parseUserId(id: string, clusterNamespace: string): ObjectName {
+  const [name = '', namespace = clusterNamespace] = id.split('@');
+  return { namespace, name };
+}
+
+export const roleOf = (id: string): string => `${userPrefix}${id}`;
+export const loginOf = (id: string, number: number): string => `${roleOf(id)}/${number}`;
 
 /**
- * A role that nobody has, and that permits nothing: it notes that the RaftUser has set this limit. A limit has no name by which
- * one could tell who set it. Every version of the operator must give the same limit the same note: otherwise it takes those that it has set
- * for somebody else's, and they stay for ever.
+ * The number comes from the UID, so that a recreated RaftUser never reuses a name. Certificates, open streams and restored backups
+ * all identify a user by name alone.
  */
-export function noteOf(raftUser: string, { prefix, keys, bytes, writesPerSecond }: PrefixLimit): string {
-  return `${notesOf(raftUser)}${keys ?? '-'}/${bytes ?? '-'}/${writesPerSecond ?? '-'}/${prefix}`;
+export function firstLogin(id: string, uid: string): string {
+  return loginOf(id, 1 + Number.parseInt(hash('sha256', uid).slice(0, 7), 16));
 }
-export const notesOf = (raftUser: string): string => `${roleOf(raftUser)}/limit/`;
 
-/** The RaftUser that a user or a role is of, and the number of the user; null for a name that the operator never gives. */
-export function ownerOf(name: string): { readonly raftUser: string; readonly number: number | null } | null {
-  const [, raftUser, number] = /^raftuser\/([^/]+)(?:\/([1-9]\d{0,8}))?$/.exec(name) ?? [];
-  if (raftUser === undefined) return null;
-  return { raftUser, number: number === undefined ? null : Number(number) };
+/** Wraps around, because the operator could never revoke a name that `ownerOf` does not recognize. */
+export function nextLogin(id: string, login: string): string {
+  return loginOf(id, (loginNumber(login) % MAX_LOGIN_NUMBER) + 1);
+}
+
+export const loginNumber = (login: string): number => ownerOf(login)?.number ?? 0;
+
+export function isLoginOf(id: string, name: string): boolean {
+  const owner = ownerOf(name);
+  return owner?.id === id && owner.number !== null;
+}
+
+/**
+ * An unused, empty role that marks a quota as set by this RaftUser, because quotas have no owner field. The format must never change:
+ * the operator would treat its own quotas as foreign and never remove them.
+ */
+export function limitMarkerOf(id: string, { prefix, keys, bytes, writesPerSecond }: PrefixLimit): string {
+  return `${limitMarkerPrefix(id)}${keys ?? '-'}/${bytes ?? '-'}/${writesPerSecond ?? '-'}/${prefix}`;
+}
+export const limitMarkerPrefix = (id: string): string => `${roleOf(id)}/limit/`;
+
+/** The RaftUser ID and login number in a user or role name; null for any other name. */
+export function ownerOf(name: string): { readonly id: string; readonly number: number | null } | null {
+  const [, id, number] = /^raftuser\/([^/]+)(?:\/([1-9]\d{0,8}))?$/.exec(name) ?? [];
+  if (id === undefined) return null;
+  return { id, number: number === undefined ? null : Number(number) };
 }

@@ -1,20 +1,25 @@
-/**
- * Goes through every state that a RaftUser can get into when its operator may die between any two steps, while somebody
- * deletes the Secret, changes the rights, and has the cluster restored from before.
- */
+/** Explores the states that a RaftUser reaches through operator crashes, Secret deletions, permission changes and restores. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { UserPermission } from '../api/user.ts';
+import { type RaftUserStatus, raftUserSpec, type UserPermission } from '../api/user.ts';
 import { ModelUsers } from '../members/testing/model-users.ts';
-import { loginOf, roleOf, userPrefix } from './names.ts';
-import { namesLeft, nextSteps, removalOf } from './next-steps.ts';
+import { firstLogin, isLoginOf, loginOf, nextLogin, parseUserId, roleOf, userIdOf, userPrefix } from './names.ts';
+import {
+  type Credential,
+  fullRemoval,
+  orphanedIds,
+  provisioningSteps,
+  revocationSteps,
+  type UserState,
+} from './next-steps.ts';
 import { permissionsOf } from './permissions.ts';
 import { type Login, loginIn, passwordTexts, type SecretTexts } from './secret-data.ts';
 
 const NAME = 'orders';
+const UID = 'uid-1';
 const role = roleOf(NAME);
 const connection = { endpoint: 'http://db.shop.svc:2379', ca: null };
-const rights: readonly (readonly UserPermission[])[] = [
+const permissionSets: readonly (readonly UserPermission[])[] = [
   [{ prefix: 'orders/', access: 'ReadWrite' }],
   [
     { prefix: 'orders/', access: 'Read' },
@@ -22,20 +27,18 @@ const rights: readonly (readonly UserPermission[])[] = [
   ],
 ];
 
+type Entries<M> = M extends Map<infer K, infer V> ? readonly (readonly [K, V])[] : never;
+
 type World = {
   readonly secret: SecretTexts | null;
-  readonly users: readonly (readonly [
-    string,
-    { readonly password: string | null; readonly roles: readonly string[] },
-  ])[];
-  readonly roles: ReturnType<typeof entriesOfRoles>;
-  readonly asked: 0 | 1;
-  /** The logins that applications have read, the newest first. */
+  readonly status: RaftUserStatus;
+  readonly users: Entries<ModelUsers['users']>;
+  readonly roles: Entries<ModelUsers['roles']>;
+  readonly permissionSet: 0 | 1;
+  /** The logins that applications have read, newest first. */
   readonly read: readonly Login[];
   readonly passwords: number;
 };
-
-const entriesOfRoles = (members: ModelUsers) => [...members.roles];
 
 function membersOf(world: World): ModelUsers {
   const members = new ModelUsers();
@@ -44,59 +47,70 @@ function membersOf(world: World): ModelUsers {
   return members;
 }
 
-/** The world after a pass that dies before this step; all steps are made when there are fewer. */
-function pass(world: World, dies: number): World {
+/** The world after a reconciliation that crashes after this many steps. */
+function reconcile(world: World, crashAfter = Number.POSITIVE_INFINITY, certificate?: string): World {
   const members = membersOf(world);
-  let { secret, passwords } = world;
-  const asked = { name: NAME, permissions: rights[world.asked]! };
-  const steps = nextSteps(asked, secret, members.stored(userPrefix), connection, {
-    kind: 'Password',
-    draw: () => `password-${++passwords}`,
+  let { secret, status, passwords } = world;
+  const spec = raftUserSpec.parse({ clusterName: 'db', authentication: certificate ? 'Certificate' : 'Password' });
+  const state = (): UserState => ({
+    user: { id: NAME, namespace: 'shop', name: NAME, uid: UID, resourceVersion: '1', generation: 1, spec, status },
+    permissions: permissionSets[world.permissionSet]!,
+    secret: secret && { texts: secret, isOwned: true, hasCurrentMetadata: true },
+    suppliedPassword: null,
+    stored: members.stored(userPrefix),
+    wasStandby: false,
   });
-  for (const step of steps.slice(0, dies)) {
-    if (step.kind === 'WriteSecret') secret = step.texts;
-    else members.apply(step.change);
+  const credential: Credential = certificate
+    ? { kind: 'Certificate', certificate: { certificate, key: 'key' } }
+    : { kind: 'Password', generate: () => `password-${passwords + 1}` };
+  let stepsLeft = crashAfter;
+  for (const plan of [() => revocationSteps(state()), () => provisioningSteps(state(), connection, credential)]) {
+    for (const step of plan().slice(0, stepsLeft)) {
+      stepsLeft--;
+      if (step.kind === 'ChangeUsers') members.apply(step.change);
+      else if (step.kind === 'RecordLogins') status = { logins: [...step.logins] };
+      else [secret, passwords] = [step.texts, passwords + 1];
+    }
   }
   const login = secret === null ? null : loginIn(secret, NAME);
   const isNew = login !== null && world.read[0]?.user !== login.user;
-  return {
-    ...world,
-    secret,
-    users: [...members.users],
-    roles: entriesOfRoles(members),
-    read: isNew ? [login, ...world.read].slice(0, 2) : world.read,
-    passwords,
-  };
+  const read = isNew ? [login, ...world.read].slice(0, 2) : world.read;
+  return { ...world, secret, status, users: [...members.users], roles: [...members.roles], read, passwords };
 }
 
-const MANY = 100;
-const mine = ['orders-by-hand', { password: 'mine', roles: ['mine'] }] as const;
-const start: World = { secret: null, users: [mine], roles: [['mine', []]], asked: 0, read: [], passwords: 0 };
+const manual = ['orders-manual', { password: 'mine', roles: ['mine'] }] as const;
+const start: World = {
+  secret: null,
+  status: {},
+  users: [manual],
+  roles: [['mine', []]],
+  permissionSet: 0,
+  read: [],
+  passwords: 0,
+};
+const rotate = (world: World): World => reconcile({ ...world, secret: null });
 
-test('whoever dies between two steps, the next pass ends with a login that works, and the one before works on', () => {
+test('after a crash between any two steps, the next reconciliation leaves the current and the previous login working', () => {
   const seen = new Set<string>();
   let level: readonly World[] = [start];
   for (let depth = 0; depth < 7; depth++) {
     const next: World[] = [];
     for (const world of level) {
-      const whole = pass(world, MANY);
-      const members = membersOf(whole);
-      const steps = JSON.stringify(whole);
-      assert.ok(members.admits(loginIn(whole.secret!, NAME)!, role), steps);
-      for (const login of whole.read) assert.ok(members.admits(login, role), `${login.user} is locked out: ${steps}`);
-      assert.deepEqual(members.users.get('orders-by-hand'), mine[1]);
-      assert.deepEqual(
-        new Set(members.roles.get(role)?.map((one) => JSON.stringify(one))),
-        new Set(permissionsOf(rights[whole.asked]!).map((one) => JSON.stringify(one))),
-      );
-      assert.ok(members.stored(userPrefix).users.size <= 2, steps);
-      assert.deepEqual(pass(whole, MANY), whole, 'a second pass finds nothing to do');
+      const done = reconcile(world);
+      const members = membersOf(done);
+      const dump = JSON.stringify(done);
+      assert.ok(members.admits(loginIn(done.secret!, NAME)!, role), dump);
+      for (const login of done.read) assert.ok(members.admits(login, role), `${login.user} is locked out: ${dump}`);
+      assert.deepEqual(members.users.get('orders-manual'), manual[1]);
+      assert.deepEqual(new Set(members.roles.get(role)), new Set(permissionsOf(permissionSets[done.permissionSet]!)));
+      assert.ok(members.stored(userPrefix).users.size <= 2, dump);
+      assert.deepEqual(reconcile(done), done, 'a second reconciliation changes nothing');
       next.push(
-        ...Array.from({ length: 8 }, (_, dies) => pass(world, dies)),
-        whole,
-        { ...world, asked: world.asked === 0 ? 1 : 0 },
-        // The Secret is deleted for a new password, once applications have a login that works.
-        ...(whole === world || JSON.stringify(whole) === JSON.stringify(world) ? [{ ...world, secret: null }] : []),
+        ...Array.from({ length: 9 }, (_, steps) => reconcile(world, steps)),
+        done,
+        { ...world, permissionSet: world.permissionSet === 0 ? 1 : 0 },
+        // Users rotate the password only after the current login works.
+        ...(dump === JSON.stringify(world) ? [{ ...world, secret: null }] : []),
       );
     }
     level = next.filter((world) => {
@@ -109,71 +123,79 @@ test('whoever dies between two steps, the next pass ends with a login that works
   assert.ok(seen.size > 100, `${seen.size} states`);
 });
 
-test('a cluster that is restored from before the last password gets the user of the Secret again', () => {
-  const first = pass(start, MANY);
-  const second = pass({ ...first, secret: null }, MANY);
-  const restored = pass({ ...second, users: first.users, roles: first.roles }, MANY);
-  assert.deepEqual(restored, second);
-  const empty = pass({ ...second, users: [], roles: [] }, MANY);
+test("a cluster restored from before the last rotation gets the Secret's login again", () => {
+  const first = reconcile(start);
+  const second = rotate(first);
+  assert.deepEqual(reconcile({ ...second, users: first.users, roles: first.roles }), second);
+  const empty = reconcile({ ...second, users: [], roles: [] });
   assert.ok(membersOf(empty).admits(loginIn(second.secret!, NAME)!, role));
 });
 
-test('a Secret that somebody has changed beyond recognition gets another user, a moved cluster its address', () => {
-  const before = pass(start, MANY);
-  const broken = pass({ ...before, secret: { ...before.secret, ETCDCTL_USER: 'root' } }, MANY);
-  assert.equal(broken.secret?.['ETCDCTL_USER'], loginOf(NAME, 2));
-  const login = loginIn(before.secret!, NAME)!;
-  const elsewhere = passwordTexts(login, { endpoint: 'https://old:2379', ca: 'PEM' });
-  const steps = nextSteps(
-    { name: NAME, permissions: rights[0]! },
-    elsewhere,
-    membersOf(before).stored(userPrefix),
-    connection,
-    { kind: 'Password', draw: assert.fail },
-  );
-  assert.deepEqual(steps, [{ kind: 'WriteSecret', texts: before.secret }]);
+test('a restore does not bring back a login that rotations revoked, with or without the Secret', () => {
+  const first = reconcile(start);
+  const third = rotate(rotate(first));
+  for (const secret of [third.secret, null]) {
+    const restored = reconcile({ ...third, secret, users: first.users, roles: first.roles });
+    assert.ok(!membersOf(restored).admits(loginIn(first.secret!, NAME)!, role));
+    assert.ok(membersOf(restored).admits(loginIn(restored.secret!, NAME)!, role));
+  }
 });
 
-test('a certificate is of one user without a password, whichever the Secret has', () => {
-  const members = new ModelUsers();
-  const user = loginOf(NAME, 7);
-  const step = (certificate: string, secret: SecretTexts | null): SecretTexts | null => {
-    const access = { kind: 'Certificate', user, certificate: { certificate, key: 'key' } } as const;
-    const asked = { name: NAME, permissions: rights[0]! };
-    let written = secret;
-    for (const one of nextSteps(asked, secret, members.stored(userPrefix), connection, access)) {
-      if (one.kind === 'WriteSecret') written = one.texts;
-      else members.apply(one.change);
-    }
-    return written;
-  };
-  const first = step('first', null);
-  assert.ok(members.admits({ user, password: null }, role));
-  assert.equal(step('first', first), first);
-  assert.equal(step('second', first)?.['tls.crt'], 'second');
+test('a Secret with a foreign user name gets a new login, and an outdated endpoint is corrected', () => {
+  const before = reconcile(start);
+  const login = loginIn(before.secret!, NAME)!;
+  const broken = reconcile({ ...before, secret: { ...before.secret, ETCDCTL_USER: 'root' } });
+  assert.equal(broken.secret?.['ETCDCTL_USER'], nextLogin(NAME, login.user));
+  const moved = reconcile({ ...before, secret: passwordTexts(login, { endpoint: 'https://old:2379', ca: 'PEM' }) });
+  assert.deepEqual([moved.secret, moved.users], [before.secret, before.users]);
+});
+
+test('all certificates of a RaftUser share one login without a password', () => {
+  const user = firstLogin(NAME, UID);
+  const first = reconcile({ ...start, users: [], roles: [] }, undefined, 'first');
+  assert.ok(membersOf(first).admits({ user, password: null }, role));
+  assert.equal(reconcile(first, undefined, 'first').secret, first.secret);
+  const second = reconcile(first, undefined, 'second');
+  assert.equal(second.secret?.['tls.crt'], 'second');
+  const members = membersOf(second);
   assert.deepEqual([...members.users.keys()], [user]);
-  for (const change of removalOf(NAME, members.stored(userPrefix))) members.apply(change);
+  for (const change of fullRemoval(NAME, members.stored(userPrefix))) members.apply(change);
   assert.equal(members.users.size + members.roles.size, 0);
 });
 
-test('what is left of a RaftUser that is gone is found by its name alone, and removed', () => {
-  const members = membersOf(pass(start, MANY));
+test('the users and role of a deleted RaftUser are found by name and removed', () => {
+  const members = membersOf(reconcile(start));
   const stored = members.stored('');
-  assert.deepEqual(namesLeft(stored, new Set([NAME])), []);
-  assert.deepEqual(namesLeft(stored, new Set(['order', 'orders-2'])), [NAME]);
-  for (const change of removalOf(NAME, stored)) members.apply(change);
-  assert.deepEqual([...members.users.keys(), ...members.roles.keys()], ['orders-by-hand', 'mine']);
+  assert.deepEqual(orphanedIds(stored, new Set([NAME])), []);
+  assert.deepEqual(orphanedIds(stored, new Set(['order', 'orders-2', 'orders@other'])), [NAME]);
+  for (const change of fullRemoval(NAME, stored)) members.apply(change);
+  assert.deepEqual([...members.users.keys(), ...members.roles.keys()], ['orders-manual', 'mine']);
 });
 
-test('permissions: reading and writing the same keys is both, and an empty prefix is all keys', () => {
-  const access = (asked: readonly UserPermission[]) => permissionsOf(asked).map((one) => Object.values(one).join(' '));
+test('user IDs are unique across namespaces, and every generated login name is recognized', () => {
+  const names = [
+    { namespace: 'db', name: 'a.b' },
+    { namespace: 'a', name: 'b' },
+    { namespace: 'b', name: 'a' },
+  ];
+  const ids = names.map((name) => userIdOf(name, 'db'));
+  assert.deepEqual(ids, ['a.b', 'b@a', 'a@b']);
   assert.deepEqual(
-    access([
-      { prefix: 'a', access: 'Read' },
-      { prefix: 'a', access: 'Write' },
-      { key: 'a', access: 'Read' },
-      { prefix: '', access: 'Read' },
-    ]),
+    ids.map((id) => parseUserId(id, 'db')),
+    names,
+  );
+  assert.ok(isLoginOf(NAME, nextLogin(NAME, loginOf(NAME, 999_999_999))));
+});
+
+test('Read and Write for the same keys merge, and an empty prefix matches all keys', () => {
+  const permissions = permissionsOf([
+    { prefix: 'a', access: 'Read' },
+    { prefix: 'a', access: 'Write' },
+    { key: 'a', access: 'Read' },
+    { prefix: '', access: 'Read' },
+  ]);
+  assert.deepEqual(
+    permissions.map((one) => Object.values(one).join(' ')),
     ['ReadWrite YQ== Yg==', 'Read YQ== ', 'Read AA== AA=='],
   );
 });

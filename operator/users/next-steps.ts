@@ -1,16 +1,16 @@
 /**
- * Decides what is to be done for one RaftUser: its Secret and the users and roles of the cluster as they are in, the next
- * steps out, in the order in which they are made. Pure. Whoever dies between two of them is followed by somebody who finds
- * the rest.
+ * Plans the steps that reconcile one RaftUser, in execution order. If the operator crashes between two steps, the next reconciliation
+ * plans the rest.
  *
- * The Secret comes before the user that it names: a password is kept nowhere else, and one that was lost with the process
- * could never be told to the application.
+ * Revocation is planned separately from provisioning, so that it still runs when provisioning is paused or blocked.
  */
 import type { UserPermission } from '../api/user.ts';
 import type { StoredUsers, UserChange } from '../members/users.ts';
-import { changesOfLimits } from './limits.ts';
-import { loginOf, ownerOf, roleOf } from './names.ts';
-import { changesOfRole, permissionsOf } from './permissions.ts';
+import { limitChanges } from './limits.ts';
+import { storedLogins, validLogins } from './logins.ts';
+import { firstLogin, nextLogin, ownerOf, roleOf } from './names.ts';
+import { permissionsOf, roleChanges, withdrawsAccess } from './permissions.ts';
+import type { RaftUser } from './raft-user.ts';
 import {
   type ClientCertificate,
   type Connection,
@@ -19,101 +19,127 @@ import {
   loginIn,
   passwordTexts,
   type SecretTexts,
+  type UserSecret,
 } from './secret-data.ts';
 
 export type UserStep =
   | { readonly kind: 'WriteSecret'; readonly texts: SecretTexts }
+  | { readonly kind: 'RecordLogins'; readonly logins: readonly string[] }
   | { readonly kind: 'ChangeUsers'; readonly change: UserChange };
 
-export type RaftUserView = { readonly name: string; readonly permissions: readonly UserPermission[] };
-
-/** How the application shows who it is. */
-export type Access =
-  /** @param draw draws a password, for when there is none */
-  | { readonly kind: 'Password'; readonly draw: () => string }
-  /** @param user whom the certificate names */
-  | { readonly kind: 'Certificate'; readonly user: string; readonly certificate: ClientCertificate };
-
-/** @param secret what its Secret has; null when there is none */
-export function nextSteps(
-  { name, permissions }: RaftUserView,
-  secret: SecretTexts | null,
-  stored: StoredUsers,
-  connection: Connection,
-  access: Access,
-): readonly UserStep[] {
-  const role = roleOf(name);
-  const present = usersOf(name, stored);
-  const { user, password, texts, former } =
-    access.kind === 'Password'
-      ? passwordLogin(name, secret, present, connection, access.draw)
-      : certificateLogin(access.user, connection, access.certificate);
-  const isWritten = secret !== null && Object.entries(texts).every(([key, text]) => secret[key] === text);
-  const roles = stored.users.get(user);
-  const changes: readonly UserChange[] = [
-    ...(stored.roles.has(role) ? [] : [{ kind: 'AddRole', role } as const]),
-    ...changesOfRole(role, permissionsOf(permissions), stored.roles.get(role) ?? []),
-  ];
-  const admission: readonly UserChange[] = [
-    ...(roles === undefined ? [{ kind: 'AddUser', user, password } as const] : []),
-    ...(roles?.includes(role) ? [] : [{ kind: 'GiveRole', user, role } as const]),
-    ...present
-      .filter((one) => one !== user && one !== former)
-      .map((one) => ({ kind: 'DeleteUser', user: one }) as const),
-  ];
-  return [
-    ...changes.map(changeUsers),
-    ...(isWritten ? [] : [{ kind: 'WriteSecret', texts } as const]),
-    ...admission.map(changeUsers),
-  ];
-}
-
-type WantedLogin = {
-  readonly user: string;
-  readonly password: string | null;
-  readonly texts: SecretTexts;
-  /** The user whose password was the last one before, and works on. */
-  readonly former: string | null;
+export type UserState = {
+  readonly user: RaftUser;
+  /** The requested permissions that the RaftCluster allows. */
+  readonly permissions: readonly UserPermission[];
+  readonly secret: UserSecret | null;
+  /** The password that `spec.passwordSecretRef` refers to; null if there is none. */
+  readonly suppliedPassword: string | null;
+  readonly stored: StoredUsers;
+  /** Whether the cluster has completed a switchover. */
+  readonly wasStandby: boolean;
 };
 
-function passwordLogin(
-  name: string,
-  secret: SecretTexts | null,
-  present: readonly string[],
-  connection: Connection,
-  draw: () => string,
-): WantedLogin {
-  const numbers = present.map((user) => ownerOf(user)?.number ?? 0);
-  const known = secret === null ? null : loginIn(secret, name);
-  const login: Login = known ?? { user: loginOf(name, Math.max(0, ...numbers) + 1), password: draw() };
-  const current = ownerOf(login.user)!.number!;
-  const former = Math.max(0, ...numbers.filter((number) => number < current));
-  return { ...login, texts: passwordTexts(login, connection), former: former === 0 ? null : loginOf(name, former) };
-}
+export type Credential =
+  | { readonly kind: 'Password'; readonly generate: () => string }
+  | { readonly kind: 'Certificate'; readonly certificate: ClientCertificate };
 
-/** Certificates overlap by themselves: all of them are of one user. */
-function certificateLogin(user: string, connection: Connection, certificate: ClientCertificate): WantedLogin {
-  return { user, password: null, texts: certificateTexts(certificate, connection), former: null };
-}
-
-/** The names of RaftUsers that are gone, and of which the cluster still has users or a role. */
-export function namesLeft(stored: StoredUsers, present: ReadonlySet<string>): readonly string[] {
-  const names = [...stored.users.keys(), ...stored.roles.keys()].flatMap((name) => ownerOf(name)?.raftUser ?? []);
-  return [...new Set(names)].filter((name) => !present.has(name)).sort();
-}
-
-/** What removes all that the cluster has of a RaftUser. Its role goes last, by which `namesLeft` finds the rest. */
-export function removalOf(name: string, stored: StoredUsers): readonly UserChange[] {
-  const role = roleOf(name);
+/** Deletes the logins that are no longer valid, and withdraws the permissions that are no longer requested or allowed. */
+export function revocationSteps({ user, permissions, secret, stored, wasStandby }: UserState): readonly UserStep[] {
+  const role = roleOf(user.id);
+  const logins = validLogins(user, secret, stored, wasStandby);
+  const wanted = permissionsOf(permissions);
+  const present = stored.roles.get(role) ?? [];
   return [
-    ...usersOf(name, stored).map((user) => ({ kind: 'DeleteUser', user }) as const),
-    ...changesOfLimits(name, [], stored),
-    ...(stored.roles.has(role) ? [{ kind: 'DeleteRole', role } as const] : []),
+    ...loginRemoval(user.id, stored, logins).map(changeUsers),
+    // The grants run too: replacing a prefix with a wider one must not lock the application out.
+    ...(withdrawsAccess(wanted, present) ? roleChanges(role, wanted, present).map(changeUsers) : []),
+    ...recordLogins(user, logins),
   ];
 }
 
-function usersOf(raftUser: string, { users }: StoredUsers): readonly string[] {
-  return [...users.keys()].filter((user) => ownerOf(user)?.raftUser === raftUser);
+/** The existing login whose password the cluster must accept; null if there is no such login yet. */
+export function loginToVerify(state: UserState): Login | null {
+  const login = state.user.spec.authentication === 'Password' ? knownLogin(state) : null;
+  return login !== null && state.stored.users.has(login.user) ? login : null;
+}
+
+/**
+ * Creates the role, the Secret and the login. The Secret precedes its login because it holds the only copy of the password. The status
+ * precedes it too, so that the login is still known if the Secret is deleted.
+ */
+export function provisioningSteps(
+  state: UserState,
+  connection: Connection,
+  credential: Credential,
+): readonly UserStep[] {
+  const { user, permissions, secret, stored, wasStandby } = state;
+  const role = roleOf(user.id);
+  const { login, password, texts } = wantedCredentials(state, connection, credential);
+  const isWritten =
+    secret?.isOwned === true &&
+    secret.hasCurrentMetadata &&
+    Object.entries(texts).every(([key, text]) => secret.texts[key] === text);
+  const written = { texts, isOwned: secret?.isOwned ?? false, hasCurrentMetadata: true };
+  const roles = stored.users.get(login);
+  return [
+    ...(stored.roles.has(role) ? [] : [changeUsers({ kind: 'AddRole', role })]),
+    ...roleChanges(role, permissionsOf(permissions), stored.roles.get(role) ?? []).map(changeUsers),
+    ...(isWritten ? [] : [{ kind: 'WriteSecret', texts } as const]),
+    ...recordLogins(user, validLogins(user, written, stored, wasStandby)),
+    ...(roles === undefined ? [changeUsers({ kind: 'AddUser', user: login, password })] : []),
+    ...(roles?.includes(role) ? [] : [changeUsers({ kind: 'GiveRole', user: login, role })]),
+  ];
+}
+
+function wantedCredentials(
+  state: UserState,
+  connection: Connection,
+  credential: Credential,
+): { readonly login: string; readonly password: string | null; readonly texts: SecretTexts } {
+  const { user, secret, suppliedPassword, stored, wasStandby } = state;
+  const first = firstLogin(user.id, user.uid);
+  if (credential.kind === 'Certificate')
+    return { login: first, password: null, texts: certificateTexts(credential.certificate, connection) };
+  const [newest] = validLogins(user, secret, stored, wasStandby);
+  const login = knownLogin(state) ?? {
+    user: newest === undefined ? first : nextLogin(user.id, newest),
+    password: suppliedPassword ?? credential.generate(),
+  };
+  return { login: login.user, password: login.password, texts: passwordTexts(login, connection) };
+}
+
+/** The current login and its password; null if a new login is needed. A supplied password never rotates the login. */
+function knownLogin({ user, secret, suppliedPassword, stored, wasStandby }: UserState): Login | null {
+  if (suppliedPassword === null) return secret === null ? null : loginIn(secret.texts, user.id);
+  const [current] = validLogins(user, secret, stored, wasStandby);
+  return current === undefined ? null : { user: current, password: suppliedPassword };
+}
+
+function recordLogins({ status }: RaftUser, logins: readonly string[]): readonly UserStep[] {
+  const isRecorded = status.awaitsSwitchover !== true && (status.logins ?? []).join() === logins.join();
+  return isRecorded ? [] : [{ kind: 'RecordLogins', logins }];
+}
+
+/** The IDs that still have users or a role in the cluster, but are not in `active`. */
+export function orphanedIds(stored: StoredUsers, active: ReadonlySet<string>): readonly string[] {
+  const ids = [...stored.users.keys(), ...stored.roles.keys()].flatMap((name) => ownerOf(name)?.id ?? []);
+  return [...new Set(ids)].filter((id) => !active.has(id)).sort();
+}
+
+export function loginRemoval(id: string, stored: StoredUsers, except: readonly string[] = []): readonly UserChange[] {
+  return storedLogins(id, stored)
+    .filter((login) => !except.includes(login))
+    .map((user) => ({ kind: 'DeleteUser', user }));
+}
+
+/** Removes the logins, quotas and role of a RaftUser. The role goes last, because `orphanedIds` finds the quotas through it. */
+export function fullRemoval(id: string, stored: StoredUsers): readonly UserChange[] {
+  const role = roleOf(id);
+  return [
+    ...loginRemoval(id, stored),
+    ...limitChanges(id, [], stored),
+    ...(stored.roles.has(role) ? [{ kind: 'DeleteRole', role } as const] : []),
+  ];
 }
 
 function changeUsers(change: UserChange): UserStep {

@@ -1,39 +1,47 @@
-/** Turns the permissions of a RaftUser into those that its role shall have, and finds what has to change for that. */
+/** Converts a RaftUser's permissions to role permissions, and computes the changes that a role needs. */
 import type { UserPermission } from '../api/user.ts';
 import type { Permission, UserChange } from '../members/users.ts';
 
 const FIRST_KEY = Buffer.alloc(1);
 const NO_END = Buffer.alloc(1);
 
-/** The permissions that are asked for, one for each range of keys. */
-export function permissionsOf(asked: readonly UserPermission[]): readonly Permission[] {
-  const byKeys = new Map<string, Permission>();
-  for (const one of asked) {
+/** One permission per key range. */
+export function permissionsOf(requested: readonly UserPermission[]): readonly Permission[] {
+  const byRange = new Map<string, Permission>();
+  for (const one of requested) {
     const permission = permissionOf(one);
-    const known = byKeys.get(keysOf(permission));
-    // A role has one right to a range. Whoever asks for reading and writing apart means both.
+    const known = byRange.get(rangeOf(permission));
+    // A role has one permission per range, so separate Read and Write entries merge.
     const access = known === undefined || known.access === permission.access ? permission.access : 'ReadWrite';
-    byKeys.set(keysOf(permission), { ...permission, access });
+    byRange.set(rangeOf(permission), { ...permission, access });
   }
-  return [...byKeys.values()];
+  return [...byRange.values()];
 }
 
-/** The changes that make the role permit just this. What is missing is given before anything is taken away. */
-export function changesOfRole(
+/** The changes that give the role exactly the wanted permissions. Grants precede revocations to avoid a gap in access. */
+export function roleChanges(
   role: string,
   wanted: readonly Permission[],
   present: readonly Permission[],
 ): readonly UserChange[] {
-  const wantedKeys = new Set(wanted.map(keysOf));
-  const presentAccess = new Map(present.map((permission) => [keysOf(permission), permission.access]));
+  const [wantedAccess, presentAccess] = [accessByRange(wanted), accessByRange(present)];
   return [
     ...wanted
-      .filter((permission) => presentAccess.get(keysOf(permission)) !== permission.access)
+      .filter((permission) => presentAccess.get(rangeOf(permission)) !== permission.access)
       .map((permission): UserChange => ({ kind: 'Grant', role, permission })),
     ...present
-      .filter((permission) => !wantedKeys.has(keysOf(permission)))
+      .filter((permission) => !wantedAccess.has(rangeOf(permission)))
       .map((permission): UserChange => ({ kind: 'Revoke', role, permission })),
   ];
+}
+
+/** Whether the change removes or narrows any present permission. */
+export function withdrawsAccess(wanted: readonly Permission[], present: readonly Permission[]): boolean {
+  const wantedAccess = accessByRange(wanted);
+  return present.some((permission) => {
+    const access = wantedAccess.get(rangeOf(permission));
+    return access !== permission.access && access !== 'ReadWrite';
+  });
 }
 
 function permissionOf({ prefix, key, access }: UserPermission): Permission {
@@ -41,11 +49,15 @@ function permissionOf({ prefix, key, access }: UserPermission): Permission {
   if (prefix === '') return { access, key: FIRST_KEY.toString('base64'), end: NO_END.toString('base64') };
   const first = Buffer.from(prefix);
   const end = Buffer.from(first);
-  // No byte of UTF-8 is the highest there is.
+  // UTF-8 never contains 0xff, so this cannot overflow.
   end[end.length - 1]! += 1;
   return { access, key: first.toString('base64'), end: end.toString('base64') };
 }
 
-function keysOf({ key, end }: Permission): string {
+function accessByRange(permissions: readonly Permission[]): ReadonlyMap<string, Permission['access']> {
+  return new Map(permissions.map((permission) => [rangeOf(permission), permission.access]));
+}
+
+function rangeOf({ key, end }: Permission): string {
   return `${key} ${end}`;
 }

@@ -1,26 +1,36 @@
 /**
- * What the Secret of a RaftUser has: variables by which etcdctl and `quorate` find the cluster and log in, so that `envFrom`
- * is all that a pod needs. Certificates are files, for which the Secret is mounted, too.
+ * The contents of a RaftUser's Secret: the environment variables that etcdctl and `quorate` read, so that a pod only needs `envFrom`.
+ * Certificates are files, so TLS also requires mounting the Secret.
  */
-import { ownerOf } from './names.ts';
+import { X509Certificate } from 'node:crypto';
+import { isLoginOf } from './names.ts';
 
 export type Login = { readonly user: string; readonly password: string };
 
 /** How clients reach the cluster. */
 export type Connection = {
   readonly endpoint: string;
-  /** The authority of the members' certificates, as PEM; null where they speak plain HTTP. */
+  /** The CA of the members' certificates as PEM; null without TLS. */
   readonly ca: string | null;
 };
 
-/** A certificate whose common name is the user's, and its key, as PEM. */
+/** A client certificate and its private key as PEM. The common name is the login. */
 export type ClientCertificate = { readonly certificate: string; readonly key: string };
 
-/** Where pods mount the Secret, where there are files in it: the variables name them there. */
+/** The decoded data of a Secret. */
+export type SecretTexts = Readonly<Record<string, string>>;
+
+/** A Secret that the RaftUser owns or can adopt. */
+export type UserSecret = {
+  readonly texts: SecretTexts;
+  readonly isOwned: boolean;
+  /** Whether its labels and annotations match the spec. */
+  readonly hasCurrentMetadata: boolean;
+};
+
+/** The mount path that the variables assume. */
 const MOUNT_PATH = '/etc/quorate';
 const fileOf = (key: string): string => `${MOUNT_PATH}/${key}`;
-
-export type SecretTexts = Readonly<Record<string, string>>;
 
 export function passwordTexts({ user, password }: Login, connection: Connection): SecretTexts {
   return {
@@ -52,12 +62,20 @@ function connectionTexts({ endpoint, ca }: Connection): SecretTexts {
   };
 }
 
-/** The login that the Secret of this RaftUser has; null when somebody has changed it beyond recognition. */
-export function loginIn(
-  { ETCDCTL_USER: user, ETCDCTL_PASSWORD: password }: SecretTexts,
-  raftUser: string,
-): Login | null {
-  if (user === undefined || !password) return null;
-  const owner = ownerOf(user);
-  return owner?.raftUser === raftUser && owner.number !== null ? { user, password } : null;
+/** The password login in a Secret; null if it is incomplete or does not belong to this RaftUser ID. */
+export function loginIn({ ETCDCTL_USER: user, ETCDCTL_PASSWORD: password }: SecretTexts, id: string): Login | null {
+  return user !== undefined && password && isLoginOf(id, user) ? { user, password } : null;
+}
+
+/** Whether a Secret holds a password or a certificate for this RaftUser ID. */
+export function hasCredentialsOf(id: string, texts: SecretTexts): boolean {
+  return loginIn(texts, id) !== null || isLoginOf(id, commonNameOf(texts['tls.crt'] ?? ''));
+}
+
+function commonNameOf(pem: string): string {
+  try {
+    return /^CN=(.*)$/m.exec(new X509Certificate(pem).subject)?.[1] ?? '';
+  } catch {
+    return '';
+  }
 }

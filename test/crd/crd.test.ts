@@ -97,20 +97,30 @@ test('a RaftUser has rights to prefixes or keys, and stays with its cluster and 
   await refused('orders', { ...user, clusterName: 'other' }, 'clusterName cannot change: create another RaftUser');
   await refused('orders', { ...user, authentication: 'Certificate' }, 'authentication cannot change: create another');
   await refused('orders', { ...user, secretName: 'other' }, 'secretName cannot change: create another RaftUser');
+  await refused('orders', { ...user, clusterNamespace: 'other' }, 'clusterNamespace cannot change: create another');
+  const passwordSecretRef = { name: 'password' };
+  const secretTemplate = { labels: { team: 'shop' }, annotations: { note: 'mirrored' } };
+  await crd().dryRunUser('orders', { ...user, passwordSecretRef, secretTemplate });
+  await crd().dryRunUser('new', { ...user, clusterNamespace: 'other' });
+  await refused('new', { ...user, clusterNamespace: 'a/b' }, 'spec.clusterNamespace');
+  const withCertificate = { ...user, authentication: 'Certificate', passwordSecretRef };
+  await refused('new', withCertificate, 'passwordSecretRef requires authentication Password');
+  for (const field of ['labels', 'annotations'])
+    await refused('new', { ...user, secretTemplate: { [field]: { 'quorate.dev/cluster': 'db' } } }, 'quorate.dev/');
   for (const keys of [{}, { prefix: 'a', key: 'a' }]) {
     const spec = { clusterName: 'db', permissions: [{ ...keys, access: 'Read' }] };
-    await refused('new', spec, 'a permission is for a prefix or for a key: give one of the two');
+    await refused('new', spec, 'a permission must set exactly one of prefix and key');
   }
   const limits = { keys: 5, size: '1Mi', writesPerSecond: 5 };
   const limited = (prefix: string) => ({ prefix, access: 'Write', limits });
   await crd().dryRunUser('new', { clusterName: 'db', permissions: [limited('a/'), limited('b/'), ...permissions] });
   for (const [wrong, why] of [
-    [[{ key: 'a', access: 'Write', limits }], 'limits are for a prefix that is not empty'],
-    [[{ prefix: 'a/', access: 'Read', limits }], 'that the user may write'],
-    [[limited('')], 'limits are for a prefix that is not empty'],
-    [[limited('a/'), limited('a/b/')], 'a key has one limit'],
-    [[limited('a/'), limited('a/')], 'a key has one limit'],
-    [[{ ...limited('a/'), limits: {} }], 'limits need one or more of keys, size and writesPerSecond'],
+    [[{ key: 'a', access: 'Write', limits }], 'limits require a non-empty prefix'],
+    [[{ prefix: 'a/', access: 'Read', limits }], 'with Write or ReadWrite access'],
+    [[limited('')], 'limits require a non-empty prefix'],
+    [[limited('a/'), limited('a/b/')], 'must not overlap'],
+    [[limited('a/'), limited('a/')], 'must not overlap'],
+    [[{ ...limited('a/'), limits: {} }], 'limits must set at least one of keys, size and writesPerSecond'],
   ] as const)
     await refused('new', { clusterName: 'db', permissions: wrong }, why);
   await refused('new', { clusterName: 'db', permissions: [{ key: 'a', access: 'All' }] }, 'spec.permissions[0].access');

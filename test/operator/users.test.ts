@@ -1,161 +1,28 @@
-/**
- * RaftUsers of a simulated cluster: an operator that is killed after any of its writes, to the API server or to members, is
- * followed by another, which knows only what is stored.
- */
+/** Provisioning of RaftUsers: logins, Secrets, quotas and certificates. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { test } from 'node:test';
 import type { RaftUserSpec, UserReason } from '../../operator/api/user.ts';
 import { type OperatorCaches, onUserChange } from '../../operator/caches.ts';
 import { issueCa, type KeyPair } from '../../operator/certificates/issue.ts';
-import { secretKind } from '../../operator/kube/kinds.ts';
 import type { Stored } from '../../operator/kube/types.ts';
-import { ModelUsers } from '../../operator/members/testing/model-users.ts';
-import type { Members } from '../../operator/members/types.ts';
 import { type RaftClusterObject, raftClusterKind } from '../../operator/observe/cluster-kind.ts';
-import { type RaftUserObject, raftUserKind } from '../../operator/observe/user-kind.ts';
-import { UserController } from '../../operator/user-controller.ts';
-import { ObjectStore } from './simulation/object-store.ts';
-import { type Fault, Gate, SimApi } from './simulation/sim-api.ts';
-import { StaleCache } from './simulation/stale-cache.ts';
+import { raftUserKind } from '../../operator/observe/user-kind.ts';
+import { encodeSecretData } from '../../operator/resources/user-secret.ts';
 import { KEY, NAME, NAMESPACE } from './simulation/stored-cluster.ts';
+import { available, START_MS, UserWorld } from './user-world.ts';
 
-const START_MS = Date.parse('2026-03-10T12:00:30Z');
 const DAY_MS = 86_400_000;
 const YEAR_MS = 365 * DAY_MS;
-const available = {
-  conditions: [{ type: 'Available', status: 'True' }],
-  members: [{ name: 'c-0', role: 'Leader', ready: true }],
-};
 
-class World {
-  readonly store = new ObjectStore(() => new Date(START_MS).toISOString());
-  readonly events: string[] = [];
-  readonly members: ModelUsers = new ModelUsers((change) => this.#gate.write(change));
-  /** The authority of clients' certificates; null where members speak plain HTTP. */
-  ca: KeyPair | null = null;
-  isOfOldVersion = false;
-  nowMs = 0;
-  #gate: Gate;
-  #controller!: UserController;
-  #caches: readonly StaleCache<never>[] = [];
-  #passwords = 0;
-
-  constructor(fault: Fault = null, spec: object = {}, status: object = available) {
-    const { apiVersion, kind } = raftClusterKind;
-    this.store.create({ apiVersion, kind, metadata: { namespace: NAMESPACE, name: NAME }, spec, status });
-    this.#gate = this.#start(fault);
-  }
-
-  ask(name: string, spec: Partial<RaftUserSpec> = {}): void {
-    const { apiVersion, kind } = raftUserKind;
-    const metadata = { namespace: NAMESPACE, name };
-    const permissions = [{ prefix: `${name}/`, access: 'ReadWrite' }];
-    const given = { clusterName: NAME, permissions, authentication: 'Password', ...spec };
-    this.store.create({ apiVersion, kind, metadata, spec: given });
-  }
-
-  /** Deletes an object, and what it owns, as Kubernetes does a while later. */
-  delete(kind: string, name: string, isCollected = true): void {
-    const { uid } = this.store.get(kind, NAMESPACE, name)!.metadata;
-    this.store.delete(kind, NAMESPACE, name);
-    if (isCollected) this.collect(uid);
-  }
-
-  collect(uid: string): void {
-    for (const { metadata } of this.store.list('Secret'))
-      if (metadata.ownerReferences?.some((owner) => owner.uid === uid))
-        this.store.delete('Secret', NAMESPACE, metadata.name);
-  }
-
-  /** Lets passes be made until nothing changes any more. */
-  async settle(): Promise<void> {
-    const state = () =>
-      JSON.stringify([
-        [...this.store.objects.values()],
-        [...this.members.users],
-        [...this.members.roles],
-        this.members.limits,
-      ]);
-    for (let still = 0; still < 2; ) {
-      const before = state();
-      await this.#controller.reconcile(KEY).catch(() => undefined);
-      if (this.#gate.isDead) this.#gate = this.#start(null);
-      // Caches hear of a change only after the pass that comes next.
-      still = state() === before ? still + 1 : 0;
-      for (const cache of this.#caches) cache.catchUp();
-    }
-  }
-
-  secret(name: string): Record<string, string> {
-    const data = (this.store.get('Secret', NAMESPACE, name)?.['data'] ?? {}) as Record<string, string>;
-    return Object.fromEntries(
-      Object.entries(data).map(([key, value]) => [key, Buffer.from(value, 'base64').toString()]),
-    );
-  }
-
-  /** Whether the application of this RaftUser can log in, and may do what its role permits. */
-  admits(name: string, secret: Record<string, string> = this.secret(`${name}-quorate`)): boolean {
-    const login = { user: secret['ETCDCTL_USER']!, password: secret['ETCDCTL_PASSWORD']! };
-    return this.members.admits(login, `raftuser/${name}`);
-  }
-
-  /** Whether the user whom a certificate names is there, and may do what the role of `orders` permits. */
-  admitsCertificate({ subject }: X509Certificate): boolean {
-    const user = /CN=(.*)/.exec(subject)![1]!;
-    return this.members.admits({ user, password: null }, 'raftuser/orders');
-  }
-
-  finding(name: string): { readonly reason: UserReason; readonly message: string } | undefined {
-    const user = this.store.get(raftUserKind.kind, NAMESPACE, name) as unknown as RaftUserObject;
-    const [condition] = user.status?.conditions ?? [];
-    return condition && { reason: condition.reason as UserReason, message: condition.message };
-  }
-
-  #start(fault: Fault): Gate {
-    const gate = new Gate(
-      () => 0,
-      () => undefined,
-    );
-    gate.fault = fault;
-    const admission = {
-      refusedKinds: new Set<string>(),
-      mutated: (_: string, written: Record<string, unknown>) => written,
-      wrote: () => undefined,
-    };
-    const api = new SimApi(this.store, gate, admission, new Map(), () => ({ outcome: 'Absent' }));
-    const clusters = new StaleCache(raftClusterKind, this.store, null);
-    const users = new StaleCache(raftUserKind, this.store, null);
-    const secrets = new StaleCache(secretKind, this.store, 'quorate.dev/cluster');
-    this.#caches = [clusters, users, secrets] as unknown as readonly StaleCache<never>[];
-    this.#controller = new UserController({
-      operatorName: 'quorate-system/quorate-operator',
-      api,
-      caches: { clusters, users, secrets },
-      leadership: { isLeader: true, validUntilMs: Number.POSITIVE_INFINITY },
-      clock: { nowMs: () => 0, wallMs: () => START_MS + this.nowMs, after: () => ({ cancel: () => undefined }) },
-      log: { write: () => undefined, child: () => assert.fail(), flush: () => undefined },
-      events: { record: (_, { reason, message }) => void this.events.push(`${reason}: ${message}`) },
-      membersOf: async () =>
-        ({
-          users: () => this.members,
-          status: async () => (this.isOfOldVersion ? {} : { auth_enabled: false }),
-        }) as unknown as Members,
-      caOf: async () => this.ca?.certificatePem ?? null,
-      newPassword: () => `password-${++this.#passwords}`,
-    });
-    return gate;
-  }
-}
-
-test('whoever is killed after any write, each application gets a login that works, and renewing one locks nobody out', async () => {
+test('after a crash at any write, every application gets a working login, and a rotation keeps the previous one', async () => {
   for (let atWrite = 1; atWrite <= 24; atWrite++) {
-    const world = new World({ kind: 'Kill', atWrite });
-    world.ask('orders');
-    world.ask('bills');
+    const world = new UserWorld({ kind: 'Kill', atWrite });
+    world.createUser('orders');
+    world.createUser('bills');
     await world.settle();
     assert.ok(world.admits('orders') && world.admits('bills'), `write ${atWrite}`);
-    assert.equal(world.finding('orders')?.reason, 'Ready');
+    assert.equal(world.readiness('orders')?.reason, 'Ready');
     const before = world.secret('orders-quorate');
     world.delete('Secret', 'orders-quorate');
     await world.settle();
@@ -167,11 +34,11 @@ test('whoever is killed after any write, each application gets a login that work
   }
 });
 
-test('users made by hand stay; those of a RaftUser go with it, whoever was away meanwhile', async () => {
-  const world = new World();
+test('deleting a RaftUser removes its users and role, and keeps those created manually', async () => {
+  const world = new UserWorld();
   world.members.apply({ kind: 'AddRole', role: 'orders' });
   world.members.apply({ kind: 'AddUser', user: 'orders', password: 'mine' });
-  world.ask('orders');
+  world.createUser('orders');
   await world.settle();
   assert.equal(world.members.users.size, 2);
   world.delete(raftUserKind.kind, 'orders');
@@ -179,40 +46,40 @@ test('users made by hand stay; those of a RaftUser go with it, whoever was away 
   assert.deepEqual([[...world.members.users.keys()], [...world.members.roles.keys()]], [['orders'], ['orders']]);
 });
 
-test('a RaftUser that is made anew does not let in who knew the password of the one before', async () => {
-  const world = new World();
-  world.ask('orders');
+test('a recreated RaftUser revokes the old password while the old Secret still exists', async () => {
+  const world = new UserWorld();
+  world.createUser('orders');
   await world.settle();
   const before = world.secret('orders-quorate');
   const { uid } = world.store.get(raftUserKind.kind, NAMESPACE, 'orders')!.metadata;
   world.delete(raftUserKind.kind, 'orders', false);
-  world.ask('orders');
+  world.createUser('orders');
   await world.settle();
-  assert.match(world.finding('orders')!.message, /of before is still being deleted/);
+  assert.match(world.readiness('orders')!.message, /awaiting garbage collection/);
   world.collect(uid);
   await world.settle();
   assert.ok(world.admits('orders') && !world.admits('orders', before));
 });
 
-test('a RaftUser that is made anew while no operator runs has no login of the one before', async () => {
-  const world = new World();
-  world.ask('orders');
+test('a RaftUser that is recreated between two reconciliations revokes the old password', async () => {
+  const world = new UserWorld();
+  world.createUser('orders');
   await world.settle();
   const before = world.secret('orders-quorate');
   world.delete(raftUserKind.kind, 'orders');
-  world.ask('orders');
+  world.createUser('orders');
   await world.settle();
   assert.ok(world.admits('orders') && !world.admits('orders', before));
 });
 
-test("somebody else's Secret is never overwritten, and the RaftUser says what to do", async () => {
-  const world = new World();
+test('an unrelated Secret with the same name is never overwritten', async () => {
+  const world = new UserWorld();
   const metadata = { namespace: NAMESPACE, name: 'mine' };
   world.store.create({ apiVersion: 'v1', kind: 'Secret', metadata, data: { password: 'bWluZQ==' } });
-  world.ask('orders', { secretName: 'mine' });
+  world.createUser('orders', { secretName: 'mine' });
   await world.settle();
   assert.deepEqual(world.secret('mine'), { password: 'mine' });
-  assert.equal(world.finding('orders')?.reason, 'SecretTaken');
+  assert.equal(world.readiness('orders')?.reason, 'SecretTaken');
   world.delete('Secret', 'mine');
   await world.settle();
   assert.ok(world.admits('orders', world.secret('mine')));
@@ -223,12 +90,12 @@ const limited: Partial<RaftUserSpec> = {
 };
 const limitOfOrders = { prefix: 'orders/', keys: 5, bytes: null, writesPerSecond: null };
 
-test('limits come with the RaftUser and go with it, whoever is killed after any write', async () => {
+test('quotas are set and removed with the RaftUser, after a crash at any write', async () => {
   for (let atWrite = 1; atWrite <= 12; atWrite++) {
-    const world = new World({ kind: 'Kill', atWrite });
-    world.ask('orders', limited);
+    const world = new UserWorld({ kind: 'Kill', atWrite });
+    world.createUser('orders', limited);
     await world.settle();
-    assert.equal(world.finding('orders')?.reason, 'Ready');
+    assert.equal(world.readiness('orders')?.reason, 'Ready');
     assert.deepEqual(world.members.limits, [limitOfOrders], `write ${atWrite}`);
     world.delete(raftUserKind.kind, 'orders');
     await world.settle();
@@ -236,44 +103,44 @@ test('limits come with the RaftUser and go with it, whoever is killed after any 
   }
 });
 
-test('a limit that somebody has set by hand stays, and the RaftUser tells why it has none', async () => {
-  const world = new World();
-  const byHand = { ...limitOfOrders, keys: 9 };
-  world.members.apply({ kind: 'SetLimit', limit: byHand });
-  world.ask('orders', limited);
+test('a manually set quota is kept, and the RaftUser reports the conflict', async () => {
+  const world = new UserWorld();
+  const manual = { ...limitOfOrders, keys: 9 };
+  world.members.apply({ kind: 'SetLimit', limit: manual });
+  world.createUser('orders', limited);
   await world.settle();
   assert.ok(world.admits('orders'));
-  assert.equal(world.finding('orders')?.reason, 'LimitNotSet');
-  assert.match(world.finding('orders')!.message, /The prefix orders\/ has a limit that is not of this RaftUser/);
-  assert.deepEqual(world.members.limits, [byHand]);
+  assert.equal(world.readiness('orders')?.reason, 'LimitNotSet');
+  assert.match(world.readiness('orders')!.message, /The prefix orders\/ has a quota that this RaftUser did not set/);
+  assert.deepEqual(world.members.limits, [manual]);
   world.members.apply({ kind: 'RemoveLimit', prefix: 'orders/' });
   await world.settle();
-  assert.equal(world.finding('orders')?.reason, 'Ready');
+  assert.equal(world.readiness('orders')?.reason, 'Ready');
   assert.deepEqual(world.members.limits, [limitOfOrders]);
 });
 
-test('members that know no limits, or refuse one, are told of, and the application logs in all the same', async () => {
-  const world = new World();
+test('unsupported or rejected quotas are reported, and the login still works', async () => {
+  const world = new UserWorld();
   world.members.limits = null;
-  world.ask('orders', limited);
-  world.ask('bills');
+  world.createUser('orders', limited);
+  world.createUser('bills');
   await world.settle();
   assert.ok(world.admits('orders'));
-  assert.equal(world.finding('bills')?.reason, 'Ready');
-  assert.match(world.finding('orders')!.message, /a version that knows no limits/);
+  assert.equal(world.readiness('bills')?.reason, 'Ready');
+  assert.match(world.readiness('orders')!.message, /a version without quota support/);
   world.members.limits = [];
   world.members.limitRefusal = 'bring all members to this version first';
   await world.settle();
-  assert.equal(world.finding('orders')?.reason, 'LimitNotSet');
-  assert.match(world.finding('orders')!.message, /refuses the limits: bring all members to this version first/);
+  assert.equal(world.readiness('orders')?.reason, 'LimitNotSet');
+  assert.match(world.readiness('orders')!.message, /rejected the limits: bring all members to this version first/);
   world.members.limitRefusal = null;
   await world.settle();
-  assert.equal(world.finding('orders')?.reason, 'Ready');
+  assert.equal(world.readiness('orders')?.reason, 'Ready');
 });
 
-/** A cluster that takes certificates of the operator's. */
-async function worldWithCertificates(): Promise<World & { readonly ca: KeyPair }> {
-  const world = new World(null, { tls: { client: { mode: 'OperatorManaged', clientCertificates: 'Required' } } });
+/** A cluster that accepts client certificates from the operator. */
+async function worldWithCertificates(): Promise<UserWorld & { readonly ca: KeyPair }> {
+  const world = new UserWorld(null, { tls: { client: { mode: 'OperatorManaged', clientCertificates: 'Required' } } });
   const ca = await issueCa('clients', { nowMs: START_MS, lifetimeMs: 10 * YEAR_MS });
   const metadata = { namespace: NAMESPACE, name: `${NAME}-client-ca`, labels: { 'quorate.dev/cluster': NAME } };
   const data = { 'ca.crt': btoa(ca.certificatePem), 'ca.key': btoa(ca.keyPem) };
@@ -281,16 +148,16 @@ async function worldWithCertificates(): Promise<World & { readonly ca: KeyPair }
   return Object.assign(world, { ca });
 }
 
-test('a certificate is made once no member takes it for an administrator, and again before it ends', async () => {
+test('a certificate is issued only when all members support user certificates, and is renewed before it expires', async () => {
   const world = await worldWithCertificates();
   world.isOfOldVersion = true;
-  world.ask('orders', { authentication: 'Certificate' });
+  world.createUser('orders', { authentication: 'Certificate' });
   await world.settle();
-  assert.equal(world.finding('orders')?.reason, 'CertificateNotTaken');
+  assert.equal(world.readiness('orders')?.reason, 'CertificateNotTaken');
   assert.deepEqual(world.secret('orders-quorate'), {});
   world.isOfOldVersion = false;
   await world.settle();
-  assert.equal(world.finding('orders')?.reason, 'Ready');
+  assert.equal(world.readiness('orders')?.reason, 'Ready');
   const first = new X509Certificate(world.secret('orders-quorate')['tls.crt']!);
   assert.ok(first.verify(new X509Certificate(world.ca.certificatePem).publicKey));
   assert.ok(world.admitsCertificate(first));
@@ -302,25 +169,25 @@ test('a certificate is made once no member takes it for an administrator, and ag
   assert.notEqual(world.secret('orders-quorate')['tls.crt'], first.toString());
 });
 
-test('a RaftUser that is made anew does not let in who has copied the certificate of the one before', async () => {
+test('a recreated RaftUser revokes the old certificate', async () => {
   const world = await worldWithCertificates();
   const certificate = (): X509Certificate => new X509Certificate(world.secret('orders-quorate')['tls.crt']!);
-  world.ask('orders', { authentication: 'Certificate' });
+  world.createUser('orders', { authentication: 'Certificate' });
   await world.settle();
   const before = certificate();
   world.delete(raftUserKind.kind, 'orders');
-  world.ask('orders', { authentication: 'Certificate' });
+  world.createUser('orders', { authentication: 'Certificate' });
   await world.settle();
   assert.ok(world.admitsCertificate(certificate()) && !world.admitsCertificate(before));
 });
 
-test('a RaftUser says why it cannot be ready, and what holds until users are needed', async () => {
+test('the Ready condition explains blockers, and warns while authentication is disabled', async () => {
   const reasonWith = async (spec: object, status: object = available): Promise<UserReason | undefined> => {
-    const world = new World(null, spec, status);
-    world.ask('orders');
+    const world = new UserWorld(null, spec, status);
+    world.createUser('orders');
     await world.settle();
     assert.equal(world.members.users.size, 0);
-    return world.finding('orders')?.reason;
+    return world.readiness('orders')?.reason;
   };
   assert.equal(await reasonWith({ paused: true }), 'ClusterPaused');
   const follow = { clusterID: 'aa', state: 'Following' };
@@ -328,20 +195,20 @@ test('a RaftUser says why it cannot be ready, and what holds until users are nee
   const client = { mode: 'OperatorManaged', clientCertificates: 'Required' };
   assert.equal(await reasonWith({ tls: { client } }), 'CertificateRequired');
 
-  const world = new World();
-  world.ask('orders');
+  const world = new UserWorld();
+  world.createUser('orders');
   await world.settle();
-  assert.match(world.finding('orders')!.message, /Until spec\.authentication .* is Enabled, everybody/);
+  assert.match(world.readiness('orders')!.message, /not enforced until spec\.authentication .* is Enabled/);
   await world.members.setAuthentication(true);
   await world.settle();
-  assert.equal(world.finding('orders')!.message, 'The application logs in with the Secret orders-quorate.');
+  assert.equal(world.readiness('orders')!.message, 'The application logs in with the Secret orders-quorate.');
   world.store.delete(raftClusterKind.kind, NAMESPACE, NAME);
   await world.settle();
-  assert.equal(world.finding('orders')?.reason, 'ClusterMissing');
+  assert.equal(world.readiness('orders')?.reason, 'ClusterMissing');
 });
 
-test('a cluster that has taken over is looked at again, and keeps no users of RaftUsers that are not there', async () => {
-  const world = new World();
+test('a switchover triggers a reconciliation, which removes users that have no RaftUser', async () => {
+  const world = new UserWorld();
   await world.settle();
   const follow = (state: 'Following' | 'TakenOver') =>
     world.store.patch(raftClusterKind.kind, NAMESPACE, NAME, { status: { follow: { clusterID: 'c2', state } } });
@@ -355,11 +222,188 @@ test('a cluster that has taken over is looked at again, and keeps no users of Ra
   await world.settle();
   assert.equal(world.members.roles.size, 0);
 
-  const told: string[] = [];
+  const keys: string[] = [];
   const silent = { onChange: () => undefined };
   const clusters = {
     onChange: (listen: (change: object) => void) => listen({ namespace: NAMESPACE, name: NAME, before, after }),
   };
-  onUserChange({ clusters, users: null, secrets: silent } as unknown as OperatorCaches, (key) => told.push(key));
-  assert.deepEqual(told, [KEY]);
+  onUserChange({ clusters, users: null, secrets: silent } as unknown as OperatorCaches, (key) => keys.push(key));
+  assert.deepEqual(keys, [KEY]);
+});
+
+test('a RaftUser adopts its Secret restored without an owner, and the saved login works again', async () => {
+  for (let atWrite = 1; atWrite <= 16; atWrite++) {
+    const world = new UserWorld({ kind: 'Kill', atWrite });
+    world.createUser('orders');
+    await world.settle();
+    const saved = world.secret('orders-quorate');
+    const { labels } = world.get('Secret', 'orders-quorate').metadata;
+    world.delete('RaftUser', 'orders');
+    await world.settle();
+    world.createSecret('orders-quorate', saved, { labels });
+    world.createUser('orders');
+    await world.settle();
+    assert.equal(world.readiness('orders')?.reason, 'Ready');
+    assert.ok(world.admits('orders', saved), `write ${atWrite}`);
+    world.delete('RaftUser', 'orders');
+    assert.deepEqual(world.secret('orders-quorate'), {}, 'the adopted Secret is deleted with its owner');
+  }
+});
+
+test('a restored certificate Secret is adopted, and gets a certificate for the new UID', async () => {
+  const world = await worldWithCertificates();
+  world.createUser('orders', { authentication: 'Certificate' });
+  await world.settle();
+  const saved = world.secret('orders-quorate');
+  const { labels } = world.get('Secret', 'orders-quorate').metadata;
+  world.delete('RaftUser', 'orders');
+  world.createSecret('orders-quorate', saved, { labels });
+  world.createUser('orders', { authentication: 'Certificate' });
+  await world.settle();
+  assert.ok(world.admitsCertificate(new X509Certificate(world.secret('orders-quorate')['tls.crt']!)));
+  assert.ok(!world.admitsCertificate(new X509Certificate(saved['tls.crt']!)));
+});
+
+test("another RaftUser's login and the cluster's own Secrets are never adopted", async () => {
+  const world = new UserWorld();
+  world.createUser('bills');
+  await world.settle();
+  const { labels } = world.get('Secret', 'bills-quorate').metadata;
+  world.createSecret('orders-quorate', world.secret('bills-quorate'), { labels });
+  world.createUser('orders');
+  const ownerReferences = [{ kind: 'RaftCluster', name: NAME, uid: 'cluster', controller: true }];
+  world.createSecret('token', { token: 'secret' }, { labels, ownerReferences });
+  world.createUser('stock', { secretName: 'token' });
+  await world.settle();
+  assert.equal(world.readiness('orders')?.reason, 'SecretTaken');
+  assert.match(world.readiness('stock')!.message, /belongs to RaftCluster/);
+  assert.doesNotMatch(world.readiness('stock')!.message, /delete/);
+  assert.equal(world.members.users.size, 1);
+});
+
+test('secretTemplate survives a rotation, follows the spec, and keeps labels from other sources', async () => {
+  const world = new UserWorld();
+  const metadata = () => world.get('Secret', 'orders-quorate').metadata;
+  world.createUser('orders', { secretTemplate: { labels: { team: 'shop' }, annotations: { mirror: 'yes' } } });
+  await world.settle();
+  world.delete('Secret', 'orders-quorate');
+  await world.settle();
+  assert.deepEqual([metadata().labels?.['team'], metadata().annotations?.['mirror']], ['shop', 'yes']);
+  const login = world.secret('orders-quorate');
+  world.patch('Secret', 'orders-quorate', { metadata: { labels: { manual: 'kept' } } });
+  world.patch('RaftUser', 'orders', { spec: { secretTemplate: { labels: { team: 'sales' }, annotations: null } } });
+  await world.settle();
+  assert.deepEqual([metadata().labels?.['team'], metadata().annotations?.['mirror']], ['sales', undefined]);
+  world.patch('RaftUser', 'orders', { spec: { secretTemplate: null } });
+  await world.settle();
+  assert.deepEqual([metadata().labels?.['team'], metadata().labels?.['manual']], [undefined, 'kept']);
+  assert.deepEqual([metadata().annotations, world.secret('orders-quorate')], [{}, login]);
+});
+
+for (const isAuthEnabled of [true, false]) {
+  const mode = `with authentication ${isAuthEnabled ? 'enabled' : 'disabled'}`;
+
+  test(`passwordSecretRef sets the password, and a change replaces it, ${mode}`, async () => {
+    const world = new UserWorld();
+    world.members.isAuthEnabled = isAuthEnabled;
+    world.createUser('orders', { passwordSecretRef: { name: 'mine', key: 'pw' } });
+    await world.settle();
+    assert.deepEqual([world.readiness('orders')?.reason, world.members.users.size], ['PasswordMissing', 0]);
+    world.createSecret('mine', { pw: 'first' });
+    assert.ok((await world.settle())! <= 60_000, 'the Secret is polled');
+    const first = world.secret('orders-quorate');
+    assert.equal(first['ETCDCTL_PASSWORD'], 'first');
+    assert.ok(world.admits('orders'));
+
+    world.delete('Secret', 'orders-quorate');
+    await world.settle();
+    world.patch('Secret', 'mine', { data: encodeSecretData({ pw: 'second' }) });
+    await world.settle();
+    assert.equal(world.secret('orders-quorate')['QUORATE_USER'], `${first['ETCDCTL_USER']}:second`);
+    assert.deepEqual([...world.members.users.values()], [{ password: 'second', roles: ['raftuser/orders'] }]);
+
+    world.delete('Secret', 'mine');
+    await world.settle();
+    assert.equal(world.readiness('orders')?.reason, 'PasswordMissing');
+    assert.ok(world.admits('orders'));
+  });
+
+  test(`rootPasswordSecretRef sets the root password without any RaftUser, ${mode}`, async () => {
+    const world = new UserWorld();
+    world.members.isAuthEnabled = isAuthEnabled;
+    await world.settle();
+    world.patch('RaftCluster', NAME, { spec: { users: { rootPasswordSecretRef: { name: 'root' } } } });
+    await world.settle();
+    assert.match(world.events.at(-1)!, /^RootPasswordNotSet: The Secret root .* key password/);
+    world.createSecret('root', { password: 'first' });
+    assert.ok((await world.settle())! <= 60_000, 'the Secret is polled');
+    assert.equal(world.members.users.get('root')?.password, 'first');
+    world.patch('Secret', 'root', { data: encodeSecretData({ password: 'second' }) });
+    await world.settle();
+    assert.equal(world.members.users.get('root')?.password, 'second');
+    assert.equal(world.events.filter((event) => event.startsWith('RootPasswordSet')).length, 2);
+  });
+}
+
+test('a RaftUser in another namespace works only while the RaftCluster allows that namespace', async () => {
+  const world = new UserWorld();
+  const allow = (...names: string[]) =>
+    world.patch('RaftCluster', NAME, { spec: { users: { allowedNamespaces: names.map((name) => ({ name })) } } });
+  const users = ['orders', 'orders@shop', 'orders@outlet'];
+  for (const user of users) world.createUser(user);
+  await world.settle();
+  assert.equal(world.readiness('orders@shop')?.reason, 'NamespaceNotAllowed');
+  assert.deepEqual([world.secret('orders-quorate@shop'), world.members.users.size], [{}, 1]);
+
+  allow('shop', 'outlet');
+  await world.settle();
+  assert.ok(users.every((user) => world.admits(user) && world.readiness(user)?.reason === 'Ready'));
+  assert.equal(world.members.roles.size, 3);
+  assert.match(world.secret('orders-quorate@shop')['ETCDCTL_ENDPOINTS']!, new RegExp(`//${NAME}\\.${NAMESPACE}\\.svc`));
+
+  allow('outlet');
+  await world.settle();
+  assert.deepEqual(
+    users.map((user) => world.admits(user)),
+    [true, false, true],
+  );
+  assert.equal(world.readiness('orders@shop')?.reason, 'NamespaceNotAllowed');
+  world.delete('RaftUser', 'orders@outlet');
+  await world.settle();
+  assert.deepEqual([[...world.members.roles.keys()], world.admits('orders')], [['raftuser/orders'], true]);
+});
+
+test('changes to a RaftUser or its Secret in another namespace trigger the cluster that it refers to', async () => {
+  const world = new UserWorld(null, { users: { allowedNamespaces: [{ name: 'shop' }] } });
+  world.createUser('orders@shop');
+  await world.settle();
+  const deletionOf = (before: object) => ({
+    onChange: (listen: (change: object) => void) => listen({ namespace: 'shop', before, after: null }),
+  });
+  const caches = {
+    clusters: { onChange: () => undefined },
+    users: deletionOf(world.get('RaftUser', 'orders@shop')),
+    secrets: deletionOf(world.get('Secret', 'orders-quorate@shop')),
+  };
+  const keys: string[] = [];
+  onUserChange(caches as unknown as OperatorCaches, (key) => keys.push(key));
+  assert.deepEqual(keys, [KEY, KEY]);
+});
+
+test('a namespace gets permissions and quotas only within its allowed prefixes', async () => {
+  const world = new UserWorld(null, { users: { allowedNamespaces: [{ name: 'shop', prefixes: ['orders/'] }] } });
+  const outside = [
+    { prefix: 'orders', access: 'Read' },
+    { prefix: '', access: 'Read' },
+    { key: 'flags', access: 'Read' },
+    { prefix: 'bills/', access: 'Write', limits: { keys: 1 } },
+  ] as const;
+  world.createUser('orders@shop', { permissions: [...limited.permissions!, ...outside] });
+  await world.settle();
+  assert.equal(world.readiness('orders@shop')?.reason, 'PermissionNotAllowed');
+  const granted = () => world.members.roles.get('raftuser/orders@shop')?.map(({ key }) => atob(key));
+  assert.deepEqual([granted(), world.members.limits], [['orders/'], [limitOfOrders]]);
+  world.patch('RaftCluster', NAME, { spec: { users: { allowedNamespaces: [{ name: 'shop', prefixes: [] }] } } });
+  await world.settle();
+  assert.deepEqual([granted(), world.members.limits], [[], []]);
 });

@@ -44,7 +44,13 @@ export const tlsModes = z.object({
         .enum(['None', 'Optional', 'Required'])
         .default('None')
         .describe(
-          'Whether clients show a certificate. One who does may make administrative calls, unless it is that of a RaftUser.',
+          'Whether clients present a certificate. Certificates other than those of RaftUsers can make administrative calls; see adminCertificates.',
+        ),
+      adminCertificates: z
+        .enum(['Root', 'Any'])
+        .optional()
+        .describe(
+          'Client certificates that can make administrative calls while authentication is enabled. Root: only those of users with the root role. Any: all except those of RaftUsers. Defaults to Root, or to Any if the cluster enabled authentication under an earlier release. Changing it restarts the members.',
         ),
     })
     .meta(

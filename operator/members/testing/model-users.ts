@@ -1,4 +1,4 @@
-/** Users, roles and limits in memory, which refuse what the members do. A write may be told to fail before or after it happens. */
+/** In-memory users, roles and quotas that reject the same changes as the members. Writes can be made to fail. */
 import { QuorateError } from '../../../client/errors.ts';
 import type { Permission, PrefixLimit, StoredUsers, UserChange, Users } from '../users.ts';
 
@@ -37,6 +37,11 @@ export class ModelUsers implements Users {
     return this.#write(() => this.apply(change));
   }
 
+  async checkPassword(user: string, password: string): Promise<boolean> {
+    refuseIf(!this.isAuthEnabled, 'authentication is not enabled');
+    return this.users.get(user)?.password === password;
+  }
+
   async setAuthentication(isEnabled: boolean): Promise<void> {
     await this.#write(() => {
       this.isAuthEnabled = isEnabled;
@@ -46,7 +51,7 @@ export class ModelUsers implements Users {
   /** Whether this login is good for a user that may do what this role permits. */
   admits({ user, password }: { readonly user: string; readonly password: string | null }, role: string): boolean {
     const known = this.users.get(user);
-    return known?.password === password && known.roles.includes(role) && this.roles.has(role);
+    return known !== undefined && known.password === password && known.roles.includes(role) && this.roles.has(role);
   }
 
   apply(change: UserChange): void {
@@ -74,6 +79,12 @@ export class ModelUsers implements Users {
         refuseIf(this.users.has(change.user), 'user name already exists');
         this.users.set(change.user, { password: change.password, roles: [] });
         return;
+      case 'SetPassword': {
+        const user = this.users.get(change.user);
+        refuseIf(user === undefined, 'user name not found');
+        this.users.set(change.user, { ...user!, password: change.password });
+        return;
+      }
       case 'GiveRole': {
         const user = this.users.get(change.user);
         refuseIf(user === undefined, 'user name not found');
