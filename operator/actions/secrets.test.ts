@@ -122,7 +122,7 @@ test('spec.secretTemplate is patched into every generated Secret, and removed ag
     assert.deepEqual(dueOf(cluster, await secretsIn(api), nowMs), all);
     const { length } = api.writes;
     await writeAll(cluster, nowMs, api);
-    return api.writes.slice(length).map(({ patch }) => patch);
+    return api.writes.slice(length).map(({ body }) => body);
   };
   const labeled = clusterOf({ tls, secretTemplate: { labels: { team: 'shop' } } });
   const added = { labels: { team: 'shop' }, annotations: { 'quorate.dev/template-keys': 'labels:team' } };

@@ -269,7 +269,9 @@ test('tls.client.adminCertificates reaches a member as a variable, which older i
     ['Any', 'any'],
   ] as const) {
     const { args = [], env = [] } = memberOf(podOf({ tls: { client: { adminCertificates } } }));
-    const variables = Object.fromEntries(env.filter(({ name }) => name.includes('ADMIN')).map(({ name, value }) => [name, value]));
+    const variables = Object.fromEntries(
+      env.filter(({ name }) => name.includes('ADMIN')).map(({ name, value }) => [name, value]),
+    );
     assert.equal(parseConfig({}, variables, () => '').adminCertificates, expected);
     assert.equal(Object.keys(variables).length, adminCertificates === undefined ? 0 : 1);
     assert.ok(!args.some((arg) => arg.startsWith('--admin-certificates')));

@@ -38,7 +38,7 @@ test('three teams log in with their Secrets, and reach their own keys; a wrong p
       },
     })),
   );
-  for (const team of teams) await untilReady(cluster, team, /everybody who reaches it may do everything/);
+  for (const team of teams) await untilReady(cluster, team, /Permissions are not enforced/);
   assert.equal((await put(cluster, 'before', null, 'anybody', [])).phase, 'Succeeded');
 
   await changeSpec(cluster, { authentication: 'Enabled' });
@@ -48,7 +48,7 @@ test('three teams log in with their Secrets, and reach their own keys; a wrong p
   assert.match((await put(cluster, 'nobody', null, 'anybody', [])).log, /this cluster has users/);
   assert.equal((await put(cluster, 'orders', 'orders', 'orders/1', [])).phase, 'Succeeded');
   assert.match((await put(cluster, 'elsewhere', 'bills', 'orders/1', [])).log, /no right to this/);
-  const wrong = { name: 'QUORATE_USER', value: 'raftuser/stock/1:wrong' };
+  const wrong = { name: 'QUORATE_USER', value: `${await loginOf(cluster, 'stock')}-wrong` };
   assert.match((await put(cluster, 'wrong', 'stock', 'stock/1', [wrong])).log, /authentication failed/);
 
   // At its limit a team is refused, and no other one is.
@@ -97,6 +97,59 @@ test('an application that shows its certificate reaches its own keys, and admini
   assert.match((await run(cluster, 'other', 'orders', ['put', 'bills/1', 'value'])).log, /no right to this/);
   assert.match((await run(cluster, 'admin', 'orders', ['member', 'list'])).log, /not an administrator's/);
 });
+
+test('a RaftUser in another namespace uses its own password, and loses access when the namespace is disallowed', async (t) => {
+  const cluster = await useNamespace(t);
+  const app = await useNamespace(t);
+  const rootPassword = { name: 'root-password', key: 'password' };
+  await cluster.kubectl.apply(passwordSecret(rootPassword.name, 'root-secret'));
+  await createCluster(cluster, { replicas: 1, authentication: 'Enabled', users: { rootPasswordSecretRef: rootPassword } });
+  await app.kubectl.apply(passwordSecret('orders-password', 'app-secret'), {
+    apiVersion: 'quorate.dev/v1',
+    kind: 'RaftUser',
+    metadata: { name: 'orders' },
+    spec: {
+      clusterName: cluster.name,
+      clusterNamespace: cluster.kubectl.namespace,
+      passwordSecretRef: { name: 'orders-password' },
+      secretTemplate: { labels: { team: 'shop' } },
+      permissions: [{ prefix: 'orders/', access: 'ReadWrite' }],
+    },
+  });
+  await untilDenied(app, 'orders');
+  assert.equal(await app.kubectl.get('secret', 'orders-quorate'), null);
+
+  await changeSpec(cluster, { users: { allowedNamespaces: [{ name: app.kubectl.namespace, prefixes: ['orders/'] }] } });
+  await untilReady(app, 'orders', /logs in/);
+  assert.match(await loginOf(app, 'orders'), new RegExp(`^raftuser/orders@${app.kubectl.namespace}/\\d+:app-secret$`));
+  assert.equal((await app.kubectl.get('secret', 'orders-quorate'))?.metadata.labels?.['team'], 'shop');
+  assert.equal((await put(app, 'allowed', 'orders', 'orders/1', [])).phase, 'Succeeded');
+  // The operator sets the root password before it reports a RaftUser as ready.
+  const root = { name: 'QUORATE_USER', value: 'root:root-secret' };
+  assert.equal((await put(cluster, 'root', null, 'any', [root])).phase, 'Succeeded');
+
+  // The operator revokes the login before it reports the denial, even while the cluster is paused.
+  await changeSpec(cluster, { paused: true, users: { allowedNamespaces: [] } });
+  await untilDenied(app, 'orders');
+  assert.match((await put(app, 'revoked', 'orders', 'orders/2', [])).log, /authentication failed/);
+  await changeSpec(cluster, { paused: false });
+});
+
+function passwordSecret(name: string, password: string): object {
+  return { apiVersion: 'v1', kind: 'Secret', metadata: { name }, stringData: { password } };
+}
+
+async function untilDenied({ kubectl }: RaftClusterUnderTest, user: string): Promise<void> {
+  await eventually(
+    `the namespace of the RaftUser ${user} to be denied`,
+    60_000,
+    async () => {
+      const object = await kubectl.get('raftuser', user);
+      return object !== null && conditionOf(object, 'Ready')?.reason === 'NamespaceNotAllowed';
+    },
+    () => kubectl.run(['get', 'raftusers', '-o', 'wide']),
+  );
+}
 
 function untilReady({ kubectl }: RaftClusterUnderTest, user: string, message: RegExp): Promise<KubeJson> {
   return eventually(
@@ -158,7 +211,7 @@ async function run(
   const endpoint = { name: 'QUORATE_ENDPOINTS', value: `http://${clusterName}:2379` };
   const manifest =
     user === null
-      ? restrictedPod({ name: pod }, { image, args, env: [endpoint] }, {})
+      ? restrictedPod({ name: pod }, { image, args, env: [endpoint, ...env] }, {})
       : restrictedPod(
           { name: pod },
           {

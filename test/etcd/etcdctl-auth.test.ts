@@ -1,5 +1,7 @@
 /** Tests users and roles with etcd's own command line, on three real members. */
 import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
 import { after, before, test } from 'node:test';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { etcdctl } from './etcdctl.ts';
@@ -38,4 +40,25 @@ test('users, roles, and what they may on every member', async () => {
   assert.match(await run('--user=root:secret', 'role', 'get', 'app'), /KV Write:\n\t\[app\/, app0\)/);
   assert.match(await run('--user=root:secret', 'auth', 'disable'), /Authentication Disabled/);
   assert.equal(await run('put', 'b', 'open'), 'OK\n');
+});
+
+test('a watch by a client with a password survives enabling authentication', async (t) => {
+  const single = await LocalCluster.form(1);
+  t.after(() => single.remove());
+  const { url } = single.members[0]!;
+  const root = '--user=root:secret';
+  await etcdctl(url, 'user', 'add', 'root:secret');
+  await etcdctl(url, 'user', 'grant-role', 'root', 'root');
+  await etcdctl(url, 'put', 'watched', 'before');
+  const watcher = spawn('etcdctl', [`--endpoints=${url}`, '--dial-timeout=30s', root, 'watch', 'watched', '--rev=1'], {
+    stdio: ['ignore', 'pipe', 'ignore'],
+  });
+  t.after(() => watcher.kill());
+  const lines = createInterface({ input: watcher.stdout })[Symbol.asyncIterator]();
+  const nextLine = async (): Promise<unknown> => (await lines.next()).value;
+  const nextEvent = async () => [await nextLine(), await nextLine(), await nextLine()];
+  assert.deepEqual(await nextEvent(), ['PUT', 'watched', 'before']);
+  await etcdctl(url, 'auth', 'enable');
+  await etcdctl(url, root, 'put', 'watched', 'after');
+  assert.deepEqual(await nextEvent(), ['PUT', 'watched', 'after']);
 });

@@ -40,6 +40,7 @@ const integration: Suite = {
 const compat: Suite = {
   'test/crd/api-server-restart.test.ts': ['etcd', 'kube-apiserver'],
   'test/crd/cert-manager.test.ts': ['etcd', 'kube-apiserver', 'go'],
+  'test/crd/user-controller.test.ts': ['etcd', 'kube-apiserver'],
   'test/etcd/': ['etcd', 'go'],
   'test/etcd/control-plane-moves.test.ts': ['etcd', 'kube-apiserver', 'kubectl'],
   'test/etcd/ipv6.test.ts': ['ipv6'],
