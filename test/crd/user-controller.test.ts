@@ -9,6 +9,7 @@ import { ControlPlane, isServed } from '../../bench/operator/control-plane.ts';
 import { startTestEtcd } from '../../node/etcd/testing/start-test-etcd.ts';
 import { raftUserSpec } from '../../operator/api/user.ts';
 import { startCaches } from '../../operator/caches.ts';
+import { viewOf } from '../../operator/decide/cluster-view.ts';
 import { systemClock } from '../../operator/kube/clock.ts';
 import {
   type CustomResourceDefinition,
@@ -23,7 +24,6 @@ import { raftClusterKind } from '../../operator/observe/cluster-kind.ts';
 import { raftUserKind } from '../../operator/observe/user-kind.ts';
 import { decodeSecretData } from '../../operator/resources/user-secret.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
-import { viewOf } from '../../operator/decide/cluster-view.ts';
 import { clusterOf, decisionOf, observedOf } from '../../operator/status/testing/healthy.ts';
 import { UserController } from '../../operator/user-controller.ts';
 import { crdFile } from '../../tools/crd.ts';
@@ -34,7 +34,9 @@ const clusterName = { namespace: 'data', name: 'db' };
 const userName = { namespace: 'shop', name: 'orders' };
 const secretName = { namespace: 'shop', name: 'orders-quorate' };
 
-test('a RaftUser in another namespace is provisioned, edited, restored and revoked', { timeout: 600_000 }, async (t) => {
+test('a RaftUser in another namespace is provisioned, edited, restored and revoked', {
+  timeout: 600_000,
+}, async (t) => {
   await using cleanup = new AsyncDisposableStack();
   const controlPlane = cleanup.adopt(await ControlPlane.start({ hasControllers: false }), (one) => one.stop());
   const api = cleanup.adopt(await controlPlane.connect(), (one) => one.close());
@@ -47,7 +49,9 @@ test('a RaftUser in another namespace is provisioned, edited, restored and revok
   for (const cache of caches.all) cleanup.defer(() => cache.stop());
   await Promise.all(caches.all.map(({ synced }) => synced));
 
-  const directory = cleanup.adopt(mkdtempSync(join(tmpdir(), 'quorate-users-')), (one) => rmSync(one, { recursive: true }));
+  const directory = cleanup.adopt(mkdtempSync(join(tmpdir(), 'quorate-users-')), (one) =>
+    rmSync(one, { recursive: true }),
+  );
   const tokenFile = join(directory, 'token');
   writeFileSync(tokenFile, 'token');
   const { url } = await startTestEtcd(t, {}, { adminAuth: { tokenFile, certificateNames: null } });
@@ -80,7 +84,11 @@ test('a RaftUser in another namespace is provisioned, edited, restored and revok
   const access = { allowedNamespaces: [{ name: 'shop' }], rootPasswordSecretRef: { name: 'root' } };
   await api.create(raftClusterKind, { metadata: clusterName, spec: { users: access } });
   await api.patch(raftClusterKind, clusterName, { status }, { subresource: 'status' });
-  const spec = raftUserSpec.parse({ clusterName: 'db', clusterNamespace: 'data', secretTemplate: { labels: { a: 'b' } } });
+  const spec = raftUserSpec.parse({
+    clusterName: 'db',
+    clusterNamespace: 'data',
+    secretTemplate: { labels: { a: 'b' } },
+  });
   await api.create(raftUserKind, { metadata: userName, spec });
   await reconcileUntil('a ready RaftUser', () => hasReason('Ready'));
   const login = decodeSecretData((await api.get(secretKind, secretName))!)['ETCDCTL_USER']!;

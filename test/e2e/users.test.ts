@@ -103,7 +103,11 @@ test('a RaftUser in another namespace uses its own password, and loses access wh
   const app = await useNamespace(t);
   const rootPassword = { name: 'root-password', key: 'password' };
   await cluster.kubectl.apply(passwordSecret(rootPassword.name, 'root-secret'));
-  await createCluster(cluster, { replicas: 1, authentication: 'Enabled', users: { rootPasswordSecretRef: rootPassword } });
+  await createCluster(cluster, {
+    replicas: 1,
+    authentication: 'Enabled',
+    users: { rootPasswordSecretRef: rootPassword },
+  });
   await app.kubectl.apply(passwordSecret('orders-password', 'app-secret'), {
     apiVersion: 'quorate.dev/v1',
     kind: 'RaftUser',

@@ -387,6 +387,110 @@ spec:
                         maxLength: 20
                         x-kubernetes-int-or-string: true
                         pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
+                auxiliaryResources:
+                  description: CPU and memory of pods that are not members. Each entry defaults to spec.resources.
+                  type: object
+                  properties:
+                    backup:
+                      description: Resources of backup Jobs and of the log archiver.
+                      x-kubernetes-validations:
+                        - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
+                          message: "resources.limits.memory must be at least 128Mi: a member does not start with less"
+                        - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
+                          message: resources.requests must not exceed resources.limits
+                      type: object
+                      properties:
+                        requests:
+                          description: What a node must have for the member to run there.
+                          maxProperties: 16
+                          type: object
+                          additionalProperties:
+                            maxLength: 20
+                            x-kubernetes-int-or-string: true
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
+                        limits:
+                          description: What the member may not exceed. Half of the memory is for the heap; the rest for the store and buffers.
+                          maxProperties: 16
+                          type: object
+                          additionalProperties:
+                            maxLength: 20
+                            x-kubernetes-int-or-string: true
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
+                    restore:
+                      description: Resources of the pod that restores bootstrap.restore.archive.
+                      x-kubernetes-validations:
+                        - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
+                          message: "resources.limits.memory must be at least 128Mi: a member does not start with less"
+                        - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
+                          message: resources.requests must not exceed resources.limits
+                      type: object
+                      properties:
+                        requests:
+                          description: What a node must have for the member to run there.
+                          maxProperties: 16
+                          type: object
+                          additionalProperties:
+                            maxLength: 20
+                            x-kubernetes-int-or-string: true
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
+                        limits:
+                          description: What the member may not exceed. Half of the memory is for the heap; the rest for the store and buffers.
+                          maxProperties: 16
+                          type: object
+                          additionalProperties:
+                            maxLength: 20
+                            x-kubernetes-int-or-string: true
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
+                    follower:
+                      description: Resources of the pod that replicates bootstrap.follow.
+                      x-kubernetes-validations:
+                        - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
+                          message: "resources.limits.memory must be at least 128Mi: a member does not start with less"
+                        - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
+                          message: resources.requests must not exceed resources.limits
+                      type: object
+                      properties:
+                        requests:
+                          description: What a node must have for the member to run there.
+                          maxProperties: 16
+                          type: object
+                          additionalProperties:
+                            maxLength: 20
+                            x-kubernetes-int-or-string: true
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
+                        limits:
+                          description: What the member may not exceed. Half of the memory is for the heap; the rest for the store and buffers.
+                          maxProperties: 16
+                          type: object
+                          additionalProperties:
+                            maxLength: 20
+                            x-kubernetes-int-or-string: true
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
+                    drill:
+                      description: Resources of the Job of kubectl quorate drill.
+                      x-kubernetes-validations:
+                        - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
+                          message: "resources.limits.memory must be at least 128Mi: a member does not start with less"
+                        - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
+                          message: resources.requests must not exceed resources.limits
+                      type: object
+                      properties:
+                        requests:
+                          description: What a node must have for the member to run there.
+                          maxProperties: 16
+                          type: object
+                          additionalProperties:
+                            maxLength: 20
+                            x-kubernetes-int-or-string: true
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
+                        limits:
+                          description: What the member may not exceed. Half of the memory is for the heap; the rest for the store and buffers.
+                          maxProperties: 16
+                          type: object
+                          additionalProperties:
+                            maxLength: 20
+                            x-kubernetes-int-or-string: true
+                            pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
                 scheduling:
                   description: Where the pods run.
                   default:
@@ -993,12 +1097,18 @@ spec:
                           maxLength: 253
                           type: string
                         clientCertificates:
-                          description: Whether clients show a certificate. One who does may make administrative calls, unless it is that of a RaftUser.
+                          description: Whether clients present a certificate. Certificates other than those of RaftUsers can make administrative calls; see adminCertificates.
                           default: None
                           enum:
                             - None
                             - Optional
                             - Required
+                          type: string
+                        adminCertificates:
+                          description: "Client certificates that can make administrative calls while authentication is enabled. Root: only those of users with the root role. Any: all except those of RaftUsers. Defaults to Root, or to Any if the cluster enabled authentication under an earlier release. Changing it restarts the members."
+                          enum:
+                            - Root
+                            - Any
                           type: string
                 authentication:
                   description: Whether every call needs a user. Enabled locks out each client that shows none, so give them RaftUsers first; Disabled lets everybody in again. When not given, it stays as it is.
@@ -1006,6 +1116,73 @@ spec:
                     - Enabled
                     - Disabled
                   type: string
+                users:
+                  description: Namespaces that may create RaftUsers for this cluster, and the root password.
+                  type: object
+                  properties:
+                    allowedNamespaces:
+                      description: Other namespaces whose RaftUsers may use this cluster. Defaults to none. Removing a namespace revokes its logins. RaftUsers in the cluster's own namespace are never restricted.
+                      maxItems: 256
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                      type: array
+                      items:
+                        required:
+                          - name
+                        type: object
+                        properties:
+                          name:
+                            description: Name of the namespace.
+                            maxLength: 63
+                            type: string
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          prefixes:
+                            description: Key prefixes that its RaftUsers may request permissions and limits for. Defaults to all keys.
+                            maxItems: 64
+                            type: array
+                            items:
+                              maxLength: 1024
+                              type: string
+                    rootPasswordSecretRef:
+                      description: Existing Secret with the password of the root user. Changes take effect within a minute. If unset, the operator leaves the root password unchanged.
+                      required:
+                        - name
+                      type: object
+                      properties:
+                        name:
+                          description: Name of a Secret in this namespace.
+                          minLength: 1
+                          maxLength: 253
+                          type: string
+                        key:
+                          description: Key of the password in the Secret.
+                          default: password
+                          minLength: 1
+                          maxLength: 253
+                          type: string
+                secretTemplate:
+                  description: "Metadata of the Secrets that the operator generates for this cluster: the admin token, the CAs and the member certificates. Each RaftUser has its own secretTemplate."
+                  type: object
+                  properties:
+                    labels:
+                      description: Additional labels.
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(k, !(k.startsWith('quorate.dev/') || k == 'app.kubernetes.io/name' || k == 'app.kubernetes.io/instance' || k == 'app.kubernetes.io/managed-by'))
+                          message: labels quorate.dev/… and app.kubernetes.io/name, instance and managed-by belong to the operator
+                      type: object
+                      additionalProperties:
+                        type: string
+                    annotations:
+                      description: Additional annotations.
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(k, !(k.startsWith('quorate.dev/') || k == 'app.kubernetes.io/name' || k == 'app.kubernetes.io/instance' || k == 'app.kubernetes.io/managed-by'))
+                          message: annotations quorate.dev/… and app.kubernetes.io/name, instance and managed-by belong to the operator
+                      type: object
+                      additionalProperties:
+                        type: string
                 bootstrap:
                   description: How the cluster is formed, once; empty when not given. It can be corrected until there are founders, and taken out when the cluster has formed.
                   x-kubernetes-validations:

@@ -23,7 +23,7 @@ spec:
         - name: Cluster
           type: string
           jsonPath: .spec.clusterName
-          description: RaftCluster that it is a user of.
+          description: Name of the RaftCluster.
         - name: Ready
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].status
@@ -31,22 +31,22 @@ spec:
         - name: Status
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].reason
-          description: What is wrong, if anything is.
+          description: Reason of the Ready condition.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
-          description: Since when it exists.
+          description: Time since creation.
         - name: Message
           type: string
           jsonPath: .status.conditions[?(@.type=="Ready")].message
-          description: More of its status.
+          description: Message of the Ready condition.
           priority: 1
       schema:
         openAPIV3Schema:
           type: object
           required:
             - spec
-          description: "A user of a RaftCluster: what an application may do there, and a Secret by which it logs in. Deleting it deletes the user."
+          description: An application's permissions in a RaftCluster, and a Secret with its credentials. Deleting the RaftUser revokes them.
           properties:
             apiVersion:
               type: string
@@ -57,74 +57,85 @@ spec:
             metadata:
               type: object
             spec:
-              description: What the user may do, and where.
+              description: Desired cluster, permissions and credentials.
               required:
                 - clusterName
               x-kubernetes-validations:
                 - rule: self.clusterName == oldSelf.clusterName
                   message: "clusterName cannot change: create another RaftUser"
                   fieldPath: .clusterName
+                - rule: has(self.clusterNamespace) == has(oldSelf.clusterNamespace) && (!has(self.clusterNamespace) || self.clusterNamespace == oldSelf.clusterNamespace)
+                  message: "clusterNamespace cannot change: create another RaftUser"
+                  fieldPath: .clusterNamespace
                 - rule: self.authentication == oldSelf.authentication
                   message: "authentication cannot change: create another RaftUser"
                   fieldPath: .authentication
                 - rule: has(self.secretName) == has(oldSelf.secretName) && (!has(self.secretName) || self.secretName == oldSelf.secretName)
                   message: "secretName cannot change: create another RaftUser"
                   fieldPath: .secretName
+                - rule: "!has(self.passwordSecretRef) || self.authentication == 'Password'"
+                  message: passwordSecretRef requires authentication Password
+                  fieldPath: .passwordSecretRef
               type: object
               properties:
                 clusterName:
-                  description: Name of the RaftCluster in this namespace that the user belongs to. It cannot change.
+                  description: Name of the RaftCluster. Immutable.
                   minLength: 1
                   maxLength: 45
                   type: string
+                clusterNamespace:
+                  description: Namespace of the RaftCluster. Defaults to this namespace. A RaftCluster in another namespace must list this one in spec.users.allowedNamespaces. Immutable.
+                  maxLength: 63
+                  type: string
+                  pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                 permissions:
-                  description: What the user may do. Without any it can log in, and read or write nothing.
+                  description: Keys that the user may access. Without permissions, the user can log in but cannot read or write.
                   default: []
                   maxItems: 64
                   x-kubernetes-validations:
                     - rule: self.all(p, !has(p.limits) || !has(p.prefix) || self.exists_one(q, has(q.limits) && has(q.prefix) && q.prefix.startsWith(p.prefix)))
-                      message: "a key has one limit: no prefix with limits may be given twice, or begin with another one"
+                      message: prefixes with limits must not overlap
                   type: array
                   items:
                     required:
                       - access
                     x-kubernetes-validations:
                       - rule: has(self.prefix) != has(self.key)
-                        message: "a permission is for a prefix or for a key: give one of the two"
+                        message: a permission must set exactly one of prefix and key
                       - rule: "!has(self.limits) || (has(self.prefix) && self.prefix != '' && self.access != 'Read')"
-                        message: limits are for a prefix that is not empty, and that the user may write
+                        message: limits require a non-empty prefix with Write or ReadWrite access
                     type: object
                     properties:
                       prefix:
-                        description: All keys that begin with this text, as orders/. Empty for all keys there are.
+                        description: Key prefix, such as orders/. An empty prefix matches all keys.
                         maxLength: 1024
                         type: string
                       key:
-                        description: One key.
+                        description: A single key.
                         minLength: 1
                         maxLength: 1024
                         type: string
                       access:
-                        description: What the user may do with these keys.
+                        description: Operations that the user may perform on these keys.
                         enum:
                           - Read
                           - Write
                           - ReadWrite
                         type: string
                       limits:
-                        description: How much there may be below the prefix, whoever writes it. Limits that others have set there stay.
+                        description: Quota for the prefix, which applies to all writers. The operator never replaces a quota it did not set.
                         x-kubernetes-validations:
                           - rule: has(self.keys) || has(self.size) || has(self.writesPerSecond)
-                            message: limits need one or more of keys, size and writesPerSecond
+                            message: limits must set at least one of keys, size and writesPerSecond
                         type: object
                         properties:
                           keys:
-                            description: The most keys.
+                            description: Maximum number of keys.
                             type: integer
                             format: int64
                             minimum: 1
                           size:
-                            description: The most bytes of keys and values, such as 256Mi.
+                            description: Maximum total size of keys and values, such as 256Mi.
                             maxLength: 20
                             x-kubernetes-validations:
                               - rule: quantity(self).compareTo(quantity('1Ki')) >= 0 && quantity(self).compareTo(quantity('64Ti')) <= 0
@@ -132,33 +143,80 @@ spec:
                             type: string
                             pattern: ^[0-9]+(\.[0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$
                           writesPerSecond:
-                            description: How many keys may be put in a second.
+                            description: Maximum number of keys written per second.
                             type: integer
                             format: int64
                             minimum: 1
                 authentication:
-                  description: "How the application shows who it is. Certificate: by one that the operator renews; the RaftCluster needs tls.client.mode OperatorManaged, and clientCertificates Optional or Required. It cannot change."
+                  description: How the application authenticates. Certificate uses a client certificate that the operator renews, and requires a RaftCluster with tls.client.mode OperatorManaged and clientCertificates Optional or Required. Immutable.
                   default: Password
                   enum:
                     - Password
                     - Certificate
                   type: string
+                passwordSecretRef:
+                  description: Existing Secret with the password. A change replaces the old password within a minute. If unset, the operator generates a password.
+                  required:
+                    - name
+                  type: object
+                  properties:
+                    name:
+                      description: Name of a Secret in this namespace.
+                      minLength: 1
+                      maxLength: 253
+                      type: string
+                    key:
+                      description: Key of the password in the Secret.
+                      default: password
+                      minLength: 1
+                      maxLength: 253
+                      type: string
                 secretName:
-                  description: Name of the Secret that the operator makes for the application; NAME-quorate when not given. It cannot change.
+                  description: Name of the Secret that the operator creates for the application. Defaults to NAME-quorate. Immutable.
                   minLength: 1
                   maxLength: 253
                   type: string
+                secretTemplate:
+                  description: Metadata of the Secret that the operator creates.
+                  type: object
+                  properties:
+                    labels:
+                      description: Additional labels.
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(k, !(k.startsWith('quorate.dev/') || k == 'app.kubernetes.io/name' || k == 'app.kubernetes.io/instance' || k == 'app.kubernetes.io/managed-by'))
+                          message: labels quorate.dev/… and app.kubernetes.io/name, instance and managed-by belong to the operator
+                      type: object
+                      additionalProperties:
+                        type: string
+                    annotations:
+                      description: Additional annotations.
+                      maxProperties: 64
+                      x-kubernetes-validations:
+                        - rule: self.all(k, !(k.startsWith('quorate.dev/') || k == 'app.kubernetes.io/name' || k == 'app.kubernetes.io/instance' || k == 'app.kubernetes.io/managed-by'))
+                          message: annotations quorate.dev/… and app.kubernetes.io/name, instance and managed-by belong to the operator
+                      type: object
+                      additionalProperties:
+                        type: string
             status:
-              description: Whether the user can log in, and its limits are set.
+              description: Observed state of the user.
               type: object
               properties:
                 observedGeneration:
-                  description: The metadata.generation that the status is about; -1 until an operator has looked.
+                  description: The metadata.generation that this status describes; -1 until the first reconciliation.
                   type: integer
                   format: int64
                   minimum: -1
+                logins:
+                  description: "User names issued to this RaftUser: the current one, then the previous one if it is still valid. The operator revokes all others."
+                  type: array
+                  items:
+                    type: string
+                awaitsSwitchover:
+                  description: True while the RaftCluster is a standby. After the switchover, the source cluster's newest login for this name stays valid.
+                  type: boolean
                 conditions:
-                  description: The conditions of the user.
+                  description: Conditions of the RaftUser.
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - type
@@ -174,27 +232,27 @@ spec:
                     type: object
                     properties:
                       type:
-                        description: Type of the condition, which is Ready.
+                        description: Condition type, always Ready.
                         type: string
                       status:
-                        description: Whether the application can log in with what the Secret has, and its limits are set.
+                        description: True when the Secret's login works and all permissions and limits are applied.
                         enum:
                           - "True"
                           - "False"
                         type: string
                       observedGeneration:
-                        description: The metadata.generation that the condition is about.
+                        description: The metadata.generation that this condition describes.
                         type: integer
                         format: int64
                         minimum: 0
                       reason:
-                        description: "The reason in one word: Ready, ClusterMissing, ClusterUnavailable, ClusterPaused, CertificateRequired, CertificateNotTaken, SecretTaken, LimitNotSet, Failed."
+                        description: "Machine-readable reason: Ready, ClusterMissing, ClusterUnavailable, ClusterPaused, NamespaceNotAllowed, PermissionNotAllowed, CertificateRequired, CertificateNotTaken, PasswordMissing, SecretTaken, LimitNotSet, Failed."
                         type: string
                       message:
-                        description: The reason in a sentence, for people.
+                        description: Human-readable explanation.
                         type: string
                       lastTransitionTime:
-                        description: Since when the condition has this status (RFC 3339).
+                        description: When the status last changed (RFC 3339).
                         type: string
               default:
                 observedGeneration: -1
