@@ -58,7 +58,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   'node/etcd/proto/': { may: ['node/store/types.ts', 'node/store/auth/state.ts'] },
   'node/etcd/snapshot-file/': { may: ['node/etcd/proto/', 'node/storage/', 'node/store/'] },
-  'node/config/': { may: ['node/file-error-reason.ts'] },
+  'node/config/': { may: ['node/store/txn-size.ts', 'node/file-error-reason.ts'] },
   'node/metrics/': {
     may: [
       'node/server/',

@@ -6,6 +6,7 @@ import { validate } from '../store/execute/validate.ts';
 import { keysWithPrefix } from '../store/key-range.ts';
 import { rangeOf } from '../store/reads/range-of.ts';
 import { isReadOnly } from '../store/reads/read-only.ts';
+import { DEFAULT_TXN_OPERATIONS } from '../store/txn-size.ts';
 import type { Compare, Failed, Keys, Result, Txn, TxnOperation } from '../store/types.ts';
 import { readJson } from './body.ts';
 import { invalid } from './errors.ts';
@@ -39,16 +40,17 @@ async function proposeOrRead(
   body: Buffer,
 ): Promise<Exclude<Result, Failed>> {
   const { api, request, response } = exchange;
+  // This API counts operations in its own way, in `decodeTxn`. A lower setting does not tighten etcd's count as well.
+  const refusal = validate(command, Math.max(DEFAULT_TXN_OPERATIONS, api.limits.maxTxnOperations));
+  if (refusal !== null) throw refusalOf(refusal);
   if (!isReadOnly(command) || request.headers['idempotency-key'] !== undefined) {
     return propose(exchange, command, query, body);
   }
-  const result =
-    validate(command) ??
-    (await exchange.member.read(command, {
-      ...requestOptions(query, api),
-      consistency: 'linearizable',
-      isWanted: () => !response.destroyed,
-    }));
+  const result = await exchange.member.read(command, {
+    ...requestOptions(query, api),
+    consistency: 'linearizable',
+    isWanted: () => !response.destroyed,
+  });
   if (result.kind === 'Failed') throw refusalOf(result);
   return result;
 }

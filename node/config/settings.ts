@@ -3,6 +3,7 @@
  * come from this schema.
  */
 import { z } from 'zod';
+import { MAX_TXN_OPERATIONS } from '../store/txn-size.ts';
 import { authToken } from './auth-token-setting.ts';
 import {
   bool,
@@ -142,9 +143,9 @@ const shape = {
     placeholder: 'SIZE',
     help: 'Largest value or transaction. Larger ones are answered 413.',
   }),
-  maxTxnOperations: always(integer(1, 128), 'Limits', 'max-txn-operations', '128', {
+  maxTxnOperations: always(integer(1, MAX_TXN_OPERATIONS), 'Limits', 'max-txn-operations', '128', {
     placeholder: 'COUNT',
-    help: 'Comparisons, and operations of each branch, that a transaction may have.',
+    help: 'Maximum number of comparisons, and of operations in each branch, in a transaction. The first write with more than 128 moves the cluster to data format 6, which rules out a rollback.',
   }),
   maxProposalsInFlight: always(integer(1, 1_000_000), 'Limits', 'max-writes-in-flight', '10000', {
     placeholder: 'COUNT',

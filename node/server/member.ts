@@ -6,9 +6,9 @@
 import type { ApiReadiness } from '../../client/types.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
 import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
-import { mayAnswerMuch } from '../store/commands.ts';
+import { firstFormatOf, mayAnswerMuch } from '../store/commands.ts';
 import { isVoter } from '../store/execute/membership.ts';
-import { BACKUP_FORMAT } from '../store/formats.ts';
+import { BACKUP_FORMAT, FORMAT } from '../store/formats.ts';
 import { type HistoryPage, historyBytes, type KeyHistory } from '../store/reads/key-history.ts';
 import { resultBytes } from '../store/reads/result-bytes.ts';
 import type { RevisionAt } from '../store/reads/revision-at.ts';
@@ -191,6 +191,9 @@ export class LocalMember implements Member {
   propose(command: Command, options: WriteOptions): Promise<Result> {
     try {
       const replica = this.#serving();
+      if (command.kind === 'Txn' && firstFormatOf(command) > Math.max(FORMAT, replica.state.clusterFormat)) {
+        return this.#proposeAfterRaisingFormat(command, options);
+      }
       if (mayAnswerMuch(command)) this.answers.assertCapacity();
       const { options: settings, random } = this.#with;
       const whole = withDefaults(command, settings.timing.electionTimeoutMs, random);
@@ -200,6 +203,12 @@ export class LocalMember implements Member {
     } catch (error) {
       return Promise.reject(error);
     }
+  }
+
+  /** By raising `--max-txn-operations`, the administrator has allowed any user's transaction to raise the format. */
+  async #proposeAfterRaisingFormat(command: Command, options: WriteOptions): Promise<Result> {
+    await this.raiseFormat(firstFormatOf(command), options);
+    return this.propose(command, options);
   }
 
   /** Proposes where prefixes have limits. It is a function of its own because its closures would cost every write. */

@@ -3,7 +3,8 @@
  * the compiler wants the answers for a new command, and none is forgotten.
  */
 import type { AuthChange } from './auth/state.ts';
-import { REPLICATION_FORMAT } from './formats.ts';
+import { LARGE_TXN_FORMAT, REPLICATION_FORMAT } from './formats.ts';
+import { DEFAULT_TXN_OPERATIONS, txnSize } from './txn-size.ts';
 import type { Command, CommandOf, Keys, MembershipChange, Put, Replay, Txn } from './types.ts';
 
 type Kind = Command['kind'];
@@ -277,8 +278,9 @@ function traitsOf({ kind }: Command): Traits<Command> {
 }
 
 /** The first format that has all operations of a transaction. */
-function newestOf({ success, failure }: Txn): number {
-  let newest = 1;
+function newestOf(txn: Txn): number {
+  const { success, failure } = txn;
+  let newest = txnSize(txn) > DEFAULT_TXN_OPERATIONS ? LARGE_TXN_FORMAT : 1;
   for (const operation of success) newest = Math.max(newest, firstFormatOf(operation));
   for (const operation of failure) newest = Math.max(newest, firstFormatOf(operation));
   return newest;

@@ -32,3 +32,9 @@ export const BACKUP_FORMAT = 3;
  * no more than the one before would raise revisions that shall go on, and know no password of etcd's.
  */
 export const FROM_ETCD_FORMAT = 5;
+
+/** The first format that applies transactions of more than 128 operations. A cluster adopts it with the first such write. */
+export const LARGE_TXN_FORMAT = 6;
+
+/** The first format whose auth state has `enabledAt`. A cluster adopts it when a member that only verifies JWTs enables authentication. */
+export const ENABLED_AT_FORMAT = 6;

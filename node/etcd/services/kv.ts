@@ -100,7 +100,7 @@ async function compact(etcd: EtcdContext, request: CompactionRequest, call: Call
 /** Refuses an invalid command before it takes room in the log, where it would be refused, too. */
 function checked<C extends Command>(etcd: EtcdContext, command: C): C {
   if (payloadBytes(command) > etcd.limits.maxRequestBytes) throw etcdError('requestTooLarge');
-  const refusal = validate(command);
+  const refusal = validate(command, etcd.limits.maxTxnOperations);
   if (refusal !== null) throw errorOfCode(refusal.code, refusal.message);
   return command;
 }

@@ -8,12 +8,15 @@ import { firstFormatOf } from '../../store/commands.ts';
 import { AUTHORS_FORMAT, NEWEST_FORMAT, OLDEST_FORMAT } from '../../store/formats.ts';
 import { everyCommand } from '../../store/testing/every-command.ts';
 import { put } from '../../store/testing/store-under-test.ts';
-import type { Proposal } from '../../store/types.ts';
+import type { Command, Proposal } from '../../store/types.ts';
 import type { Network } from '../../transport/types.ts';
 import type { KnownLeader } from '../leader/known-leader.ts';
 import { silentObserver } from '../observer.ts';
 import { RequestError } from '../request-error.ts';
 import { WritePath } from './write-path.ts';
+
+const puts = Array.from({ length: 129 }, (_, n) => put(`k${n}`, ''));
+const commands: readonly Command[] = [...everyCommand, { kind: 'Txn', compares: [], success: puts, failure: [] }];
 
 const OPTIONS = { timeoutMs: 1000 };
 
@@ -49,7 +52,7 @@ for (let format = OLDEST_FORMAT; format <= NEWEST_FORMAT; format += 1) {
   test(`a cluster of format ${format} gets the commands that this format has, and no other`, async () => {
     const { path, proposed } = leaderIn(format);
     const refusals: Promise<void>[] = [];
-    for (const command of everyCommand) {
+    for (const command of commands) {
       const outcome =
         command.kind === 'ChangeMembership'
           ? path.submitConfiguration(command, OPTIONS)
@@ -59,7 +62,7 @@ for (let format = OLDEST_FORMAT; format <= NEWEST_FORMAT; format += 1) {
     }
     path.handOver();
     await Promise.all(refusals);
-    const known = everyCommand.filter((command) => firstFormatOf(command) <= format);
+    const known = commands.filter((command) => firstFormatOf(command) <= format);
     assert.deepEqual(new Set(proposed.map(({ command }) => command)), new Set(known));
     assert.equal(refusals.length === 0, format === NEWEST_FORMAT);
   });

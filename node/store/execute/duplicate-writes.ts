@@ -1,64 +1,57 @@
 /**
- * Finds a key that one run of a transaction could write twice. The two branches of a transaction never run
- * together, so they may write the same key; with what is outside of them both do. Deletes may overlap each other.
+ * Finds a key that one execution of a transaction could write twice. The two branches of a transaction never both
+ * run, so they may write the same key. Deletes may overlap each other.
  */
 import { includes } from '../key-range.ts';
 import type { Keys, Txn, TxnOperation } from '../types.ts';
 
-type Writes = { readonly puts: Map<string, Buffer>; readonly deletes: Keys[] };
+/** A write, with the position in its branch of the operation that contains it. Writes of one position do not conflict. */
+type Write = Keys & { readonly position: number };
+type Writes = { readonly puts: Write[]; readonly deletes: Write[] };
 
-export function findDuplicateWrite(txn: Txn): Buffer | null {
-  for (const branch of [txn.success, txn.failure]) {
-    const writes: Writes = { puts: new Map(), deletes: [] };
-    const duplicate = gather(branch, writes);
+export function findDuplicateWrite({ success, failure }: Txn): Buffer | null {
+  return findInBranch(success) ?? findInBranch(failure);
+}
+
+/** Sorts the puts instead of comparing all pairs, because a branch can hold tens of thousands of operations. */
+function findInBranch(operations: readonly TxnOperation[]): Buffer | null {
+  const writes: Writes = { puts: [], deletes: [] };
+  for (const [position, operation] of operations.entries()) {
+    const duplicate = operation.kind === 'Txn' ? findDuplicateWrite(operation) : null;
     if (duplicate !== null) return duplicate;
+    collect(operation, position, writes);
+  }
+  if (operations.length < 2) return null;
+  const puts = writes.puts.sort((a, b) => a.key.compare(b.key));
+  // For each put, the next put in key order that belongs to another operation.
+  const nextOfOther = new Array<Write | undefined>(puts.length);
+  for (let n = puts.length - 2; n >= 0; n -= 1) {
+    nextOfOther[n] = puts[n + 1]!.position === puts[n]!.position ? nextOfOther[n + 1] : puts[n + 1];
+    if (nextOfOther[n]?.key.equals(puts[n]!.key)) return puts[n]!.key;
+  }
+  for (const deleted of writes.deletes) {
+    const first = firstAtOrAfter(puts, deleted.key);
+    const candidate = puts[first]?.position === deleted.position ? nextOfOther[first] : puts[first];
+    if (candidate !== undefined && includes(deleted, candidate.key)) return candidate.key;
   }
   return null;
 }
 
-/** Adds what `operations` may write to `writes`, until one conflicts with what is there. */
-function gather(operations: readonly TxnOperation[], writes: Writes): Buffer | null {
-  for (const operation of operations) {
-    let duplicate: Buffer | null = null;
-    if (operation.kind === 'Put') duplicate = addPut(operation.key, writes, writes);
-    else if (operation.kind === 'DeleteRange') duplicate = addDelete(operation, writes, writes);
-    else if (operation.kind === 'Txn') duplicate = gatherBranches(operation, writes);
-    if (duplicate !== null) return duplicate;
+function collect(operation: TxnOperation, position: number, writes: Writes): void {
+  if (operation.kind === 'Put') writes.puts.push({ key: operation.key, rangeEnd: null, position });
+  else if (operation.kind === 'DeleteRange')
+    writes.deletes.push({ key: operation.key, rangeEnd: operation.rangeEnd, position });
+  else if (operation.kind === 'Txn') {
+    for (const nested of [...operation.success, ...operation.failure]) collect(nested, position, writes);
   }
-  return null;
 }
 
-function gatherBranches(txn: Txn, outer: Writes): Buffer | null {
-  const branches = [txn.success, txn.failure].map((operations) => {
-    const writes: Writes = { puts: new Map(), deletes: [] };
-    return { duplicate: gather(operations, writes), writes };
-  });
-  const before: Writes = { puts: new Map(outer.puts), deletes: [...outer.deletes] };
-  for (const { duplicate, writes } of branches) {
-    if (duplicate !== null) return duplicate;
-    for (const key of writes.puts.values()) {
-      const conflict = addPut(key, before, outer);
-      if (conflict !== null) return conflict;
-    }
-    for (const keys of writes.deletes) {
-      const conflict = addDelete(keys, before, outer);
-      if (conflict !== null) return conflict;
-    }
+function firstAtOrAfter(sorted: readonly Write[], key: Buffer): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (sorted[middle]!.key.compare(key) < 0) low = middle + 1;
+    else high = middle;
   }
-  return null;
-}
-
-function addPut(key: Buffer, against: Writes, to: Writes): Buffer | null {
-  const text = key.toString('latin1');
-  if (against.puts.has(text) || against.deletes.some((keys) => includes(keys, key))) return key;
-  to.puts.set(text, key);
-  return null;
-}
-
-function addDelete(keys: Keys, against: Writes, to: Writes): Buffer | null {
-  for (const key of against.puts.values()) {
-    if (includes(keys, key)) return key;
-  }
-  to.deletes.push(keys);
-  return null;
+  return low;
 }

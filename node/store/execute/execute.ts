@@ -10,6 +10,7 @@ import { ResultBudget } from '../reads/result-budget.ts';
 import { acceptsWrites, whyReadOnly } from '../replication/state.ts';
 import { marked } from '../rows/corrupt-members.ts';
 import { putNotedTime } from '../rows/revision-times.ts';
+import { txnOperationsIn } from '../txn-size.ts';
 import type {
   Authorship,
   Command,
@@ -90,7 +91,7 @@ function refuseByAuth(auth: AuthState, { authRevision, command }: Proposal): Fai
 }
 
 function execute(draft: Draft, command: Command, index: number): Result | Promise<Result> {
-  const refusal = validate(command);
+  const refusal = validate(command, txnOperationsIn(draft.cluster.format));
   if (refusal !== null) return refusal;
   const result = run(draft, command, index);
   if (result instanceof Promise) {

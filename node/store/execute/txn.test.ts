@@ -1,11 +1,13 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
+import { LARGE_TXN_FORMAT } from '../formats.ts';
 import { MAX_ANSWER_BYTES } from '../reads/result-budget.ts';
 import { keyCommands, txns } from '../testing/arbitraries.ts';
 import { del, put, range, StoreUnderTest, span } from '../testing/store-under-test.ts';
+import { DEFAULT_TXN_OPERATIONS, MAX_TXN_DEPTH, MAX_TXN_OPERATIONS } from '../txn-size.ts';
 import type { Compare, Result, Txn, TxnOperation } from '../types.ts';
-import { MAX_TXN_OPERATIONS, validate } from './validate.ts';
+import { validate } from './validate.ts';
 
 function txn(success: TxnOperation[], compares: Compare[] = [], failure: TxnOperation[] = []): Txn {
   return { kind: 'Txn', compares, success, failure };
@@ -102,12 +104,12 @@ test('two branches may write the same key, what is outside of them may not', () 
 
 test('operations are counted along each way down', () => {
   const many = (count: number): TxnOperation[] => Array.from({ length: count }, (_, n) => range(`k${n}`));
-  assert.equal(validate(txn(many(MAX_TXN_OPERATIONS))), null);
-  assert.equal(validate(txn(many(MAX_TXN_OPERATIONS + 1)))?.code, 'invalid_request');
-  assert.equal(validate(txn([txn(many(MAX_TXN_OPERATIONS - 1))])), null);
-  assert.equal(validate(txn([txn(many(MAX_TXN_OPERATIONS))]))?.code, 'invalid_request');
+  assert.equal(validate(txn(many(DEFAULT_TXN_OPERATIONS))), null);
+  assert.equal(validate(txn(many(DEFAULT_TXN_OPERATIONS + 1)))?.code, 'invalid_request');
+  assert.equal(validate(txn([txn(many(DEFAULT_TXN_OPERATIONS - 1))])), null);
+  assert.equal(validate(txn([txn(many(DEFAULT_TXN_OPERATIONS))]))?.code, 'invalid_request');
   let deep = txn([]);
-  for (let depth = 0; depth < MAX_TXN_OPERATIONS; depth += 1) deep = txn([deep]);
+  for (let depth = 0; depth < DEFAULT_TXN_OPERATIONS; depth += 1) deep = txn([deep]);
   assert.equal(validate(deep), null);
   assert.equal(validate(txn([deep]))?.code, 'invalid_request');
 });
@@ -186,3 +188,20 @@ function readsOf({ compares, success, failure }: Txn): Txn {
     });
   return { kind: 'Txn', compares, success: reads(success), failure: reads(failure) };
 }
+
+test('the cluster format alone decides whether a large transaction is applied', async () => {
+  const large = txn(Array.from({ length: DEFAULT_TXN_OPERATIONS + 1 }, (_, n) => put(`k${n}`, '')));
+  const subject = await StoreUnderTest.found();
+  await subject.apply({ kind: 'RaiseFormat', format: LARGE_TXN_FORMAT - 1 });
+  assert.equal(codeOf(await subject.apply(large)), 'invalid_request');
+  await subject.apply({ kind: 'RaiseFormat', format: LARGE_TXN_FORMAT });
+  assert.equal((await subject.apply(large)).kind, 'Txn');
+  const tooLarge = txn(Array.from({ length: MAX_TXN_OPERATIONS + 1 }, () => range('k')));
+  assert.equal(codeOf(await subject.apply(tooLarge)), 'invalid_request');
+});
+
+test('a higher limit on operations does not allow deeper nesting', () => {
+  let deep = txn([]);
+  for (let depth = 0; depth <= MAX_TXN_DEPTH; depth += 1) deep = txn([deep]);
+  assert.match(validate(deep, MAX_TXN_OPERATIONS)!.message, /levels deep/);
+});

@@ -5,31 +5,18 @@
 
 import { failed } from '../errors.ts';
 import { MAX_PREFIX_BYTES } from '../quotas/prefix-quotas.ts';
-import type {
-  Command,
-  Compare,
-  Failed,
-  Keys,
-  LeaseId,
-  Put,
-  Range,
-  Replay,
-  SetLimit,
-  Txn,
-  TxnOperation,
-} from '../types.ts';
+import { DEFAULT_TXN_OPERATIONS, MAX_TXN_DEPTH, txnSize } from '../txn-size.ts';
+import type { Command, Compare, Failed, Keys, LeaseId, Put, Range, Replay, SetLimit, Txn } from '../types.ts';
 import { findDuplicateWrite } from './duplicate-writes.ts';
 
-/** The most compares, the most operations of a branch, and the most on each way down through nested transactions. */
-export const MAX_TXN_OPERATIONS = 128;
 export const MAX_LEASE_TTL_SECONDS = 9_000_000_000;
 const MAX_LEASE_ID = 2n ** 63n - 1n;
 
 /** Why the command may not be proposed; null when it may. */
-export function validate(command: Command): Failed | null {
+export function validate(command: Command, maxTxnOperations: number = DEFAULT_TXN_OPERATIONS): Failed | null {
   switch (command.kind) {
     case 'Txn':
-      return validateTxn(command);
+      return validateTxn(command, maxTxnOperations);
     case 'Put':
       return validatePut(command);
     case 'DeleteRange':
@@ -64,9 +51,11 @@ export function validate(command: Command): Failed | null {
   }
 }
 
-function validateTxn(txn: Txn): Failed | null {
-  const invalidPart = validateTxnParts(txn, MAX_TXN_OPERATIONS);
+function validateTxn(txn: Txn, maxOperations: number): Failed | null {
+  const invalidPart = validateTxnParts(txn, 0);
   if (invalidPart !== null) return invalidPart;
+  if (txnSize(txn) > maxOperations)
+    return invalid(`a transaction may have at most ${maxOperations} operations, including nested ones`);
   const duplicate = findDuplicateWrite(txn);
   return duplicate === null
     ? null
@@ -76,25 +65,19 @@ function validateTxn(txn: Txn): Failed | null {
       );
 }
 
-/** @param budget how many operations are left for this transaction and those nested in it */
-function validateTxnParts(txn: Txn, budget: number): Failed | null {
-  const size = Math.max(txn.compares.length, txn.success.length, txn.failure.length);
-  if (size > budget) return invalid(`a transaction may have ${MAX_TXN_OPERATIONS} operations, nested ones counted`);
+function validateTxnParts(txn: Txn, depth: number): Failed | null {
+  if (depth > MAX_TXN_DEPTH) return invalid(`transactions may be nested at most ${MAX_TXN_DEPTH} levels deep`);
   for (const compare of txn.compares) {
     const invalidCompare = validateCompare(compare);
     if (invalidCompare !== null) return invalidCompare;
   }
   for (const branch of [txn.success, txn.failure]) {
     for (const operation of branch) {
-      const invalidOperation = validateOperation(operation, budget - size);
+      const invalidOperation = operation.kind === 'Txn' ? validateTxnParts(operation, depth + 1) : validate(operation);
       if (invalidOperation !== null) return invalidOperation;
     }
   }
   return null;
-}
-
-function validateOperation(operation: TxnOperation, budget: number): Failed | null {
-  return operation.kind === 'Txn' ? validateTxnParts(operation, budget) : validate(operation);
 }
 
 function validatePut(put: Put): Failed | null {
