@@ -31,6 +31,10 @@ export class JwtTokens implements Tokens {
     this.#header = encodeJson({ alg: options.method, typ: 'JWT' });
   }
 
+  get canIssue(): boolean {
+    return this.#options.signingKey !== null;
+  }
+
   issue({ revision }: AuthState, { name }: User, nowMs: number): string | null {
     const { method, signingKey, ttlMs } = this.#options;
     if (signingKey === null) return null;
@@ -46,7 +50,9 @@ export class JwtTokens implements Tokens {
     // As in etcd, a token stays good when other users change, but not when its own user does. A revision that is yet to
     // come would make a token that nothing can ever call back.
     const user = state.users.find(({ name }) => name === username);
-    const oldest = concernsKeys ? state.revision : (user?.changedAt ?? 0);
+    // In etcd, enabling authentication does not raise the revision, so a token for the revision before it is current.
+    const current = state.enabledAt === state.revision ? state.revision - 1 : state.revision;
+    const oldest = concernsKeys ? current : (user?.changedAt ?? 0);
     if (revision < oldest || revision > state.revision) throw outdated();
     if (user === undefined) throw new RequestError('permission_denied', `user '${username}' of the token is not known`);
     return user;

@@ -11,6 +11,8 @@ import { VerifiedTokens } from './verified-tokens.ts';
 
 /** One kind of tokens, as `--auth-token` chooses it. */
 export type Tokens = {
+  /** False when this member only verifies tokens that an external issuer signs. */
+  readonly canIssue: boolean;
   /** A new token for the user; null when this member has no key to sign with. */
   issue(state: AuthState, user: User, nowMs: number): string | null;
   /**
@@ -31,6 +33,7 @@ const METHOD = 'HS256';
 const HEADER = encodeJson({ alg: METHOD, typ: 'JWT' });
 
 export class SimpleTokens implements Tokens {
+  readonly canIssue = true;
   readonly #known: VerifiedTokens<SimpleClaims> = new VerifiedTokens();
   /** The key that the remembered tokens were verified with. */
   #tokenKey = '';

@@ -1,15 +1,18 @@
 /** Changes of users and roles, pure. Refusals are worded as etcd words them, because its clients look at the text. */
 import { failed } from '../errors.ts';
+import { ENABLED_AT_FORMAT } from '../formats.ts';
 import type { Failed } from '../types.ts';
 import { type AuthChange, type AuthState, byName, type Permission, ROOT, type Role, type User } from './state.ts';
 
 /** The largest size of users and roles when written out: they are one row, and in the memory of every member. */
 const MAX_STATE_CHARACTERS = 4 << 20;
 
-export function applyAuthChange(state: AuthState, change: AuthChange): AuthState | Failed {
+export function applyAuthChange(state: AuthState, change: AuthChange, clusterFormat: number): AuthState | Failed {
   const changed = changeOf(state, change);
   if ('kind' in changed) return changed;
-  const next = { ...state, ...changed, revision: state.revision + 1 };
+  const revision = state.revision + 1;
+  const isNoted = change.kind === 'Enable' && clusterFormat >= ENABLED_AT_FORMAT;
+  const next = { ...state, ...changed, revision, ...(isNoted && { enabledAt: revision }) };
   if (JSON.stringify(next).length > MAX_STATE_CHARACTERS) return refused('too many users and roles');
   return next;
 }

@@ -24,6 +24,8 @@ export type AuthState = {
   readonly isEnabled: boolean;
   /** Number of this state, which rises with each change. */
   readonly revision: number;
+  /** The revision at which authentication was last enabled. Absent if that happened before `ENABLED_AT_FORMAT`. */
+  readonly enabledAt?: number;
   /** The key that signs tokens, in base64. Drawn anew when authentication is enabled. */
   readonly tokenKey: string;
   /** Users in order of name; roles are ordered the same way. */

@@ -134,7 +134,7 @@ function run(draft: Draft, command: Command, index: number): Result | Promise<Re
       return { kind: 'Membership', ...changed };
     }
     case 'ChangeAuth': {
-      const auth = applyAuthChange(draft.auth, command.change);
+      const auth = applyAuthChange(draft.auth, command.change, draft.cluster.format);
       if ('kind' in auth) return auth;
       draft.auth = auth;
       return { kind: 'Auth', revision: draft.revision, authRevision: auth.revision };

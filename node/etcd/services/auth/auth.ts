@@ -1,8 +1,10 @@
 /** `etcdserverpb.Auth`: users, roles, and tokens for them. */
 import { randomBytes } from 'node:crypto';
+import { RequestError } from '../../../server/request-error.ts';
 import { isRoot } from '../../../store/auth/authorization.ts';
 import { type AuthChange, type AuthState, ROOT, type Role, type User } from '../../../store/auth/state.ts';
 import { tokenKeyFrom } from '../../../store/auth/token-key.ts';
+import { ENABLED_AT_FORMAT } from '../../../store/formats.ts';
 import { isEmpty } from '../../../store/key-range.ts';
 import type { EtcdContext } from '../../context.ts';
 import { etcdError } from '../../errors.ts';
@@ -32,7 +34,7 @@ export function authMethods(etcd: EtcdContext): Methods {
     '/etcdserverpb.Auth/AuthEnable': change(
       etcd,
       'AuthEnable',
-      () => ({ kind: 'Enable', tokenKey: tokenKeyFrom(randomBytes(TOKEN_KEY_BYTES)) }),
+      (_request, call) => toEnable(etcd, call),
       // Authentication that is enabled already stays as it is: enabled anew it would have another key, and every token
       // would be void.
       ({ isEnabled }) => isEnabled,
@@ -113,13 +115,27 @@ export function authMethods(etcd: EtcdContext): Methods {
 }
 
 /**
+ * An external token issuer reads the auth revision before it enables authentication, because etcd reports it only to
+ * users afterwards. Its tokens stay valid only if the cluster records when authentication was enabled.
+ */
+async function toEnable(etcd: EtcdContext, { timeoutMs }: Call): Promise<AuthChange> {
+  if (!etcd.tokens.canIssue) {
+    await etcd.member.raiseFormat(ENABLED_AT_FORMAT, { timeoutMs }).catch((error: unknown) => {
+      // While older members are in the cluster, authentication is enabled as they know it.
+      if (!(error instanceof RequestError && error.code === 'invalid_request')) throw error;
+    });
+  }
+  return { kind: 'Enable', tokenKey: tokenKeyFrom(randomBytes(TOKEN_KEY_BYTES)) };
+}
+
+/**
  * A method that changes users or roles.
  * @param isSoAlready whether the state is already as asked for: then nothing is changed, as in etcd
  */
 function change<Request extends object>(
   etcd: EtcdContext,
   messages: string,
-  toChange: (request: Request) => AuthChange | Promise<AuthChange>,
+  toChange: (request: Request, call: Call) => AuthChange | Promise<AuthChange>,
   isSoAlready: ((state: AuthState) => boolean) | null = null,
 ): Method {
   const request = reflected<Request>(`etcdserverpb.${messages}Request`);
@@ -128,7 +144,7 @@ function change<Request extends object>(
     // The role is checked here, before a password is hashed for someone who may not set it.
     etcd.memberOf(call).assertRoot();
     if (isSoAlready?.(await presentState(etcd, call))) return { header: headerMessage(etcd.header()) };
-    const { revision } = await write(etcd, { kind: 'ChangeAuth', change: await toChange(asked) }, 'Auth', call);
+    const { revision } = await write(etcd, { kind: 'ChangeAuth', change: await toChange(asked, call) }, 'Auth', call);
     return { header: headerMessage(etcd.header(revision)) };
   });
 }

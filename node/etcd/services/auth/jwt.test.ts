@@ -83,3 +83,21 @@ test('a member with the public key alone takes tokens and gives none', async (t)
   const types = ['etcdserverpb.RangeRequest', 'etcdserverpb.RangeResponse'] as const;
   assert.equal((await etcd.client.outcome('/etcdserverpb.KV/Range', types, { key }, { token })).code, 0);
 });
+
+test('a token signed before authentication was enabled is valid until the next change, as in etcd', async (t) => {
+  const etcd = await startTestEtcd(t, {}, { tokens: tokens(null) });
+  await etcd.call('Auth/UserAdd', 'AuthUserAddRequest', { name: 'root', password: 'p' });
+  await etcd.call('Auth/UserGrantRole', 'AuthUserGrantRoleRequest', { user: 'root', role: 'root' });
+  const { revision } = etcd.member.auth();
+  await etcd.call('Auth/AuthEnable', 'AuthEnableRequest', {});
+  const call = async (at: number, method: string, name: string, request: Message): Promise<unknown[]> => {
+    const token = jwt({ alg: 'RS256' }, { username: 'root', revision: at }, by);
+    const types = [`etcdserverpb.${name}Request`, `etcdserverpb.${name}Response`] as const;
+    const { code, message } = await etcd.client.outcome(`/etcdserverpb.${method}`, types, request, { token });
+    return [code, message];
+  };
+  assert.equal((await call(revision, 'KV/Put', 'Put', { key }))[0], 0);
+  assert.deepEqual(await call(revision - 1, 'KV/Put', 'Put', { key }), OUTDATED);
+  assert.equal((await call(revision, 'Auth/RoleAdd', 'AuthRoleAdd', { name: 'r' }))[0], 0);
+  for (const at of [revision, revision + 1]) assert.deepEqual(await call(at, 'KV/Put', 'Put', { key }), OUTDATED);
+});
