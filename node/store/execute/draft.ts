@@ -37,6 +37,7 @@ import type { NewestVersion } from '../rows/write-buffer.ts';
 import type { Authorship, Keys, KeyValue, Lease, LeaseId, Membership, PrefixLimit } from '../types.ts';
 import type { AnswerLimits } from './idempotency.ts';
 import { IdempotentResults } from './idempotent-results.ts';
+import { KeyIndex } from './key-index.ts';
 import { PrewrittenDeletes } from './prewritten-deletes.ts';
 
 /** An event, with what is kept of it in memory only. */
@@ -112,6 +113,7 @@ export class Draft {
   readonly #maxHeldEvents: number;
   readonly #base: Meta;
   readonly #keys = new Map<string, DraftKey>();
+  readonly #changed = new KeyIndex<DraftKey>();
   #keyCount: number;
   #takenCounts: BlockCounts | null = null;
   /** How many keys the running command has changed: the position of its next event within its revision. */
@@ -211,7 +213,7 @@ export class Draft {
 
   async isTooLarge(keys: Keys): Promise<boolean> {
     if (this.hasRoomFor(this.mostKeys(keys))) return false;
-    return this.#sub + (await this.source(0).count(keys)) > this.#maxHeldEvents;
+    return this.#sub + (await this.source(0, keys).count(keys)) > this.#maxHeldEvents;
   }
 
   /** Ends a command: it takes one revision for all that it wrote, none if it wrote nothing. */
@@ -286,7 +288,7 @@ export class Draft {
       version: past?.version ?? (previous?.version ?? 0) + 1,
       lease,
     };
-    entry.isChanged = true;
+    this.#markChanged(entry);
     this.#sub += 1;
     if (previous === null) this.#keyCount += 1;
     this.#addEvent(putEvent(entry.version, value, previous), keyText, previous);
@@ -301,7 +303,7 @@ export class Draft {
     invariant(previous !== null, 'only a key that is there can be deleted');
     if (previous.lease !== 0n) this.leases.detach(previous.lease, keyText, key);
     entry.version = null;
-    entry.isChanged = true;
+    this.#markChanged(entry);
     this.#addEvent(deleteEvent(previous, this.revision + 1, this.#sub), keyText, previous);
     this.#sub += 1;
     this.#keyCount -= 1;
@@ -309,7 +311,7 @@ export class Draft {
 
   /** Deletes all keys of a range that is too large for their events to be held. Returns how many they are. */
   async clear(keys: Keys): Promise<number> {
-    const source = this.source(0);
+    const source = this.source(0, keys);
     const counts = this.#counts;
     invariant(counts !== null, 'a draft that is only read from deletes nothing');
     const count = await source.count(keys);
@@ -373,8 +375,10 @@ export class Draft {
   /**
    * The versions that a range read takes its rows from, as of a revision. 0 is the newest, with what the running
    * command has written.
+   *
+   * @param keys the source is valid only for this range, so that its cost does not grow with the whole batch
    */
-  source(revision: number): RowSource {
+  source(revision: number, keys: Keys): RowSource {
     if (revision !== 0) {
       const past = new RevisionSource(
         this.reader,
@@ -383,12 +387,9 @@ export class Draft {
       );
       return withoutRanges(past, this.#stored.tombstonedAt(revision));
     }
-    const changed = [...this.#keys.values()]
-      .filter(({ isChanged }) => isChanged)
-      .map(({ key, version, wasStored }) => ({ key, row: version, wasStored }))
-      .sort((a, b) => a.key.compare(b.key));
+    const changed = this.#changed.within(keys).map(({ key, version, wasStored }) => ({ key, row: version, wasStored }));
     const current = new CurrentSource(this.reader, this.#keyCount, changed, this.#counts, this.#gone);
-    return withoutRanges(current, new KeyRanges(this.tombstoned.map(({ keys }) => keys)));
+    return withoutRanges(current, new KeyRanges(this.tombstoned.map((range) => range.keys)));
   }
 
   /**
@@ -443,6 +444,11 @@ export class Draft {
     if (this.replication !== this.#base.replication) operations.push(...putReplication(this.replication));
     if (this.limits !== this.#base.limits) operations.push(putLimits(this.limits));
     return operations;
+  }
+
+  #markChanged(entry: DraftKey): void {
+    if (!entry.isChanged) this.#changed.add(entry);
+    entry.isChanged = true;
   }
 
   #addEvent(event: StoredEvent, keyText: string, previous: Version | null): void {

@@ -6,7 +6,7 @@ import { del, put } from '../testing/store-under-test.ts';
 import type { Txn, TxnOperation } from '../types.ts';
 import { findDuplicateWrite } from './duplicate-writes.ts';
 
-const key = fc.constantFrom(...'abcdefghijklmnop');
+const key = fc.constantFrom(...'abcdefghijklmnop'.split(''));
 const { txn } = fc.letrec<{ txn: Txn; operation: TxnOperation }>((tie) => ({
   txn: fc.record({
     kind: fc.constant('Txn' as const),

@@ -4,6 +4,7 @@
  */
 import { includes } from '../key-range.ts';
 import type { Keys, Txn, TxnOperation } from '../types.ts';
+import { firstAtOrAfter } from './key-index.ts';
 
 /** A write, with the position in its branch of the operation that contains it. Writes of one position do not conflict. */
 type Write = Keys & { readonly position: number };
@@ -24,7 +25,7 @@ function findInBranch(operations: readonly TxnOperation[]): Buffer | null {
   if (operations.length < 2) return null;
   const puts = writes.puts.sort((a, b) => a.key.compare(b.key));
   // For each put, the next put in key order that belongs to another operation.
-  const nextOfOther = new Array<Write | undefined>(puts.length);
+  const nextOfOther = Array.from<Write | undefined>({ length: puts.length });
   for (let n = puts.length - 2; n >= 0; n -= 1) {
     nextOfOther[n] = puts[n + 1]!.position === puts[n]!.position ? nextOfOther[n + 1] : puts[n + 1];
     if (nextOfOther[n]?.key.equals(puts[n]!.key)) return puts[n]!.key;
@@ -44,14 +45,4 @@ function collect(operation: TxnOperation, position: number, writes: Writes): voi
   else if (operation.kind === 'Txn') {
     for (const nested of [...operation.success, ...operation.failure]) collect(nested, position, writes);
   }
-}
-
-function firstAtOrAfter(sorted: readonly Write[], key: Buffer): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (sorted[middle]!.key.compare(key) < 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

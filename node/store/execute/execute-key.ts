@@ -47,7 +47,7 @@ export function runRange(draft: Draft, range: Range): RangeResult | Promise<Rang
   if (range.rangeEnd === null && range.revision === 0) {
     return pointResult(range, draft.version(range.key), draft.readRevision);
   }
-  return readRange(draft.source(range.revision), range, draft.readRevision, null);
+  return readRange(draft.source(range.revision, range), range, draft.readRevision, null);
 }
 
 async function deleteRange(draft: Draft, command: DeleteRange): Promise<DeleteRangeResult> {
@@ -55,7 +55,7 @@ async function deleteRange(draft: Draft, command: DeleteRange): Promise<DeleteRa
   const isTooLarge = await draft.isTooLarge(command);
   const found: Version[] = [];
   if (command.returnPrevious || !isTooLarge) {
-    for await (const page of draft.source(0).pages(command, { descending: false, pageRows: PAGE_ROWS })) {
+    for await (const page of draft.source(0, command).pages(command, { descending: false, pageRows: PAGE_ROWS })) {
       if (!isTooLarge) for (const version of page) found.push(version);
       if (!command.returnPrevious) continue;
       const values = await loadValues(draft.reader, page);

@@ -61,7 +61,7 @@ async function readStep(
   if (refusal !== null) return refusal;
   if (range.rangeEnd === null && range.revision === 0) return (await answer.refuse(range)) ?? runRange(draft, range);
   const isNewest = range.revision === 0 || range.revision === draft.revision;
-  const source = draft.source(isNewest ? 0 : range.revision);
+  const source = draft.source(isNewest ? 0 : range.revision, range);
   const result = await readRange(source, { ...range, maxBytes: answer.left + 1 }, draft.revision, memory);
   return answer.refuseResult(result) ?? result;
 }
@@ -85,7 +85,7 @@ async function decide(draft: Draft, txn: Txn): Promise<Path> {
 
 async function allSatisfy(draft: Draft, compare: Compare): Promise<boolean> {
   let isEmpty = true;
-  for await (const page of draft.source(0).pages(compare, { descending: false, pageRows: PAGE_ROWS })) {
+  for await (const page of draft.source(0, compare).pages(compare, { descending: false, pageRows: PAGE_ROWS })) {
     const values = compare.target === 'Value' ? await loadValues(draft.reader, page) : null;
     for (const [n, version] of page.entries()) {
       isEmpty = false;

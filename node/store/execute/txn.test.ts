@@ -205,3 +205,18 @@ test('a higher limit on operations does not allow deeper nesting', () => {
   for (let depth = 0; depth <= MAX_TXN_DEPTH; depth += 1) deep = txn([deep]);
   assert.match(validate(deep, MAX_TXN_OPERATIONS)!.message, /levels deep/);
 });
+
+test('reads between the writes of a large transaction do not compare all pairs of keys', async (t) => {
+  const subject = await StoreUnderTest.found();
+  await subject.apply({ kind: 'RaiseFormat', format: LARGE_TXN_FORMAT });
+  const count = 500;
+  const operations = Array.from({ length: count }, (_, n) => [
+    put(`k${n}`, ''),
+    range(`k${n}`, `k${n}-`),
+    del(`x${n}`, `x${n}-`),
+  ]);
+  const compare = t.mock.method(Buffer.prototype, 'compare');
+  const result = await subject.apply(txn(operations.flat()));
+  assert.ok(compare.mock.callCount() < (count * count) / 2, `${compare.mock.callCount()} comparisons`);
+  assert.ok(result.kind === 'Txn' && result.results.every((one) => one.kind !== 'Range' || one.count === 1));
+});

@@ -6,7 +6,7 @@
 
 import { failed } from '../errors.ts';
 import type { Draft } from '../execute/draft.ts';
-import { includes } from '../key-range.ts';
+import { KeyIndex } from '../execute/key-index.ts';
 import type { DeleteRange, Failed, Put, Range, RangeResult } from '../types.ts';
 import { rangeOf } from './range-of.ts';
 import { rangeBytes } from './range-read.ts';
@@ -22,7 +22,7 @@ export const MAX_ANSWER_BYTES: number = 16 << 20;
 export class ResultBudget {
   readonly #draft: Draft;
   /** The puts among the operations so far: reads that follow will see them. */
-  readonly #puts: Put[] = [];
+  readonly #puts = new KeyIndex<Put>();
   #left = MAX_ANSWER_BYTES;
 
   constructor(draft: Draft) {
@@ -33,11 +33,16 @@ export class ResultBudget {
   async refuse(operation: Put | DeleteRange | Range): Promise<Failed | null> {
     if (operation.kind === 'Put') {
       if (operation.returnPrevious) this.#takeKey(operation.key);
-      this.#puts.push(operation);
+      this.#puts.add(operation);
     } else if (operation.kind === 'Range' ? !operation.countOnly : operation.returnPrevious) {
       if (operation.rangeEnd === null) this.#takeKey(operation.key);
-      else this.#left -= await rangeBytes(this.#draft.source(revisionOf(operation)), asRange(operation), this.#left);
-      for (const { key, value } of this.#puts) if (includes(operation, key)) this.#left -= key.length + value.length;
+      else
+        this.#left -= await rangeBytes(
+          this.#draft.source(revisionOf(operation), operation),
+          asRange(operation),
+          this.#left,
+        );
+      for (const { key, value } of this.#puts.within(operation)) this.#left -= key.length + value.length;
     }
     return this.#refuseIfOver();
   }

@@ -1,0 +1,46 @@
+/** Items in key order, sorted only when a range is requested. Most batches only add. */
+import { includes } from '../key-range.ts';
+import type { Keys } from '../types.ts';
+
+type Keyed = { readonly key: Buffer };
+
+/** Up to this many new items are inserted one by one, which is cheaper than sorting everything again. */
+const MAX_INSERTIONS = 64;
+
+export class KeyIndex<T extends Keyed> {
+  readonly #sorted: T[] = [];
+  #added: T[] = [];
+
+  add(item: T): void {
+    this.#added.push(item);
+  }
+
+  within(keys: Keys): T[] {
+    this.#sort();
+    const from = firstAtOrAfter(this.#sorted, keys.key);
+    let to = from;
+    while (to < this.#sorted.length && includes(keys, this.#sorted[to]!.key)) to += 1;
+    return this.#sorted.slice(from, to);
+  }
+
+  #sort(): void {
+    if (this.#added.length > MAX_INSERTIONS) {
+      for (const item of this.#added) this.#sorted.push(item);
+      this.#sorted.sort((a, b) => a.key.compare(b.key));
+    } else {
+      for (const item of this.#added) this.#sorted.splice(firstAtOrAfter(this.#sorted, item.key), 0, item);
+    }
+    this.#added = [];
+  }
+}
+
+/** The position of the first item whose key is not below `key`; the length if there is none. */
+export function firstAtOrAfter(sorted: readonly Keyed[], key: Buffer): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >> 1;
+    if (sorted[middle]!.key.compare(key) < 0) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}
