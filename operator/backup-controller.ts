@@ -54,7 +54,8 @@ export type BackupControllerParts = {
 };
 
 const KIND_MISSING =
-  'the API server has no kind RaftBackup, or the operator may not use it: apply the kinds and roles of this version, then restart the operator';
+  'the RaftBackup CRD is not installed, or the operator lacks permission to use it: apply the CRDs and RBAC ' +
+  'roles of this version, then restart the operator';
 /** How soon it is looked at again what others have changed meanwhile. */
 const STALE_VIEW_MS = 1000;
 /** How often it is looked why the log is not archived: pods tell nobody. */
@@ -202,11 +203,11 @@ export class BackupController {
           : null;
       if (refusal === null) throw error;
       this.#refused.note(`${namespace}/${cluster.metadata.name}`, uid, refusal, this.#parts.clock.wallMs());
-      const message = sentence(`Backup ${name} cannot begin: ${refusal.words}`);
+      const message = sentence(`Backup ${name} cannot start: ${refusal.words}`);
       this.#record(cluster, { type: 'Warning', reason: 'BackupFailed', message });
       return;
     }
-    this.#record(cluster, { type: 'Normal', reason: 'BackupStarted', message: `Started the backup ${name}.` });
+    this.#record(cluster, { type: 'Normal', reason: 'BackupStarted', message: `Started backup ${name}.` });
   }
 
   /** Whose Job has the name already; null when it is this run's own, which the cache does not have yet. */
@@ -220,9 +221,9 @@ export class BackupController {
     const owner = present === undefined ? undefined : controllerOf(present.metadata);
     if (present === undefined || owner?.uid === run) return null;
     if (owner?.kind === raftBackupKind.kind || present.metadata.deletionTimestamp !== undefined) {
-      return { words: `a Job ${name} of before is still being deleted`, isNameTaken: false };
+      return { words: `an earlier Job ${name} is still being deleted`, isNameTaken: false };
     }
-    const words = `the Job ${name} is not of this RaftBackup: delete it, or give the RaftBackup another name`;
+    const words = `Job ${name} exists but does not belong to this RaftBackup: delete it, or use another name for the RaftBackup`;
     return { words, isNameTaken: true };
   }
 

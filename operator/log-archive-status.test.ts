@@ -42,7 +42,7 @@ test('why the log is not archived is told in the words of the archiver, as long 
   const readiness = { ready: false, checks: [{ name: 'archive', ok: false, message: 'the bucket refuses the key' }] };
   const pods = [podOf({ phase: 'Running', podIP: '10.0.0.1' })];
   assert.equal((await told({ pods, readiness })).message, 'the bucket refuses the key');
-  assert.equal((await told({ pods })).message, 'its pod is not ready yet');
+  assert.equal((await told({ pods })).message, 'the archiver pod is not ready yet');
 });
 
 test('an archiver that does not start has the warning of Kubernetes', async () => {
@@ -57,5 +57,5 @@ test('an archiver whose pod is refused has the warning of the set that may not m
   const { message, asked } = await told({ pods: [], warnings: ['pods "other-log-archiver-1" is forbidden', quota] });
   assert.equal(message, quota);
   assert.deepEqual(asked, ['ReplicaSets']);
-  assert.equal((await told({ pods: [] })).message, 'its pod is not there yet');
+  assert.equal((await told({ pods: [] })).message, 'the archiver pod does not exist yet');
 });

@@ -25,7 +25,7 @@ export async function logArchiveStatus(
   const { metadata, spec } = cluster;
   const { namespace } = metadata;
   if (spec.backup?.continuous !== true || spec.replicas === 0) return null;
-  if (!archivesLog(cluster)) return { archived: false, message: 'it begins once there is a backup' };
+  if (!archivesLog(cluster)) return { archived: false, message: 'archiving starts after the first backup' };
   const name = logArchiver(metadata.name);
   if ((deployments?.get(namespace, name)?.status?.availableReplicas ?? 0) > 0) return { archived: true };
   const labelSelector = `${labels.instance}=${metadata.name},${labels.task}=archive-log`;
@@ -35,13 +35,13 @@ export async function logArchiveStatus(
   if (pod === undefined) {
     const warnings = await warningsOf({ namespace, by: 'ReplicaSets' });
     const refusal = warnings.find((warning) => warning.includes(`"${name}-`));
-    return { archived: false, message: refusal ?? 'its pod is not there yet' };
+    return { archived: false, message: refusal ?? 'the archiver pod does not exist yet' };
   }
   const why = (await saidBy(pod, fetch)) ?? whyNotReady(pod);
   if (why !== null || pod.status?.phase !== 'Pending')
-    return { archived: false, message: why ?? 'its pod is not ready yet' };
+    return { archived: false, message: why ?? 'the archiver pod is not ready yet' };
   const [warning] = await warningsOf({ namespace, by: pod.metadata });
-  return { archived: false, message: warning ?? 'its pod has not started yet' };
+  return { archived: false, message: warning ?? 'the archiver pod has not started yet' };
 }
 
 async function saidBy({ status }: Pod, fetch: LogArchiveStatusParts['fetch']): Promise<string | null> {

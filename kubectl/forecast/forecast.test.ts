@@ -123,7 +123,7 @@ test('a new cluster forms once all its founders are there, also one that begins 
       cluster: { ...clusterOf(), spec: raftClusterSpec.parse(spec), status: {} },
       slots: [],
       configuration: null,
-      configurationError: 'no member of the cluster answers',
+      configurationError: 'no member of the cluster responds',
       comparison: { kind: 'NotTold' },
       pdb: null,
     });
@@ -165,7 +165,7 @@ test("the operator's new image is not before a cluster outside its maintenance w
   const maintenance = { windows: [{ start: '0 2 * * 6', durationMinutes: 60 }] };
   const waiting = of({ maintenance }, {}, { operatorImage: 'quorate:2' });
   assert.deepEqual(forecastLines('db', waiting), [
-    "It waits: the operator's image quorate:2 waits for a maintenance window, which opens at 2026-01-03T02:00:00.000Z.",
+    "It waits: the upgrade to the operator's image quorate:2 is waiting for a maintenance window, which opens at 2026-01-03T02:00:00.000Z.",
   ]);
   const restarted = of({ maintenance, restartedAt: '2026-01-02T03:00:00Z' }, {}, { operatorImage: 'quorate:2' });
   assert.ok(told(restarted).some((step) => step.startsWith('EvictPod')));

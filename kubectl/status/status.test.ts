@@ -45,7 +45,7 @@ function seen(isImageThere: boolean): Observed {
 
 test('a cluster that is well takes one line', () => {
   assert.deepEqual(clusterLines(seen(true).cluster, startMs), [
-    'db: ready. 3 of 3 voters are ready, and all is as the spec says.',
+    'db: ready. 3 of 3 voters are ready, and the cluster matches its spec.',
   ]);
 });
 
@@ -61,7 +61,7 @@ test('the cause comes first, as the documentation shows', () => {
   const printed = [...clusterLines(cluster, nowMs), '', ...table].map((line) => `${line}\n`).join('');
   const page = readFileSync(new URL('../../docs/kubernetes/kubectl-plugin.md', import.meta.url), 'utf8');
   assert.equal(/^\$ kubectl quorate status\n([\s\S]*?)^```/m.exec(page)?.[1], printed);
-  assert.match(printed, /^db: not ready, pod db-2 does not start with spec\.image: ImagePullBackOff\n/);
+  assert.match(printed, /^db: not ready, pod db-2 cannot start \(check spec\.image\): ImagePullBackOff\n/);
 });
 
 test('a status that is older than the spec says so; without one, the operator is asked for', () => {

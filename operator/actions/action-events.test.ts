@@ -49,31 +49,38 @@ const plan = (reason: string) => ({ subject: 'db-1, db-2', reason });
 
 test('every act is told in a sentence, under a reason of one word, also when it fails or is refused', () => {
   for (const action of Object.values(actions)) {
-    const done = doneEvent(action, plan('its template is outdated'));
+    const done = doneEvent(action, plan('the pod template is outdated'));
     assert.match(done.message, /^[A-Z][^.]*[^.:]\.$/, action.kind);
     assert.match(done.reason, /^([A-Z][a-z]+)+$/, action.kind);
     const failed = failedEvent(action, plan('why'), 'the API server says no.');
-    assert.match(failed.message, /^Could not [a-z][^.]*: the API server says no\. It is tried again\.$/, action.kind);
+    assert.match(
+      failed.message,
+      /^Could not [a-z][^.]*: the API server says no\. The operator will retry\.$/,
+      action.kind,
+    );
     assert.equal(failed.type, 'Warning');
     const refused = refusedEvent(action, plan('why'), 'the budget db needs 2');
-    assert.match(refused.message, /^Could not yet [a-z][^.]*: the budget db needs 2\.$/, action.kind);
+    assert.match(refused.message, /^Cannot [a-z][^.]* yet: the budget db needs 2\.$/, action.kind);
     assert.equal(refused.type, 'Normal');
   }
 });
 
 test('a pod that goes, a member that leaves and a size that changes say why', () => {
   const said = (action: Action, why: string): string => doneEvent(action, plan(why)).message;
-  assert.equal(said(actions.EvictPod, 'its template is outdated'), 'Evicted the pod db-1: its template is outdated.');
   assert.equal(
-    said(actions.RemoveMember, 'it is scaled away'),
-    'Removed db-1, member 4, from the cluster: it is scaled away.',
+    said(actions.EvictPod, 'the pod template is outdated'),
+    'Evicted pod db-1: the pod template is outdated.',
+  );
+  assert.equal(
+    said(actions.RemoveMember, 'the cluster is scaling down'),
+    'Removed db-1 (member 4) from the cluster: the cluster is scaling down.',
   );
   assert.equal(
     said(actions.SetVoters, 'both learners are in sync'),
-    'Made db-1, db-2 voters in one change, of 3 in all.',
+    'Promoted db-1, db-2 to voters in one joint change (3 voters in total).',
   );
   assert.equal(
     said(actions.DeletePod, 'its node n1 is out of service'),
-    'Deleted the pod db-1: its node n1 is out of service.',
+    'Deleted pod db-1: its node n1 is out of service.',
   );
 });

@@ -16,13 +16,13 @@ export function refusedEvent(action: Action, plan: Why, why: string): ActionEven
   return {
     type: 'Normal',
     reason: 'ActRefused',
-    message: sentence(`Could not yet ${describe(action, plan).task}: ${why}`),
+    message: sentence(`Cannot ${describe(action, plan).task} yet: ${why}`),
   };
 }
 
 export function failedEvent(action: Action, plan: Why, why: string): ActionEvent {
   const said = sentence(`Could not ${describe(action, plan).task}: ${why}`);
-  return { type: 'Warning', reason: 'ActFailed', message: `${said} It is tried again.` };
+  return { type: 'Warning', reason: 'ActFailed', message: `${said} The operator will retry.` };
 }
 
 type Description = {
@@ -37,11 +37,11 @@ function describe(action: Action, { subject, reason: why }: Why): Description {
   switch (action.kind) {
     case 'Record': {
       const { type, reason, message } = action.event;
-      return { type, reason, task: `write to the status: ${message}`, done: message };
+      return { type, reason, task: `record in the status: ${message}`, done: message };
     }
     case 'Bootstrap': {
-      const task = `${action.slots.join(', ')} to form cluster ${action.record.cluster_id}`;
-      return { reason: 'FoundersTold', task: `tell ${task}`, done: `Told ${task}` };
+      const task = `cluster ${action.record.cluster_id} on ${action.slots.join(', ')}`;
+      return { reason: 'FoundersTold', task: `bootstrap ${task}`, done: `Requested the bootstrap of ${task}` };
     }
     case 'AddLearner':
       return {
@@ -54,56 +54,68 @@ function describe(action: Action, { subject, reason: why }: Why): Description {
       return { reason: 'MemberJoining', task: `tell ${task}`, done: `Told ${task}` };
     }
     case 'Promote':
-      return { reason: 'MemberPromoted', task: `make ${action.name} a voter`, done: `Made ${action.name} a voter` };
+      return {
+        reason: 'MemberPromoted',
+        task: `promote ${action.name} to voter`,
+        done: `Promoted ${action.name} to voter`,
+      };
     case 'SetVoters': {
-      const task = `${subject} voters in one change, of ${action.voters.length} in all`;
-      return { reason: 'VotersChanged', task: `make ${task}`, done: `Made ${task}` };
+      const task = `${subject} to voters in one joint change (${action.voters.length} voters in total)`;
+      return { reason: 'VotersChanged', task: `promote ${task}`, done: `Promoted ${task}` };
     }
     case 'TransferLeader': {
-      const task = `leadership over to ${action.toName}`;
-      return { reason: 'LeaderTransferred', task: `hand ${task}`, done: `Handed ${task}` };
+      const task = `leadership to ${action.toName}`;
+      return { reason: 'LeaderTransferred', task: `transfer ${task}`, done: `Transferred ${task}` };
     }
     case 'SetAuthentication': {
-      const task = action.isEnabled ? 'let in only users' : 'let in everybody';
+      const task = action.isEnabled ? 'enable authentication' : 'disable authentication';
       const done = action.isEnabled
-        ? 'Clients that show no user are refused from now on'
-        : 'Everybody who reaches the members may do everything from now on';
+        ? 'Enabled authentication: unauthenticated clients are now rejected'
+        : 'Disabled authentication: any client that can reach the members now has full access';
       return { type: action.isEnabled ? 'Normal' : 'Warning', reason: 'AuthenticationSet', task, done };
     }
     case 'RemoveMember': {
-      const task = `${action.name}, member ${action.memberId}, from the cluster`;
+      const task = `${action.name} (member ${action.memberId}) from the cluster`;
       return { reason: 'MemberRemoved', task: `remove ${task}`, done: `Removed ${task}: ${why}` };
     }
     case 'MarkVolume': {
-      const task = `the volume ${action.volume.name} as holding ${dataOf(action)}`;
+      const task = `volume ${action.volume.name} as holding ${dataOf(action)}`;
       return { reason: 'VolumeMarked', task: `mark ${task}`, done: `Marked ${task}` };
     }
     case 'DeleteVolume': {
-      const task = `the volume ${action.volume.name}`;
-      return { reason: 'VolumeDeleted', task: `delete ${task}`, done: `Deleted ${task}: no member has its data` };
+      const task = `volume ${action.volume.name}`;
+      return {
+        reason: 'VolumeDeleted',
+        task: `delete ${task}`,
+        done: `Deleted ${task}: its data belongs to no current member`,
+      };
     }
     case 'ReleaseVolume': {
-      const task = `the volume ${action.volume.name}`;
-      return { reason: 'VolumeReleased', task: `release ${task}`, done: `Released ${task}: its data stays, unused` };
+      const task = `volume ${action.volume.name}`;
+      return {
+        reason: 'VolumeReleased',
+        task: `release ${task}`,
+        done: `Released ${task}: its data is retained but no longer used`,
+      };
     }
     case 'ShieldVolumes': {
-      const task = `Argo CD to leave ${action.volumes.map(({ name }) => name).join(', ')}`;
-      return { reason: 'VolumesShielded', task: `tell ${task}`, done: `Told ${task}, whatever git has` };
+      const task = `${action.volumes.map(({ name }) => name).join(', ')} from pruning by Argo CD`;
+      return { reason: 'VolumesShielded', task: `protect ${task}`, done: `Protected ${task}` };
     }
     case 'GrowVolume': {
-      const task = `for ${action.size} for the volume ${action.volume.name}`;
-      return { reason: 'VolumeGrown', task: `ask ${task}`, done: `Asked ${task}` };
+      const task = `expansion of volume ${action.volume.name} to ${action.size}`;
+      return { reason: 'VolumeGrown', task: `request ${task}`, done: `Requested ${task}` };
     }
     case 'ScaleSet': {
-      const task = `the size of the ${action.set.toLowerCase()}' StatefulSet to ${action.replicas}`;
-      return { reason: 'Scaled', task: `set ${task}`, done: `Set ${task}: ${why}` };
+      const task = `the ${action.set.toLowerCase()}' StatefulSet to ${action.replicas}`;
+      return { reason: 'Scaled', task: `scale ${task}`, done: `Scaled ${task}: ${why}` };
     }
     case 'EvictPod': {
-      const task = `the pod ${action.pod.name}`;
+      const task = `pod ${action.pod.name}`;
       return { reason: 'PodEvicted', task: `evict ${task}`, done: `Evicted ${task}: ${why}` };
     }
     case 'DeletePod': {
-      const task = `the pod ${action.pod.name}`;
+      const task = `pod ${action.pod.name}`;
       return { reason: 'PodDeleted', task: `delete ${task}`, done: `Deleted ${task}: ${why}` };
     }
     case 'RecoverQuorum': {
@@ -112,30 +124,32 @@ function describe(action: Action, { subject, reason: why }: Why): Description {
         type: 'Warning',
         reason: 'QuorumRecovered',
         task: `make ${task}`,
-        done: `Made ${task}: what only the lost members had is lost`,
+        done: `Made ${task}: writes that only the lost members had are lost`,
       };
     }
     case 'DisposeVolume': {
-      const task = `the volume ${action.volume.name}`;
+      const task = `volume ${action.volume.name}`;
       return { reason: 'VolumeDeleted', task: `delete ${task}`, done: `Deleted ${task}: ${why}` };
     }
     case 'LetStop': {
-      const task = `${action.slots.join(', ')} to stop without waiting for the others`;
+      const task = `${action.slots.join(', ')} to stop without waiting for quorum`;
       return { reason: 'MembersLetGo', task: `tell ${task}`, done: `Told ${task}` };
     }
     case 'LeaveServices': {
-      const task = `${action.slot} out of the Services`;
-      return { reason: 'LeavingServices', task: `take ${task}`, done: `Took ${task}: ${why}` };
+      const task = `${action.slot} from the Services`;
+      return { reason: 'LeavingServices', task: `remove ${task}`, done: `Removed ${task}: ${why}` };
     }
     case 'AddFinalizer':
       return {
         reason: 'Guarded',
-        task: 'add the finalizer that a deletion waits for',
-        done: 'Added the finalizer: a deletion waits until the volumes are kept or deleted, as the spec says',
+        task: 'add the finalizer',
+        done:
+          'Added the finalizer: deletion waits until the volumes are retained or deleted according to ' +
+          'spec.storage.reclaimPolicy',
       };
     case 'StopCascade': {
-      const task = 'Kubernetes from deleting what belongs to the cluster';
-      return { type: 'Warning', reason: 'DeletionHeldBack', task: `keep ${task}`, done: `Kept ${task}: ${why}` };
+      const task = "the cascading deletion of the cluster's resources";
+      return { type: 'Warning', reason: 'DeletionHeldBack', task: `stop ${task}`, done: `Stopped ${task}: ${why}` };
     }
     case 'RemoveFinalizer':
       return { reason: 'Finalized', task: 'finish the deletion', done: 'Finished the deletion' };
@@ -143,6 +157,6 @@ function describe(action: Action, { subject, reason: why }: Why): Description {
 }
 
 function dataOf({ incarnation, clusterId, memberId }: Extract<Action, { kind: 'MarkVolume' }>): string {
-  if (memberId === null || clusterId === null) return `the incarnation ${incarnation}, which is no member yet`;
+  if (memberId === null || clusterId === null) return `incarnation ${incarnation}, which is not a member yet`;
   return `the data of member ${memberId} of cluster ${clusterId}`;
 }

@@ -6,7 +6,7 @@ export function blockedPlan(plan: Plan, problem: string): Plan {
   const blockers = [...plan.blockers, problem];
   // The members need nothing, but something could not be written. A plan that says Steady would never be overdue.
   if (plan.action === 'Steady') {
-    return { action: 'Wait', subject: '', reason: 'what the spec asks for could not be written', blockers };
+    return { action: 'Wait', subject: '', reason: 'a resource that the spec requires could not be written', blockers };
   }
   return { ...plan, blockers };
 }

@@ -96,7 +96,7 @@ test('an object of that name that belongs to somebody else is left alone', async
   api.put('Service', { metadata: former });
   await assert.rejects(writeChild(creation!, api, fence), {
     name: 'NameTaken',
-    message: 'the Service db still belongs to a RaftCluster that was deleted',
+    message: 'Service db still belongs to a deleted RaftCluster',
   });
   assert.deepEqual(api.writes, []);
 });

@@ -119,10 +119,11 @@ async function refuseForeign(kind: Kind<KubeObject>, object: ChildWrite['object'
   // An object that should be gone may hang, as a Service does whose load balancer nobody takes down: nothing waits for
   // it.
   if (isLabelled && owner?.kind === ownerReferences[0]?.kind) {
-    throw new NameTaken(`the ${kind.kind} ${name} still belongs to a RaftCluster that was deleted`);
+    throw new NameTaken(`${kind.kind} ${name} still belongs to a deleted RaftCluster`);
   }
   throw new NameTaken(
-    `the ${kind.kind} ${name} is not of this RaftCluster: delete it, or give the RaftCluster another name`,
+    `${kind.kind} ${name} exists but does not belong to this RaftCluster: delete it, or use another name for ` +
+      'the RaftCluster',
   );
 }
 

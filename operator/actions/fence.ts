@@ -19,7 +19,8 @@ export function fenceOf(leadership: Leadership, clock: Pick<Clock, 'nowMs'>): Fe
   return {
     options: { notAfterMs },
     check: (what) => {
-      if (clock.nowMs() >= notAfterMs) throw new KubeError('TooLate', `${what}: not sent, leadership is not certain`);
+      if (clock.nowMs() >= notAfterMs)
+        throw new KubeError('TooLate', `${what}: not sent, because the operator's leader lease may have expired`);
     },
   };
 }

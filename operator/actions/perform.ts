@@ -144,7 +144,7 @@ async function attempt(
       await letStop(action.slots, context);
       return;
     case 'LeaveServices':
-      fence.check('take a member out of the Services');
+      fence.check('remove a member from the Services');
       await members.leaveServices(action.slot);
       return;
     case 'AddFinalizer':
@@ -182,7 +182,7 @@ async function bootstrap(
   { members, fence }: ActionContext,
 ): Promise<undefined> {
   const tell = (slot: string, record: ApiBootstrap): Promise<ApiBootstrap> => {
-    fence.check('form the cluster');
+    fence.check('bootstrap the cluster');
     return members.bootstrap(slot, record);
   };
   let { record, slots } = action;

@@ -24,21 +24,22 @@ export function isRefusal(error: unknown): boolean {
 }
 
 function adviceOn(error: unknown): string | null {
-  if (error instanceof NameTaken) return 'It is tried again by itself.';
+  if (error instanceof NameTaken) return 'The operator retries automatically.';
   if (!isKubeError(error)) return null;
   if (error.code === 'ServerError' && !/webhook/i.test(error.message))
-    return 'If it stays, look at the API server itself; it is tried again by itself.';
+    return 'If this persists, check the API server. The operator retries automatically.';
   return advices[error.code] ?? null;
 }
 
 const advices: { readonly [Code in KubeErrorCode]?: string } = {
-  Forbidden: 'Find the quota, the admission policy or the role that forbids it; it is tried again by itself.',
+  Forbidden: 'Check resource quotas, admission policies and RBAC. The operator retries automatically.',
   // An admission policy may answer so. It is not the operator's own login that failed: then its reads before would
   // fail.
-  Unauthorized: 'Find the admission policy that refuses it; it is tried again by itself.',
-  Invalid: 'Look in the spec for what asks for it; it is tried again by itself.',
-  BadRequest: 'Find the admission policy, or in the spec what asks for it; it is tried again by itself.',
-  KindNotServed: 'Install the kind, or set spec.monitoring so that none is asked for.',
-  ServerError: 'If it stays, look for an admission webhook that fails; it is tried again by itself.',
-  Timeout: 'If it stays, look for an admission webhook that is slow; it is tried again by itself.',
+  Unauthorized: 'Check the admission policies. The operator retries automatically.',
+  Invalid: 'Check the spec field that configures this object. The operator retries automatically.',
+  BadRequest:
+    'Check the admission policies and the spec field that configures this object. The operator retries automatically.',
+  KindNotServed: 'Install the CRD, or disable this object in spec.monitoring.',
+  ServerError: 'If this persists, check for a failing admission webhook. The operator retries automatically.',
+  Timeout: 'If this persists, check for a slow admission webhook. The operator retries automatically.',
 };

@@ -44,12 +44,12 @@ test('each kind of write is told in one sentence, however many objects a pass wr
     return `${notes[0]!.type} ${notes[0]!.message}`;
   });
   assert.deepEqual(said, [
-    'Normal Wrote the Secret db-admin-token, the Secret db-peer-ca and the Secret db-peer-tls.',
-    'Normal Created the Service db and the PodDisruptionBudget db.',
-    'Normal Changed the PodDisruptionBudget db (spec.minAvailable).',
-    'Warning Put back what others had changed in the Service db (spec.a, spec.b, spec.c and 2 more).',
-    'Normal Deleted the Service db-read, wanted no more.',
-    'Normal Labelled for the disruption budget: db-0, db-1 as voters, db-2 as a learner and db-3 as no member.',
+    'Normal Issued Secret db-admin-token, Secret db-peer-ca and Secret db-peer-tls.',
+    'Normal Created Service db and PodDisruptionBudget db.',
+    'Normal Updated PodDisruptionBudget db (spec.minAvailable).',
+    'Warning Reverted external changes to Service db (spec.a, spec.b, spec.c and 2 more).',
+    'Normal Deleted Service db-read: no longer needed.',
+    'Normal Labeled pods for the PodDisruptionBudget: db-0, db-1 as voters, db-2 as a learner and db-3 as a non-member.',
   ]);
 });
 
@@ -67,14 +67,14 @@ test('all writes of a pass: a sentence for each kind, in the order of the pass',
 
 test('an election is told once: not by the endpoint of the Service that follows it, too', () => {
   assert.deepEqual(writeEvents([child('Change', endpointSliceKind, 'db-leader-ipv4', ['endpoints'])]), []);
-  assert.deepEqual(leaderEvent('db-1'), { type: 'Normal', reason: 'LeaderChanged', message: 'db-1 leads.' });
+  assert.deepEqual(leaderEvent('db-1'), { type: 'Normal', reason: 'LeaderChanged', message: 'db-1 is the leader.' });
 });
 
 test('a refused write names the object, says why, and what to do', () => {
   const words = 'admission webhook "limits" denied the request: too many';
   const note = refusedWriteEvent({ kind: 'PodMonitor', name: 'db', task: 'create', words, advice: 'Find the policy.' });
   assert.equal(note.type, 'Warning');
-  assert.equal(note.message, `Could not create the PodMonitor db: ${words}. Find the policy.`);
+  assert.equal(note.message, `Could not create PodMonitor db: ${words}. Find the policy.`);
 });
 
 test('a cluster that waits for its user is told once for each cause, and not where an act tells it', () => {

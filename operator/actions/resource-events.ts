@@ -29,7 +29,9 @@ export function refusedWriteEvent(refused: RefusedWrite): ActionEvent {
 
 /** The event of objects in which others have the last word while they are written. */
 export function mutatedEvent(writes: readonly ChildWrite[]): ActionEvent {
-  const message = `Otherwise than the operator writes it, by an admission webhook or policy, and left so: ${listed(writes.map(withFields))}`;
+  const message =
+    'An admission webhook or policy modified these objects, and the operator keeps the changes: ' +
+    `${listed(writes.map(withFields))}`;
   return { type: 'Warning', reason: 'ObjectsAltered', message: sentence(message) };
 }
 
@@ -38,7 +40,7 @@ export function mutatedEvent(writes: readonly ChildWrite[]): ActionEvent {
  * for each member.
  */
 export function leaderEvent(leader: string): ActionEvent {
-  return normal('LeaderChanged', `${leader} leads`);
+  return normal('LeaderChanged', `${leader} is the leader`);
 }
 
 /** Reasons that are not told here: the act that notes them in the status tells them. */
@@ -61,20 +63,20 @@ type WriteOf<Verb extends ResourceWrite['verb']> = Verb extends ChildWrite['verb
 const eventBuilders: {
   readonly [Verb in ResourceWrite['verb']]: (writes: readonly WriteOf<Verb>[]) => ActionEvent | null;
 } = {
-  Issue: (writes) => normal('SecretsIssued', `Wrote ${listed(writes.flatMap(secretsOf))}`),
+  Issue: (writes) => normal('SecretsIssued', `Issued ${listed(writes.flatMap(secretsOf))}`),
   Create: (writes) => normal('ObjectsCreated', `Created ${listed(writes.map(nameOf))}`),
   // A change of the leader's Service is left out: it follows an election, which is told as LeaderChanged.
   Change: (writes) => {
     const told = writes.filter(({ kind }) => kind.kind !== endpointSliceKind.kind);
-    return told.length === 0 ? null : normal('ObjectsChanged', `Changed ${listed(told.map(withFields))}`);
+    return told.length === 0 ? null : normal('ObjectsChanged', `Updated ${listed(told.map(withFields))}`);
   },
   PutBack: (writes) => ({
     type: 'Warning',
     reason: 'ObjectsPutBack',
-    message: sentence(`Put back what others had changed in ${listed(writes.map(withFields))}`),
+    message: sentence(`Reverted external changes to ${listed(writes.map(withFields))}`),
   }),
-  Delete: (writes) => normal('ObjectsDeleted', `Deleted ${listed(writes.map(nameOf))}, wanted no more`),
-  Label: (writes) => normal('PodsLabelled', `Labelled for the disruption budget: ${listed(rolesOf(writes))}`),
+  Delete: (writes) => normal('ObjectsDeleted', `Deleted ${listed(writes.map(nameOf))}: no longer needed`),
+  Label: (writes) => normal('PodsLabelled', `Labeled pods for the PodDisruptionBudget: ${listed(rolesOf(writes))}`),
 };
 
 function normal(reason: string, text: string): ActionEvent {
@@ -83,11 +85,11 @@ function normal(reason: string, text: string): ActionEvent {
 
 function nameOf(write: ChildWrite): string {
   const { kind, name } = objectOf(write);
-  return `the ${kind} ${name}`;
+  return `${kind} ${name}`;
 }
 
 function secretsOf({ names }: SecretIssue): readonly string[] {
-  return names.map((name) => `the Secret ${name}`);
+  return names.map((name) => `Secret ${name}`);
 }
 
 /** The most fields that are named: more say no more to a reader. */
@@ -104,6 +106,9 @@ function withFields(write: ChildWrite): string {
 function rolesOf(writes: readonly RoleLabel[]): readonly string[] {
   return [...Map.groupBy(writes, ({ role }) => role)].map(([role, pods]) => {
     const names = pods.map(({ pod }) => pod.name);
-    return `${names.join(', ')} as ${role === null ? 'no member' : verb(names, `a ${role}`, `${role}s`)}`;
+    return (
+      `${names.join(', ')} as ` +
+      `${role === null ? verb(names, 'a non-member', 'non-members') : verb(names, `a ${role}`, `${role}s`)}`
+    );
   });
 }

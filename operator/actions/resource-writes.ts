@@ -84,7 +84,7 @@ export function objectOf(write: ResourceWrite): Pick<RefusedWrite, 'kind' | 'nam
   }
 }
 
-const tasks = { Create: 'create', Change: 'change', PutBack: 'put back', Delete: 'delete' } as const;
+const tasks = { Create: 'create', Change: 'change', PutBack: 'revert', Delete: 'delete' } as const;
 
 /** A text that changes when the operator wants something else of the object: an earlier refusal says nothing of that. */
 export function contentOf(write: ResourceWrite): string {

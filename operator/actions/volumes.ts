@@ -40,16 +40,16 @@ export async function deleteVolume(
   { api, members, fence }: ActionContext,
 ): Promise<Outcome | undefined> {
   const claim = await readClaim(action, observed, api);
-  if (claim === null) return { kind: 'Superseded', why: `the volume ${action.volume.name} is another one, or gone` };
+  if (claim === null) return { kind: 'Superseded', why: `volume ${action.volume.name} was deleted or replaced` };
   if (claim.metadata.annotations?.[annotations.incarnation] !== action.incarnation) {
-    return { kind: 'Superseded', why: `the volume ${action.volume.name} does not hold ${action.incarnation}` };
+    return { kind: 'Superseded', why: `volume ${action.volume.name} does not hold incarnation ${action.incarnation}` };
   }
   const configuration = await members.cluster(reachableMembers(observed));
   if (configuration.cluster_id !== action.clusterId) {
-    return { kind: 'Superseded', why: `the members answer for cluster ${configuration.cluster_id}` };
+    return { kind: 'Superseded', why: `the members report cluster ID ${configuration.cluster_id}` };
   }
   if (configuration.members.some(({ incarnation }) => incarnation === action.incarnation)) {
-    return { kind: 'Superseded', why: `${action.volume.name} is a member's volume` };
+    return { kind: 'Superseded', why: `volume ${action.volume.name} belongs to a current member` };
   }
   const { uid, resourceVersion } = claim.metadata;
   await api.delete(persistentVolumeClaimKind, nameOf(action, observed), { uid, resourceVersion, ...fence.options });
@@ -66,9 +66,9 @@ export async function disposeVolume(
   { api, fence }: ActionContext,
 ): Promise<Outcome | undefined> {
   const claim = await readClaim(action, observed, api);
-  if (claim === null) return { kind: 'Superseded', why: `the volume ${action.volume.name} is another one, or gone` };
+  if (claim === null) return { kind: 'Superseded', why: `volume ${action.volume.name} was deleted or replaced` };
   if (claim.metadata.annotations?.[annotations.ownerUid] !== action.ownerUid) {
-    return { kind: 'Superseded', why: `the volume ${action.volume.name} was made for another RaftCluster` };
+    return { kind: 'Superseded', why: `volume ${action.volume.name} was created for another RaftCluster` };
   }
   await api.delete(persistentVolumeClaimKind, nameOf(action, observed), { ...only(action), ...fence.options });
   return;

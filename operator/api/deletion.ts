@@ -17,4 +17,5 @@ export function isHeldBack({ metadata, spec }: Deletable): boolean {
 }
 
 /** The one thing that the plan of such a RaftCluster always waits for. */
-export const heldBack = 'the RaftCluster is deleted but protected: set spec.deletionProtection to false to let it go';
+export const heldBack =
+  'the RaftCluster was deleted but has deletion protection: set spec.deletionProtection to false to finish the deletion';

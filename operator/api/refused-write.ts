@@ -10,7 +10,7 @@ export type RefusedWrite = {
   /** Kind and name of the object. */
   readonly kind: string;
   readonly name: string;
-  readonly task: 'create' | 'change' | 'put back' | 'delete' | 'issue' | 'label';
+  readonly task: 'create' | 'change' | 'revert' | 'delete' | 'issue' | 'label';
   /** The words of the API server, without parts that differ each time. */
   readonly words: string;
   /** A sentence that says what the user may do. */
@@ -19,7 +19,7 @@ export type RefusedWrite = {
 
 /** The refusal as a blocker of the plan. */
 export function refusalText({ kind, name, task, words }: RefusedWrite): string {
-  return `could not ${task} the ${kind} ${name}: ${words}`;
+  return `could not ${task} ${kind} ${name}: ${words}`;
 }
 
 /** The refusal as a sentence, and then what there is to do about it. */

@@ -17,7 +17,7 @@ export function nextTime({ schedule, timeZone }: Schedule, afterMs: number): Nex
   try {
     const next = new Cron(schedule, { paused: true, timezone: timeZone }).nextRun(new Date(afterMs));
     return next === null
-      ? { kind: 'Never', problem: `${subject} never comes` }
+      ? { kind: 'Never', problem: `${subject} never matches a date` }
       : { kind: 'At', timeMs: next.getTime() };
   } catch (error) {
     const [problem] = (error as Error).message.replace(/^Cron\w+: /, '').split(/\. /);

@@ -118,8 +118,8 @@ test('nothing begins for a cluster that is paused, stopped, deleted, not formed,
   const cases: readonly (readonly [RegExp, RaftClusterSpecInput, RaftClusterStatus?])[] = [
     [/is paused/, { paused: true }],
     [/replicas is 0/, { replicas: 0 }],
-    [/has not formed yet/, {}, { hasFormed: false }],
-    [/has no spec\.backup/, { backup: undefined }],
+    [/is not bootstrapped yet/, {}, { hasFormed: false }],
+    [/has no backup destination: set spec\.backup/, { backup: undefined }],
   ];
   for (const [why, spec, status] of cases) {
     const { steps } = decide([run], nowMs, spec, status);
@@ -128,7 +128,7 @@ test('nothing begins for a cluster that is paused, stopped, deleted, not formed,
     assert.match((step?.kind === 'Tell' && step.status.conditions?.[0]?.message) || '', why);
   }
   const [orphan] = decideOrphans('typo', [run], nowMs);
-  assert.match(orphan?.status.conditions?.[0]?.message ?? '', /there is no RaftCluster typo in this namespace/i);
+  assert.match(orphan?.status.conditions?.[0]?.message ?? '', /RaftCluster typo does not exist in this namespace/);
 });
 
 test('a RaftCluster that is deleted and protected has its backups as before', () => {
@@ -186,7 +186,7 @@ test('a run whose Job is refused says why at once, lets others go first, and fai
   const first = runOf('first', { createdMs: nowMs - 1, refused });
   const { steps, summary, againAfterMs } = decide([first, runOf('second')]);
   assert.deepEqual(kinds({ steps } as BackupPlan), ['Tell first', 'Start second']);
-  assert.deepEqual(summary?.failure, { name: 'first', message: `Its Job cannot be made: ${words}.` });
+  assert.deepEqual(summary?.failure, { name: 'first', message: `The Job cannot be created: ${words}.` });
   assert.equal(againAfterMs, 10_000);
   assert.deepEqual(kinds(decide([first], nowMs + 10_000)), ['Start first']);
   const [inTheEnd] = decide([first], nowMs + 16 * 60_000).steps;
@@ -210,12 +210,12 @@ test('the cluster tells within minutes what keeps its backup from being taken, a
   };
   const noSecret = { hasStarted: false, waitingFor: 'secret "typo" not found' };
   assert.equal(failureOf(noSecret, 10_000), undefined);
-  assert.equal(failureOf(noSecret, 61_000), 'Its pod does not start: secret "typo" not found.');
+  assert.equal(failureOf(noSecret, 61_000), 'The backup pod cannot start: secret "typo" not found.');
   assert.equal(
     failureOf({ terminationMessage: 'no such bucket' }, 61_000, [before]),
-    'Tried again after: no such bucket.',
+    'Retrying after: no such bucket.',
   );
-  assert.match(failureOf({ hasStarted: false }, 61_000) ?? '', /has not started yet: its events say why/);
+  assert.match(failureOf({ hasStarted: false }, 61_000) ?? '', /has not started yet: check its events/);
   assert.equal(failureOf({}, 61_000), undefined);
 });
 

@@ -83,7 +83,7 @@ function mayStart({ refused }: BackupRun, nowMs: number): boolean {
 
 /** What is told of runs whose RaftCluster is not there. */
 export function decideOrphans(clusterName: string, runs: readonly BackupRun[], nowMs: number): readonly BackupEvent[] {
-  const blocker = `there is no RaftCluster ${clusterName} in this namespace`;
+  const blocker = `RaftCluster ${clusterName} does not exist in this namespace`;
   return runs.flatMap((run) => {
     const status = nextStatus({ ...run, job: null }, blocker, nowMs);
     return run.isTerminating || isSame(run.status, status) ? [] : [{ kind: 'Tell', run, status, event: null }];
@@ -94,11 +94,11 @@ export function decideOrphans(clusterName: string, runs: readonly BackupRun[], n
 function blockerOf(cluster: RaftCluster): string | null {
   const { metadata, spec, status } = cluster;
   const { name } = metadata;
-  if (spec.backup === undefined) return `the RaftCluster ${name} has no spec.backup, which says where backups go`;
-  if (isLeaving(cluster)) return `the RaftCluster ${name} is being deleted`;
-  if (spec.paused) return `the RaftCluster ${name} is paused`;
-  if (spec.replicas === 0) return `the RaftCluster ${name} is stopped: replicas is 0`;
-  return status.hasFormed === true ? null : `the RaftCluster ${name} has not formed yet`;
+  if (spec.backup === undefined) return `RaftCluster ${name} has no backup destination: set spec.backup`;
+  if (isLeaving(cluster)) return `RaftCluster ${name} is being deleted`;
+  if (spec.paused) return `RaftCluster ${name} is paused`;
+  if (spec.replicas === 0) return `RaftCluster ${name} is hibernating: spec.replicas is 0`;
+  return status.hasFormed === true ? null : `RaftCluster ${name} is not bootstrapped yet`;
 }
 
 /** NAME-20261223-0300: the minute that it is due at, in UTC. */

@@ -34,14 +34,18 @@ export function nextStatus(
     };
   };
   if (job === null) {
-    if (refused === null || blocker !== null) return say('Waiting', blocker ?? 'one backup is taken after the other');
+    if (refused === null || blocker !== null) return say('Waiting', blocker ?? 'queued: backups run one at a time');
     const isHopeless = refused.isNameTaken || nowMs - refused.sinceMs > START_LIMIT_MS;
-    return say(isHopeless ? 'Failed' : 'Waiting', `its Job cannot be made: ${refused.words}`);
+    return say(isHopeless ? 'Failed' : 'Waiting', `the Job cannot be created: ${refused.words}`);
   }
-  if (job.outcome === 'Failed') return say('Failed', job.terminationMessage ?? job.givenUpFor ?? 'its pod is gone');
+  if (job.outcome === 'Failed')
+    return say('Failed', job.terminationMessage ?? job.givenUpFor ?? 'the backup pod no longer exists');
   if (job.outcome === 'Complete') {
     if (job.report === null)
-      return say('Failed', `the Job ended without a report: ${job.terminationMessage ?? 'its pod is gone'}`);
+      return say(
+        'Failed',
+        `the Job ended without a report: ${job.terminationMessage ?? 'the backup pod no longer exists'}`,
+      );
     const {
       backup,
       oldest_taken_at: oldestTakenAt,
@@ -51,8 +55,8 @@ export function nextStatus(
     const { proof } = backup;
     const remarks = [
       proof.kind === 'compared'
-        ? 'read back, and equal to what a quorum has'
-        : `read back, not compared: ${proof.reason}`,
+        ? 'read back, and matches the data of a quorum'
+        : `read back, but not compared with the cluster: ${proof.reason}`,
       ...(problem === undefined ? [] : [`old backups could not be removed: ${problem}`]),
     ];
     return say('Proved', remarks.join('; '), {
@@ -69,7 +73,7 @@ export function nextStatus(
   const trouble = problemOf(job, nowMs);
   if (trouble !== null && !job.hasStarted && nowMs - job.startingSinceMs > START_LIMIT_MS)
     return say('Failed', trouble);
-  return say('Running', trouble ?? (job.hasStarted ? 'the backup is taken' : 'its pod starts'));
+  return say('Running', trouble ?? (job.hasStarted ? 'the backup is in progress' : 'the backup pod is starting'));
 }
 
 /** What keeps a Job from its end that has none yet; null when it is on its way. */
@@ -77,10 +81,11 @@ export function problemOf(
   { hasStarted, terminationMessage, waitingFor, startingSinceMs }: BackupJob,
   nowMs: number,
 ): string | null {
-  if (!hasStarted && waitingFor !== null) return `its pod does not start: ${waitingFor}`;
+  if (!hasStarted && waitingFor !== null) return `the backup pod cannot start: ${waitingFor}`;
   // A volume that cannot be mounted, as of a Secret that is not there, is told by events alone.
-  if (!hasStarted && nowMs - startingSinceMs > QUIET_START_MS) return 'its pod has not started yet: its events say why';
-  return terminationMessage === null ? null : `tried again after: ${terminationMessage}`;
+  if (!hasStarted && nowMs - startingSinceMs > QUIET_START_MS)
+    return 'the backup pod has not started yet: check its events';
+  return terminationMessage === null ? null : `retrying after: ${terminationMessage}`;
 }
 
 /** Whether a run has ended, with a backup or without. */

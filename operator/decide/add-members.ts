@@ -44,7 +44,7 @@ function addFirst(view: ConfiguredView, instances: readonly Instance[]): Outcome
     return action(
       { kind: 'AddLearner', slot: name, peerAddress, incarnation, expectedConfigIndex: configuration.config_index },
       name,
-      'it is empty and wanted',
+      'the pod is empty and the spec requires another member',
     );
   }
   const late = newcomers.filter((instance) => !isEmpty(instance) || isTooSmallToJoin(view, instance));
@@ -53,9 +53,9 @@ function addFirst(view: ConfiguredView, instances: readonly Instance[]): Outcome
 
 function whyLate(view: ClusterView, instance: Instance): string {
   const { name, volume, status } = instance;
-  if (volume?.isTerminating === true) return `volume ${volume.name} is being deleted before ${name} joins`;
-  if (isEmpty(instance)) return `${name} joins when its volume has grown to ${wantedSizeIn(view, instance)}`;
+  if (volume?.isTerminating === true) return `${name} joins after volume ${volume.name} is deleted`;
+  if (isEmpty(instance)) return `${name} joins after its volume has expanded to ${wantedSizeIn(view, instance)}`;
   if (status !== null)
-    return `${name} cannot join: it is ${status.state}${status.reason === undefined ? '' : ` (${status.reason})`}`;
+    return `${name} cannot join: its state is ${status.state}${status.reason === undefined ? '' : ` (${status.reason})`}`;
   return whyUnresponsive(instance);
 }

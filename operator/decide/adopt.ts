@@ -23,8 +23,8 @@ export const adopt: Rule = (view) => {
     ...(status.hibernation === undefined ? sleeping(view) : {}),
   };
   const message = hasFounded
-    ? `Cluster ${clusterID} has formed with ${status.founding?.founders.map(({ name }) => name).join(', ')}`
-    : `Cluster ${clusterID} was found in ${claim?.holder ?? 'its founding record'} and is adopted`;
+    ? `Bootstrapped cluster ${clusterID} with ${status.founding?.founders.map(({ name }) => name).join(', ')}`
+    : `Adopted cluster ${clusterID}, found in ${claim?.holder ?? 'its bootstrap record'}`;
   return record(found, 'Normal', hasFounded ? 'Formed' : 'Adopted', message, cluster.metadata.name);
 };
 

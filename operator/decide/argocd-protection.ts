@@ -11,7 +11,7 @@ export function shieldVolumes(view: ClusterView): Outcome {
   const volumes = unshieldedVolumes(view);
   if (volumes.length === 0) return skip;
   const names = volumes.map(({ name }) => name).join(', ');
-  return action({ kind: 'ShieldVolumes', volumes: volumes.map(ref) }, names, 'Argo CD could take them for its own');
+  return action({ kind: 'ShieldVolumes', volumes: volumes.map(ref) }, names, 'Argo CD could prune the volumes');
 }
 
 export function unshieldedVolumes({ instances }: ClusterView): readonly VolumeView[] {

@@ -27,12 +27,12 @@ test('authentication is set where it is not as asked for, and the plan says firs
     assert.deepEqual(deciding(asked, [is, is, is]).action, action);
   }
   const { reason } = deciding('Enabled', [false, false, false]).plan;
-  assert.equal(reason, 'clients that show no user are refused from then on, as spec.authentication says');
+  assert.equal(reason, 'spec.authentication is Enabled, so unauthenticated clients will be rejected');
 });
 
 test('while a member is of an older version, it waits, and the cluster does not count as stuck', () => {
   const { action, plan, withoutDeadline } = deciding('Enabled', [false, false, undefined]);
   assert.equal(action, null);
-  assert.match(plan.reason, /waits until db-2 can say/);
+  assert.match(plan.reason, /waiting for db-2 to report/);
   assert.deepEqual(withoutDeadline, plan.blockers);
 });

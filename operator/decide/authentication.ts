@@ -14,12 +14,13 @@ export const authentication: Rule<ConfiguredView> = ({ spec, instances, leader, 
   const old = instances.filter(({ isMember, status }) => isMember && status?.auth_enabled === undefined);
   if (old.length > 0)
     return externalBlocker(
-      `spec.authentication is ${spec.authentication}, and waits until ${old.map(({ name }) => name).join(', ')} can say whether users are needed`,
+      `spec.authentication is ${spec.authentication}: waiting for ${old.map(({ name }) => name).join(', ')} to ` +
+        'report the authentication state',
     );
   const isEnabled = spec.authentication === 'Enabled';
   if (leader.status.auth_enabled === isEnabled) return skip;
   const reason = isEnabled
-    ? 'clients that show no user are refused from then on, as spec.authentication says'
-    : 'everybody who reaches the members may do everything from then on, as spec.authentication says';
+    ? 'spec.authentication is Enabled, so unauthenticated clients will be rejected'
+    : 'spec.authentication is Disabled, so any client that can reach the members will have full access';
   return action({ kind: 'SetAuthentication', isEnabled }, cluster.metadata.name, reason);
 };

@@ -105,8 +105,12 @@ test('a cluster that is down waits its turn for an image that it was never well 
   });
   assert.equal(latchedImage(observed), null);
   const { blockers } = decide(viewOf(observed)).plan;
-  const advice = 'until then, set spec.image to quorate:built-before, with which all members were well';
-  assert.ok(blockers.includes(`waits for apps/other to be well with the operator's image; ${advice}`), blockers.join());
+  const advice =
+    'to roll back now, set spec.image to quorate:built-before, the last image with which all members were healthy';
+  assert.ok(
+    blockers.includes(`waiting for apps/other to be healthy with the operator's image; ${advice}`),
+    blockers.join(),
+  );
 });
 
 test('an image of the operator that does not start gives way to that of the next operator', () => {
@@ -158,7 +162,7 @@ test('who waits for a window says until when, and heals and rolls meanwhile', ()
   const { plan, requeueAfterMs } = decide(viewOf({ ...waiting, sets: { Voters: votersSet, Readers: null } }));
   assert.equal(
     plan.reason,
-    "the operator's image quorate:new waits for a maintenance window, which opens at 2026-01-03T01:00:00.000Z",
+    "the upgrade to the operator's image quorate:new is waiting for a maintenance window, which opens at 2026-01-03T01:00:00.000Z",
   );
   assert.deepEqual(plan.blockers, [plan.reason]);
   assert.equal(requeueAfterMs, 30_000, 'members fail without telling Kubernetes');

@@ -24,13 +24,14 @@ export const beginUpgrade: Rule = (view) => {
   if (observed.rollingElsewhere !== null) {
     const advice = adviceMeanwhile(view);
     return externalBlocker(
-      `waits for ${observed.rollingElsewhere} to be well with the operator's image${advice}`,
+      `waiting for ${observed.rollingElsewhere} to be healthy with the operator's image${advice}`,
       30_000,
     );
   }
   const unwell = firstToWaitFor(view);
-  if (unwell !== undefined) return consequence(`takes the operator's image when ${unwell.name} is well`);
-  return choose(view, wanted, "it is the operator's, and it is the turn of this cluster");
+  if (unwell !== undefined)
+    return consequence(`the upgrade to the operator's image starts when ${unwell.name} is healthy`);
+  return choose(view, wanted, "it is the operator's image, and no other cluster is upgrading");
 };
 
 export type ClosedWindow = { readonly reason: 'WaitsForWindow' | 'NoWindowOpens'; readonly why: string };
@@ -41,14 +42,14 @@ export function closedWindow(view: ClusterView): ClosedWindow | null {
   const isUpgrade = status.hasFormed === true && status.image !== wantedImage(view);
   if (!isUpgrade || whyAtOnce(view) !== null || needsAnotherImage(view)) return null;
   const window = maintenanceWindow(spec, observed.nowMs);
-  const subject = `the operator's image ${observed.operatorImage} waits for a maintenance window`;
+  const subject = `the upgrade to the operator's image ${observed.operatorImage} is waiting for a maintenance window`;
   switch (window.kind) {
     case 'Open':
       return null;
     case 'OpensLater':
       return { reason: 'WaitsForWindow', why: `${subject}, which opens at ${new Date(window.atMs).toISOString()}` };
     case 'NeverOpens':
-      return { reason: 'NoWindowOpens', why: `${subject}, and none ever opens: ${window.problem}` };
+      return { reason: 'NoWindowOpens', why: `${subject}, but no window ever opens: ${window.problem}` };
   }
 }
 
@@ -60,15 +61,15 @@ function whyAtOnce(view: ClusterView): string | null {
   const { spec, status } = view;
   if (spec.image !== undefined) return 'spec.image has changed';
   if (status.hasFormed !== true && needsAnotherImage(view))
-    return "it is the operator's, and the one before does not start";
-  return status.lastGoodImage === wantedImage(view) ? 'it is the last one with which all were well' : null;
+    return "it is the operator's image, and the previous image does not start";
+  return status.lastGoodImage === wantedImage(view) ? 'it is the last image with which all members were healthy' : null;
 }
 
 /** What a user can do for members that are down while the cluster waits for its turn; empty when there is nothing. */
 function adviceMeanwhile(view: ClusterView): string {
   const { image, lastGoodImage } = view.status;
   if (lastGoodImage === undefined || lastGoodImage === image || !needsAnotherImage(view)) return '';
-  return `; until then, set spec.image to ${lastGoodImage}, with which all members were well`;
+  return `; to roll back now, set spec.image to ${lastGoodImage}, the last image with which all members were healthy`;
 }
 
 /**
@@ -113,5 +114,11 @@ function isBrokenByCurrentImage({ status, instances }: ClusterView, { pod }: Ins
 }
 
 function choose({ cluster }: ClusterView, image: string, reason: string): Outcome {
-  return record({ image }, 'Normal', 'ImageChosen', `Members shall run ${image}: ${reason}`, cluster.metadata.name);
+  return record(
+    { image },
+    'Normal',
+    'ImageChosen',
+    `Selected image ${image} for the members: ${reason}`,
+    cluster.metadata.name,
+  );
 }

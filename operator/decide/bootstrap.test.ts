@@ -41,7 +41,7 @@ function forming(slots: readonly Slot[], status: RaftClusterStatus): Observed {
     slots,
     sets: { Voters: { ...votersSet, snapshot: source }, Readers: null },
     configuration: null,
-    configurationError: 'no member knows a leader',
+    configurationError: 'no member has a leader',
   });
 }
 
@@ -75,7 +75,7 @@ test('while it is away nobody else is: it may have read something else already',
     viewOf(forming([{ ...emptySlot(0), ...unreachable }, emptySlot(1), emptySlot(2)], before)),
   );
   assert.equal(action, null);
-  assert.deepEqual(plan.blockers, ['db-0 does not answer']);
+  assert.deepEqual(plan.blockers, ['db-0 is not responding']);
 });
 
 test('founders that come late are held to what the others have read, and keep their pods until then', () => {

@@ -38,7 +38,7 @@ export const bootstrapCluster: Rule = (view) => {
   if (target.Voters !== spec.replicas || target.Readers !== spec.readReplicas) {
     const { generation } = cluster.metadata;
     const latched = { replicas: spec.replicas, readReplicas: spec.readReplicas, generation };
-    const message = `Before the cluster has formed, its size becomes ${sizeText(spec)}`;
+    const message = `Changed the size to ${sizeText(spec)} before bootstrap`;
     return record({ target: latched }, 'Normal', 'Scaling', message, cluster.metadata.name);
   }
   return scaleToTarget(view) ?? recordInitialMembers(view);
@@ -59,13 +59,17 @@ export const finishBootstrap: Rule = (view) => {
   const record = asRecord(founding, snapshotSha256(view, founding));
   // A late founder may read the snapshot only if one that has read it says what it was.
   if (!isExact(record)) return skip;
-  return bootstrap(record, late, 'the cluster has formed; this founder has not accepted the record yet');
+  return bootstrap(
+    record,
+    late,
+    'the cluster is bootstrapped, but this initial member has not accepted the bootstrap record yet',
+  );
 };
 
 function scaleToTarget(view: ClusterView): Outcome | null {
   const { sets, target } = view;
-  if (sets.Voters === null) return wait('the StatefulSet is being made', [], { requeueAfterMs: SOON_MS });
-  const reason = 'the size has changed before the cluster has formed';
+  if (sets.Voters === null) return wait('the StatefulSet is being created', [], { requeueAfterMs: SOON_MS });
+  const reason = 'the size changed before bootstrap';
   return (
     scaleSet(view, 'Voters', { replicas: target.Voters }, reason) ??
     scaleSet(view, 'Readers', { replicas: target.Readers }, reason)
@@ -80,26 +84,32 @@ function recordInitialMembers(view: ClusterView): Outcome {
   const blockers = [
     ...leftovers(view),
     ...founders.filter((instance) => !isMarkedEmpty(instance)).map(notReady),
-    ...(founders.length < size ? [`${size - founders.length} of ${size} pods are not there yet`] : []),
+    ...(founders.length < size ? [`${size - founders.length} of ${size} pods do not exist yet`] : []),
   ];
   const wanted = snapshotSource(view.cluster, restorer?.kind === 'Serving' ? restorer.url : null);
   // The snapshot is no part of the template's hash, so that nobody restarts for it later: such a pod does not count as outdated.
   // Two restores of one archive may come to two states, and the spec may name another snapshot by now.
   const other = founders.find(({ pod }) => pod !== null && pod.deletionDueMs === null && pod.snapshot !== wanted)?.pod;
   if (other != null && view.sets.Voters?.snapshot === wanted && view.sets.Voters.isObserved) {
-    return action({ kind: 'DeletePod', pod: ref(other) }, other.name, 'it was made without the snapshot to begin with');
+    return action(
+      { kind: 'DeletePod', pod: ref(other) },
+      other.name,
+      'the pod was created without the snapshot to restore',
+    );
   }
   const objection = objectionToBootstrap(view, peerService(view.cluster.metadata.name));
   if (objection !== null) return wait(objection, []);
   const ending = deletePodOfTerminatingVolume(view.instances);
   if (ending.kind === 'Action') return ending;
-  if (blockers.length > 0) return wait('waits for all founders', blockers, { requeueAfterMs: SOON_MS });
+  if (blockers.length > 0) return wait('waiting for all initial members', blockers, { requeueAfterMs: SOON_MS });
   if (other != null)
-    return wait('the StatefulSet learns of the snapshot to begin with', [], { requeueAfterMs: SOON_MS });
+    return wait('waiting for the StatefulSet to be updated with the snapshot to restore', [], {
+      requeueAfterMs: SOON_MS,
+    });
   const noting = recordRestore(view, founders);
   if (noting.kind === 'Action') return noting;
   const founding = newBootstrapRecord(view, founders);
-  const message = `Forming cluster ${founding.cluster_id} with ${founders.map(({ name }) => name).join(', ')}`;
+  const message = `Bootstrapping cluster ${founding.cluster_id} with ${founders.map(({ name }) => name).join(', ')}`;
   return record({ founding }, 'Normal', 'Forming', message, view.cluster.metadata.name);
 }
 
@@ -124,13 +134,13 @@ function sendRecord(view: ClusterView, founding: NonNullable<ClusterView['status
   const { sets, cluster } = view;
   const size = founding.founders.length;
   const live = sets.Voters;
-  if (live === null) return wait('the StatefulSet is being made', [], { requeueAfterMs: SOON_MS });
+  if (live === null) return wait('the StatefulSet is being created', [], { requeueAfterMs: SOON_MS });
   if (live.replicas < size || live.start !== 0) {
     const { resourceVersion } = live;
     return action(
       { kind: 'ScaleSet', set: 'Voters', replicas: size, start: 0, resourceVersion },
       cluster.metadata.name,
-      'the founders are needed to form the cluster',
+      'the initial members must run to bootstrap the cluster',
     );
   }
   const ready = founding.founders.filter(({ name, incarnation }) => {
@@ -139,12 +149,12 @@ function sendRecord(view: ClusterView, founding: NonNullable<ClusterView['status
   });
   if (ready.length >= quorumOf(size)) {
     const record = asRecord(founding, null);
-    if (isExact(record)) return bootstrap(record, ready, 'the founding record is written down');
+    if (isExact(record)) return bootstrap(record, ready, 'the bootstrap record is saved in the status');
     return readSnapshotFirst(view, record, ready);
   }
   const lost = founding.founders.filter((founder) => !ready.includes(founder));
   return wait(
-    'too few founders answer with the data folder that was written down',
+    'too few initial members respond with the data directory in the bootstrap record',
     lost.map(({ name }) => describeFounder(instanceNamed(view, name), name)),
   );
 }
@@ -159,12 +169,16 @@ function readSnapshotFirst(view: ClusterView, record: ApiBootstrap, ready: reado
     return instance === null || instance.incarnation === null || instance.incarnation === incarnation;
   });
   if (first === undefined || !ready.includes(first)) {
-    return wait('the first founder reads the snapshot before the others', [`${first?.name} does not answer`], {
-      requeueAfterMs: SOON_MS,
-    });
+    return wait(
+      'the first initial member must read the snapshot before the others',
+      [`${first?.name} is not responding`],
+      {
+        requeueAfterMs: SOON_MS,
+      },
+    );
   }
   const others = ready.filter((founder) => founder !== first);
-  return bootstrap(record, [first, ...others], 'the founding record is written down');
+  return bootstrap(record, [first, ...others], 'the bootstrap record is saved in the status');
 }
 
 function isExact({ snapshot_path, snapshot_sha256 }: ApiBootstrap): boolean {
@@ -182,8 +196,11 @@ function snapshotSha256(
 }
 
 function describeFounder(instance: Instance | null, name: string): string {
-  if (instance?.status === undefined || instance.status === null) return `${name} does not answer`;
-  return `${name} has another data folder than when forming began: if no quorum of founders comes back, delete the RaftCluster and create it again`;
+  if (instance?.status === undefined || instance.status === null) return `${name} is not responding`;
+  return (
+    `the data directory of ${name} was replaced after bootstrap began: if a quorum of the initial members does ` +
+    'not return, delete and recreate the RaftCluster'
+  );
 }
 
 function bootstrap(record: ApiBootstrap, founders: readonly ApiFounder[], reason: string): Outcome {

@@ -15,7 +15,8 @@ export const checkClusterId: Rule = (view) => {
     'pods and volumes hold data of different clusters',
     (expected.length > 0 ? foreign : claims).map(
       ({ holder, clusterId }) =>
-        `${holder} holds data of cluster ${clusterId}${expected.length > 0 ? `, not of ${expected[0]}` : ''}: take away what does not belong here`,
+        `${holder} holds data of cluster ${clusterId}${expected.length > 0 ? `, not of ${expected[0]}` : ''}: ` +
+        'remove the pods and volumes that belong to another cluster',
     ),
     { mayApply: false },
   );

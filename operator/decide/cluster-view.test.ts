@@ -81,5 +81,5 @@ test('a leader that does not answer the operator is the one that the others name
   const configuration = { ...configurationOf(3), members };
   const { action, plan } = decide(viewOf(withStoppingLeader({}, { slots: silent, configuration })));
   assert.equal(action, null);
-  assert.match(plan.blockers.join('; '), /db-1 must catch up before the vote/);
+  assert.match(plan.blockers.join('; '), /db-1 must catch up before promotion/);
 });

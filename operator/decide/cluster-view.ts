@@ -152,7 +152,7 @@ export function objectionToRemoval(view: ClusterView, member: ApiMember): string
   if (left === 0) return `${member.name} is the last voter`;
   const healthy = healthyVotersExcept(view, member.name);
   if (healthy >= quorumOf(left)) return null;
-  return `without ${member.name} there would be ${left} voters, of which only ${healthy} are healthy`;
+  return `without ${member.name}, only ${healthy} of the remaining ${left} voters would be healthy`;
 }
 
 /** Why this voter must not restart; null when the others are a quorum meanwhile. */
@@ -164,7 +164,7 @@ export function objectionToRestart(view: ClusterView, instance: Instance): strin
   if (view.voters.length <= 2) {
     return healthy >= view.voters.length - 1 ? null : 'the other voter is not healthy';
   }
-  return healthy >= needed ? null : `of ${view.voters.length} voters only ${healthy} others are healthy`;
+  return healthy >= needed ? null : `only ${healthy} of the other ${view.voters.length - 1} voters are healthy`;
 }
 
 export function holds(configuration: ApiCluster, incarnation: string): boolean {

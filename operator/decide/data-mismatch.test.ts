@@ -18,7 +18,7 @@ test('what is found is written down, with an event that says it; and so is its e
   assert.deepEqual(found.event, {
     type: 'Warning',
     reason: 'DataDiffers',
-    message: 'db-1 holds other keys than a quorum of the members: writes are refused until that is mended',
+    message: "The data of db-1 differs from the majority's: writes are rejected until this is fixed",
   });
   assert.partialDeepStrictEqual(found.status.dataMismatch, { members: ['db-1'], isDecided: true });
   const over = decide(viewOf(observed(noted('db-1'), {}))).action;
@@ -31,7 +31,7 @@ test('a follower that differs is left as it is, and the plan says what its user 
   const { action, plan } = decide(viewOf(observed(noted('db-1'), { comparison: differs(['db-1']) })));
   assert.equal(action, null);
   assert.deepEqual(plan.blockers, [
-    'db-1 holds other keys than a quorum: to have a member replaced, delete its volume claim and its pod (runbook QuorateCorrupt)',
+    "the data of db-1 differs from the majority's: to replace a member, delete its PersistentVolumeClaim and its pod (runbook QuorateCorrupt)",
   ]);
 });
 
@@ -46,7 +46,7 @@ test('no healthy member restarts meanwhile', () => {
   );
   const { action, plan } = decide(viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), slots: outdated })));
   assert.equal(action, null);
-  assert.ok(plan.blockers.includes('the rollout waits until db-1 holds the same keys as a quorum'));
+  assert.ok(plan.blockers.includes("the rollout is waiting until the data of db-1 matches the majority's"));
 });
 
 test('nor is another that is lost replaced, when those that agree would be no quorum', () => {
@@ -56,7 +56,7 @@ test('nor is another that is lost replaced, when those that agree would be no qu
     viewOf(observed(noted('db-1'), { comparison: differs(['db-1']), slots: ledSlots([2, lost]) })),
   );
   assert.equal(action, null);
-  assert.match(plan.blockers.join(), /db-2 is not replaced: without db-2 there would be 2 voters, of which only 1/);
+  assert.match(plan.blockers.join(), /db-2 is not replaced: without db-2, only 1 of the remaining 2 voters/);
 });
 
 test('once its user has deleted the volume it is replaced like any other whose data is gone', () => {
@@ -78,7 +78,7 @@ test('while nobody knows whose keys are right nobody joins, leaves or restarts',
   const configuration = configurationOf(2);
   const { action, plan } = decide(viewOf(observed(status, { comparison: differs([], false), configuration })));
   assert.equal(action, null);
-  assert.equal(plan.reason, 'the members hold different keys, and nobody knows whose are right');
+  assert.equal(plan.reason, "the members' data differs, and no majority agrees");
 });
 
 test('a survivor that differs is not gone on from before its user has named it', () => {
@@ -105,7 +105,7 @@ test('a survivor that differs is not gone on from before its user has named it',
       viewOf({ ...view, cluster: { ...view.cluster, spec: { ...view.cluster.spec, quorumRecovery: consent } } }),
     );
   };
-  assert.match(consenting().plan.blockers.join(), /db-0 holds other keys than a quorum did: say by/);
+  assert.match(consenting().plan.blockers.join(), /data of db-0 differs from the former majority's: set spec/);
   const { action } = consenting('db-0');
   assert.ok(action?.kind === 'Record' && action.status.quorumRecovery?.survivor === 'db-0');
 });

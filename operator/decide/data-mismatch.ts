@@ -6,7 +6,6 @@
  * lead in its favour.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
-import { verb } from '../api/verb.ts';
 import type { Comparison } from '../observe/types.ts';
 import { answerOfLeader, type ClusterView, type ConfiguredView, isoTime } from './cluster-view.ts';
 import { note, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
@@ -29,36 +28,42 @@ export const handleDataMismatch: Rule<ConfiguredView> = (view) => {
 function noteIt(view: ClusterView, { members, isDecided }: Differs): Outcome {
   const dataMismatch = { members: [...members], isDecided, since: isoTime(view.nowMs) };
   const message = isDecided
-    ? `${members.join(', ')} ${verb(members, 'holds', 'hold')} other keys than a quorum of the members: writes are refused until that is mended`
-    : 'The members hold different keys, and no quorum of them the same: writes are refused until that is mended';
+    ? `The data of ${members.join(', ')} differs from the majority's: writes are rejected until this is fixed`
+    : "The members' data differs, and no majority agrees: writes are rejected until this is fixed";
   return record({ dataMismatch }, 'Warning', 'DataDiffers', message, members[0] ?? view.cluster.metadata.name);
 }
 
 function over({ cluster }: ClusterView): Outcome {
-  const message = 'No member is marked any more as holding other keys: writes go on';
+  const message = 'No member has a CORRUPT alarm anymore: writes resume';
   return record({ dataMismatch: undefined }, 'Normal', 'DataConsistent', message, cluster.metadata.name);
 }
 
 function keepFromSpreading(view: ClusterView, { members, isDecided }: Differs): Outcome {
   const { leader } = view;
   if (!isDecided) {
-    return wait('the members hold different keys, and nobody knows whose are right', [
-      'find out whose are, and lift the alarm CORRUPT (runbook QuorateCorrupt)',
+    return wait("the members' data differs, and no majority agrees", [
+      'determine which member has the correct data, then disarm the CORRUPT alarm (runbook QuorateCorrupt)',
     ]);
   }
-  const why = `${members.join(', ')} ${verb(members, 'holds', 'hold')} other keys than a quorum`;
+  const why = `the data of ${members.join(', ')} differs from the majority's`;
   if (leader === null || answerOfLeader(leader) === null)
-    return wait(why, ['nobody joins until the leader answers'], { requeueAfterMs: SOON_MS });
+    return wait(why, ['no member can join until the leader responds'], { requeueAfterMs: SOON_MS });
   if (leader.differs) {
     const outcome = transferLeadership(
       view,
       leader,
-      'it holds other keys than a quorum, and newcomers get theirs from the leader',
+      "the leader's data differs from the majority's, and new members copy their data from the leader",
     );
     if (outcome.kind !== 'Note') return outcome;
-    return wait(why, [...outcome.blockers, 'nobody joins before another leads, or the alarm CORRUPT is lifted']);
+    return wait(why, [
+      ...outcome.blockers,
+      'no member can join until the leader changes or the CORRUPT alarm is disarmed',
+    ]);
   }
-  return note(`${why}: to have a member replaced, delete its volume claim and its pod (runbook QuorateCorrupt)`, null);
+  return note(
+    `${why}: to replace a member, delete its PersistentVolumeClaim and its pod (runbook QuorateCorrupt)`,
+    null,
+  );
 }
 
 function isNoted({ dataMismatch: noted }: RaftClusterStatus, { members, isDecided }: Differs): boolean {

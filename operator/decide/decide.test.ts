@@ -65,13 +65,13 @@ for (const { name, start, faults } of spaces) {
 /** Reasons for which a cluster may be at rest without being whole. */
 const legitimate = [
   /^spec\.replicas is 0/,
-  /^the quorum is lost$/,
+  /^quorum is lost$/,
   // After the status was lost nobody knows who voted.
-  /^no linearizable read/,
+  /^a linearizable read failed/,
   // The policy is Retain, by the user's wish.
-  /^volume \S+ (is kept for you|holds a former member and is kept)/,
+  /^volume \S+ (was retained after a scale-down|holds the data of a former member and is retained)/,
   // Founders were lost before they accepted the record: no second cluster is formed.
-  /^too few founders answer/,
+  /^too few initial members respond/,
 ];
 
 function mustBeWhole(world: World): void {
@@ -140,8 +140,11 @@ test('with the mode Never a lost quorum offers nothing, and takes back what it h
     world.spec = { ...world.spec, quorumRecovery: never };
     const { plan } = untilQuiet(world, decide, []);
     assert.equal(world.status.quorumRecovery, undefined);
-    assert.equal(plan.reason, 'the quorum is lost');
-    assert.match(plan.blockers.join('; '), /2 are away: c-0, c-1; spec\.quorumRecovery\.mode is Never/);
+    assert.equal(plan.reason, 'quorum is lost');
+    assert.match(
+      plan.blockers.join('; '),
+      /2 of 3 voters are unavailable: c-0, c-1; spec\.quorumRecovery\.mode is Never/,
+    );
     assert.deepEqual(Object.keys(world.volumes), before);
     world.deadNodes = {};
     untilQuiet(world, decide, []);
@@ -199,7 +202,7 @@ test('five become three only once the one that stays and is down is back; one th
   const { plan } = untilQuiet(world, decide, []);
   const voters = (): number | undefined => world.rafts[world.status.clusterID ?? '']?.members.length;
   assert.equal(voters(), 5);
-  assert.match(plan.blockers.join('; '), /c-4 is not scaled away now: first c-1, which stays, must be healthy again/);
+  assert.match(plan.blockers.join('; '), /c-4 is not removed yet: the remaining voter c-1 must be healthy first/);
   world.deadNodes = {};
   untilQuiet(world, decide, []);
   assert.ok(isWhole(world));

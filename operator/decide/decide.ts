@@ -42,7 +42,7 @@ export function decide(view: ClusterView): Decision {
   const plan: Plan =
     blockers.length > 0
       ? { action: 'Wait', subject: '', reason: blockers[0]!, blockers }
-      : { action: 'Steady', subject: '', reason: 'the cluster is as it shall be', blockers };
+      : { action: 'Steady', subject: '', reason: 'the cluster matches its spec', blockers };
   return {
     action: null,
     plan,

@@ -19,25 +19,27 @@ export const deletion: Rule = (view) => {
     return wait('the RaftCluster is being deleted', [], { requeueAfterMs: null, mayApply: false });
   }
   if (view.observed.isNamespaceTerminating) {
-    const reason = 'the namespace is being deleted, and the volumes with it';
+    const reason = 'the namespace is being deleted, including the volumes';
     return action({ kind: 'RemoveFinalizer', toShield: [], podsStay: false }, metadata.name, reason);
   }
   if (isHeldBack(view.cluster)) {
     // Whoever deletes in the foreground, as Argo CD does, has Kubernetes delete all that belongs to the RaftCluster first: the
     // StatefulSet with all pods, as often as it is made anew.
     if (metadata.finalizers.includes(foregroundFinalizer)) {
-      const reason = 'the RaftCluster is protected, and Kubernetes would go on deleting its pods';
+      const reason = 'the RaftCluster has deletion protection, and a foreground deletion would keep deleting its pods';
       return action({ kind: 'StopCascade' }, metadata.name, reason);
     }
     // Kubernetes takes the RaftCluster off its objects one by one, and whatever is written on them meanwhile would put it back.
     if (metadata.finalizers.includes(orphanFinalizer)) {
-      return wait('its objects are let go, as whoever deleted the RaftCluster has asked', [], { mayApply: false });
+      return wait("Kubernetes is orphaning the cluster's resources, as the deletion requested", [], {
+        mayApply: false,
+      });
     }
     return { ...externalBlocker(heldBack), isConsequence: true };
   }
-  if (isOrphaning(view)) return letGo(view, 'its pods and volumes outlive it, as whoever deleted it has asked', true);
+  if (isOrphaning(view)) return letGo(view, 'its pods and volumes are orphaned, as the deletion requested', true);
   if (view.spec.storage.reclaimPolicy === 'Retain') {
-    return letGo(view, 'its volumes are kept by spec.storage.reclaimPolicy');
+    return letGo(view, 'its volumes are retained because spec.storage.reclaimPolicy is Retain');
   }
   return deleteVolumes(view);
 };
@@ -60,11 +62,7 @@ function letStop({ observed }: ClusterView): Outcome | null {
     .filter(({ pod, report }) => pod !== null && pod.deletionDueMs !== null && report?.kind === 'Answered')
     .map(({ name }) => name);
   if (slots.length === 0) return null;
-  return action(
-    { kind: 'LetStop', slots },
-    slots.join(', '),
-    'the namespace is being deleted, and all members with it',
-  );
+  return action({ kind: 'LetStop', slots }, slots.join(', '), 'the namespace is being deleted, including all members');
 }
 
 /**
@@ -78,14 +76,18 @@ function deleteVolumes(view: ClusterView): Outcome {
     const live = sets[set];
     if (live === null || live.isTerminating || live.ownerUid !== uid || live.replicas === 0) continue;
     const { resourceVersion, start } = live;
-    return action({ kind: 'ScaleSet', set, replicas: 0, start, resourceVersion }, name, 'the RaftCluster is deleted');
+    return action(
+      { kind: 'ScaleSet', set, replicas: 0, start, resourceVersion },
+      name,
+      'the RaftCluster is being deleted',
+    );
   }
   for (const { volume } of instances) {
     if (volume === null || volume.isTerminating || volume.isReleased || volume.ownerUid !== uid) continue;
     return action(
       { kind: 'DisposeVolume', volume: ref(volume), ownerUid: uid },
       volume.name,
-      'the RaftCluster is deleted with the policy Delete',
+      'the RaftCluster is being deleted, and spec.storage.reclaimPolicy is Delete',
     );
   }
   return letGo(view, 'its volumes are deleted');

@@ -31,7 +31,7 @@ test('a pod restarts for its file system only when that has not grown by itself 
   assert.equal(decideOf('10Gi', { ...grown, resizePendingSinceMs: startMs - 240_000 }).action, null);
   const { action, plan } = decideOf('10Gi', { ...grown, resizePendingSinceMs: startMs - 360_000 });
   assert.equal(action, null);
-  assert.match(plan.reason, /the rollout waits until db-\d has been ready for 5 s/);
+  assert.match(plan.reason, /the rollout is waiting until db-\d has been ready for 5 s/);
   const together = { createdMs: startMs - 360_000 };
   const isDue =
     decideOf('10Gi', { ...grown, resizePendingSinceMs: startMs - 360_000 }, together).plan.action !== 'Steady';
@@ -124,10 +124,10 @@ test('why no volume grows by itself is told by plan and status, and makes no clu
   const status = { volumeGrowth: { size: '4Gi', at: hoursAgo(0) } };
   const reached = { storage: { size: '4Gi', growTo: '4Gi' } };
   for (const [view, why] of [
-    [filling(null), /: db-1 does not tell how full its volume is$/],
-    [filling(0, { spec: reached }), /^the volume of db-1 is filling up, and is as large as storage\.growTo allows$/],
+    [filling(null), /: db-1 does not report its disk usage$/],
+    [filling(0, { spec: reached }), /^the volume of db-1 is filling up and has reached storage\.growTo$/],
     [filling(2, { volumes: { canExpand: false } }), /: the storage class of data-db-0 does not allow it$/],
-    [filling(0, { status }), /again at 2026-01-02T09:04:05\.000Z, six hours after the last time$/],
+    [filling(0, { status }), /possible at 2026-01-02T09:04:05\.000Z, six hours after the last one$/],
   ] as const) {
     const decision = decide(view);
     assert.equal(decision.action, null);
@@ -170,7 +170,7 @@ test('a newcomer gets a volume like those of the members, and joins when it has 
   assert.deepEqual(action?.kind === 'GrowVolume' && [action.volume.name, action.size], ['data-db-2', '9Gi']);
   const asked = joining({ ...template, requestedBytes: gibibytes(9) });
   assert.equal(asked.action, null);
-  assert.equal(asked.plan.reason, 'db-2 joins when its volume has grown to 9Gi');
+  assert.equal(asked.plan.reason, 'db-2 joins after its volume has expanded to 9Gi');
   const grown = { requestedBytes: gibibytes(9), capacityBytes: gibibytes(9) };
   assert.equal(joining(grown).action?.kind, 'AddLearner');
   assert.equal(

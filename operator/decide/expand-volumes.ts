@@ -20,7 +20,7 @@ export const chooseLargerSize: Rule = (view) => {
       const { size, why } = growth;
       const volumeGrowth = { size, at: isoTime(view.nowMs) };
       const { name } = view.cluster.metadata;
-      return record({ volumeGrowth }, 'Normal', 'VolumeSizeChosen', `The volumes shall have ${size}: ${why}`, name);
+      return record({ volumeGrowth }, 'Normal', 'VolumeSizeChosen', `Expanding the volumes to ${size}: ${why}`, name);
     }
   }
 };
@@ -39,9 +39,11 @@ export const growVolumes: Rule = (view) =>
       const bytes = quantityValue(size);
       if (bytes === null || volume.requestedBytes >= bytes) return skip;
       if (!volume.canExpand)
-        return note(`volume ${volume.name} cannot grow: its storage class does not allow it`, null);
+        return note(`volume ${volume.name} cannot be expanded: its storage class does not allow it`, null);
       const why =
-        size === view.spec.storage.size ? `spec.storage.size is ${size}` : `the members' volumes have, or get, ${size}`;
+        size === view.spec.storage.size
+          ? `spec.storage.size is ${size}`
+          : `the size of the members' volumes is ${size}`;
       return action({ kind: 'GrowVolume', volume: ref(volume), size }, volume.name, why);
     }),
   );
@@ -61,7 +63,7 @@ export const takeBackGrowth: Rule = (view) =>
       return action(
         { kind: 'GrowVolume', volume: ref(volume), size },
         volume.name,
-        `it cannot grow further than to ${size}`,
+        `the volume cannot be expanded beyond ${size}`,
       );
     }),
   );

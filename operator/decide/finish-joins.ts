@@ -23,7 +23,7 @@ function tell(view: ConfiguredView, instance: Instance): Outcome {
   const { member, isMember, isWanted, volume } = instance;
   if (member === null || !isMember || !isWanted || !isEmpty(instance)) return skip;
   if (member.role !== 'Learner') return skip;
-  if (volume?.memberId !== member.id) return note(`volume of ${instance.name} is not marked yet`, SOON_MS);
+  if (volume?.memberId !== member.id) return note(`the volume of ${instance.name} is not marked yet`, SOON_MS);
   const record: ApiJoin = {
     cluster_id: configuration.cluster_id,
     member_id: member.id,
@@ -43,7 +43,7 @@ function promote(view: ConfiguredView): Outcome {
   const isPair = voters.length === 1 && target.Voters >= 3;
   const objection = objectionToVoters(view, voters.length + (isPair ? 2 : 1));
   if (objection !== null)
-    return note(`${learners.map(({ name }) => name).join(', ')} must wait for the vote: ${objection}`);
+    return note(`${learners.map(({ name }) => name).join(', ')} cannot be promoted yet: ${objection}`);
   const behind = learners.filter((instance) => !isInSync(view, instance));
   if (isPair) {
     // With one learner there is nothing to do yet: the rule addMembers adds the second.
@@ -58,19 +58,19 @@ function promote(view: ConfiguredView): Outcome {
         expectedConfigIndex,
       },
       pair.map(({ name }) => name).join(', '),
-      'both learners are in sync: one change makes three voters',
+      'both learners have caught up and are promoted in one joint change',
     );
   }
   const ready = learners.find((instance) => !behind.includes(instance));
   if (ready === undefined) return catchingUp(behind);
   const healthy = healthyVotersExcept(view, null) + 1;
   if (healthy < quorumOf(voters.length + 1)) {
-    return note(`${ready.name} gets no vote yet: of ${voters.length + 1} voters only ${healthy} would be healthy`);
+    return note(`${ready.name} is not promoted yet: only ${healthy} of ${voters.length + 1} voters would be healthy`);
   }
   const { id, name } = ready.member!;
-  return action({ kind: 'Promote', memberId: id, name, expectedConfigIndex }, name, 'the learner is in sync');
+  return action({ kind: 'Promote', memberId: id, name, expectedConfigIndex }, name, 'the learner has caught up');
 }
 
 function catchingUp(instances: readonly Instance[]): Outcome {
-  return note(`${instances.map(({ name }) => name).join(', ')} must catch up before the vote`, SOON_MS);
+  return note(`${instances.map(({ name }) => name).join(', ')} must catch up before promotion`, SOON_MS);
 }

@@ -41,17 +41,17 @@ const crashing: Partial<Slot> = {
 };
 
 test('a member that crashes while others of the same template work is replaced, but not before its time', () => {
-  assert.match(whyNot(losing(crashing, 4)), /^pod db-2 does not start: CrashLoopBackOff; it has 300 s to come back/);
+  assert.match(whyNot(losing(crashing, 4)), /^pod db-2 cannot start: CrashLoopBackOff; it has 300 s to recover/);
   assert.equal(replaced(losing(crashing, 6)), 'db-2');
   assert.equal(replaced(losing(crashing, 4, {}, { healing: { notReadyAfterSeconds: 60 } })), 'db-2');
 });
 
-test('a member that is alive and still opens its data is left, but not for ever, nor when it crashes meanwhile', () => {
+test('a member that is running and still opening its data is left, but not for ever, nor when it crashes meanwhile', () => {
   const opening: Partial<Slot> = {
     pod: podOf(2, { isReady: false, createdMs: 0 }),
-    report: { kind: 'Unreachable', error: 'it still opens its data', isOpening: true },
+    report: { kind: 'Unreachable', error: 'it is still opening its data', isOpening: true },
   };
-  assert.match(whyNot(losing(opening, 59)), /db-2 is not replaced: .* it is alive and still opens its data/);
+  assert.match(whyNot(losing(opening, 59)), /db-2 is not replaced: .* it is running and still opening its data/);
   assert.equal(replaced(losing(opening, 61)), 'db-2');
   assert.equal(replaced(losing({ ...opening, report: { kind: 'Unreachable', error: 'refused' } }, 6)), 'db-2');
   assert.equal(replaced(losing(crashing, 6)), 'db-2');
@@ -59,7 +59,7 @@ test('a member that is alive and still opens its data is left, but not for ever,
 
 test('a new pod gets the whole time anew', () => {
   const young = { pod: podOf(2, { isReady: false, createdMs: startMs - 60_000, waitingReason: 'CrashLoopBackOff' }) };
-  assert.match(whyNot(losing(young, 60)), /has 300 s to come back/);
+  assert.match(whyNot(losing(young, 60)), /has 300 s to recover/);
 });
 
 test('no more are replaced in an hour than may be, and older replacements do not count', () => {
@@ -67,7 +67,7 @@ test('no more are replaced in an hour than may be, and older replacements do not
     replacements: minutes.map((ago) => ({ name: 'db-1', at: minutesAgo(ago) })),
   });
   const why = whyNot(losing(crashing, 6, before(10, 50)));
-  assert.match(why, /db-2 is not replaced now: 2 were replaced in the last hour, 2 may be/);
+  assert.match(why, /db-2 is not replaced yet: 2 replacements in the last hour, and .*maxReplacementsPerHour is 2/);
   assert.equal(replaced(losing(crashing, 6, before(10, 61))), 'db-2');
   const { action } = decide(viewOf(losing(crashing, 6, before(10, 61))));
   assert.ok(action?.kind === 'Record');
@@ -82,24 +82,24 @@ test('no more are replaced in an hour than may be, and older replacements do not
 
 test('what a new volume would not cure is left, with the reason', () => {
   const instances: readonly (readonly [Partial<Slot>, RegExp])[] = [
-    [{ pod: null }, /because it has no pod \(if it stays so, the events of StatefulSet db say why\)/],
+    [{ pod: null }, /because it has no pod \(if this persists, check the events of StatefulSet db\)/],
     [
       { pod: null, volume: volumeOf(2, { isLabelled: false, incarnation: null }) },
-      /put the label quorate\.dev\/cluster: db back on its claim data-db-2/,
+      /restore the label quorate\.dev\/cluster: db on its PersistentVolumeClaim data-db-2/,
     ],
     [
       { pod: podOf(2, { isReady: false, createdMs: 0, waitingReason: 'ImagePullBackOff' }) },
-      /^pod db-2 does not start with spec\.image: ImagePullBackOff/,
+      /^pod db-2 cannot start \(check spec\.image\): ImagePullBackOff/,
     ],
     [
       { pod: podOf(2, { isReady: false, createdMs: 0, node: null, unschedulable: '0/3 nodes have memory' }) },
-      /^pod db-2 has no node: 0\/3 nodes have memory/,
+      /^pod db-2 cannot be scheduled: 0\/3 nodes have memory/,
     ],
     [
       {
         pod: podOf(2, { isReady: false, createdMs: 0, node: { ...podOf(2).node!, isReady: false } }),
       },
-      /node node-2 may still run it: bring node node-2 back, taint it/,
+      /may still be running on node node-2: bring node node-2 back, taint it/,
     ],
   ];
   for (const [instance, why] of instances) assert.match(whyNot(losing(instance, 60)), why);
@@ -111,7 +111,7 @@ test('nor is one that only its new template may have broken: no other member run
     const { pod, name } = slot;
     return name === 'db-2' || pod === null ? slot : { ...slot, pod: { ...pod, templateHash: 'before' } };
   });
-  assert.match(whyNot({ ...observed, slots }), /so far no other member works with the same pod template/);
+  assert.match(whyNot({ ...observed, slots }), /no other member is healthy with the same pod template/);
 });
 
 test('a volume that is lost or gone for certain is replaced, with healing switched off it is said', () => {
@@ -134,14 +134,20 @@ const withDisk = (disk: VolumeView['disk'], diskLostSince?: string): Observed =>
 };
 
 test('a disk on the network is kept however long its zone has no room, and so is one of which nothing is known', () => {
-  assert.match(whyNot(withDisk({ kind: 'OnNetwork' })), /^pod db-2 has no node: 0\/3 nodes: volume node affinity$/);
-  assert.match(whyNot(withDisk({ kind: 'NotKnown' })), /if its disk is lost, delete its claim data-db-2 and its pod/);
+  assert.match(
+    whyNot(withDisk({ kind: 'OnNetwork' })),
+    /^pod db-2 cannot be scheduled: 0\/3 nodes: volume node affinity$/,
+  );
+  assert.match(
+    whyNot(withDisk({ kind: 'NotKnown' })),
+    /if its disk is lost, delete its PersistentVolumeClaim data-db-2 and its pod/,
+  );
 });
 
 test('a local disk is given up once its node has been gone as long as a member may be away', () => {
   const inNode = (isNodeGone: boolean) => ({ kind: 'InNode', node: 'n2', isNodeGone }) as const;
-  assert.match(whyNot(withDisk(inNode(false))), /its disk is in node n2$/);
-  assert.match(whyNot(withDisk(inNode(true))), /node n2, which has its disk, may still come back/);
-  assert.match(whyNot(withDisk(inNode(true), minutesAgo(4))), /may still come back/);
+  assert.match(whyNot(withDisk(inNode(false))), /its disk is local to node n2$/);
+  assert.match(whyNot(withDisk(inNode(true))), /node n2, which has its disk, may still return/);
+  assert.match(whyNot(withDisk(inNode(true), minutesAgo(4))), /may still return/);
   assert.equal(replaced(withDisk(inNode(true), minutesAgo(6))), 'db-2');
 });

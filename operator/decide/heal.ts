@@ -46,7 +46,8 @@ function healOne(view: ClusterView, instance: Instance, member: ApiMember): Outc
   const allowed = view.spec.healing.maxReplacementsPerHour;
   if (recent.length >= allowed) {
     return note(
-      `${instance.name} is not replaced now: ${recent.length} were replaced in the last hour, ${allowed} may be`,
+      `${instance.name} is not replaced yet: ${recent.length} replacements in the last hour, and ` +
+        `spec.healing.maxReplacementsPerHour is ${allowed}`,
     );
   }
   const at = isoTime(view.nowMs);
@@ -70,7 +71,7 @@ function assess(view: ClusterView, instance: Instance, member: ApiMember): Verdi
   if (incarnation !== null && incarnation !== member.incarnation) {
     return {
       kind: 'Replace',
-      why: `its data is gone: the volume holds incarnation ${incarnation}, not ${member.incarnation}`,
+      why: `its data is lost: the volume holds incarnation ${incarnation}, not ${member.incarnation}`,
     };
   }
   if (status === null) return assessUnresponsive(view, instance, member);
@@ -84,7 +85,7 @@ function assess(view: ClusterView, instance: Instance, member: ApiMember): Verdi
       return { kind: 'Leave', why: `it is parked as ${status.reason}: ${status.message ?? ''}` };
     case 'NoData':
       return hasMissedSnapshot(view, instance, member)
-        ? { kind: 'Replace', why: 'it never began with the snapshot, and its pod has none any more' }
+        ? { kind: 'Replace', why: 'it never restored the snapshot, and its pod no longer has it' }
         : { kind: 'Leave', why: null };
     default:
       // The member has its data, and says so: a new volume would help nobody.
@@ -107,14 +108,14 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
   if (lostMs === null || lostMs < notReadyAfterSeconds * 1000) {
     const cause = whyUnresponsive({ ...instance, error: null });
     const isHopeful = pod === null || (pod.unschedulable === null && !isImageTrouble(pod.waitingReason));
-    return { kind: 'Await', why: isHopeful ? `${cause}; it has ${notReadyAfterSeconds} s to come back` : cause };
+    return { kind: 'Await', why: isHopeful ? `${cause}; it has ${notReadyAfterSeconds} s to recover` : cause };
   }
   // The text names no time that runs: a plan that differs each time would be written each time.
-  const away = `it has been away for more than ${notReadyAfterSeconds} s`;
+  const away = `it has been unavailable for more than ${notReadyAfterSeconds} s`;
   if (volume?.phase === 'Lost') return { kind: 'Replace', why: `${away}, and its volume is lost` };
   if (pod === null) {
-    if (volume === null) return { kind: 'Replace', why: `${away}, and its volume is gone` };
-    const label = `put the label ${labels.cluster}: ${view.cluster.metadata.name} back on its claim ${volume.name}`;
+    if (volume === null) return { kind: 'Replace', why: `${away}, and its volume no longer exists` };
+    const label = `restore the label ${labels.cluster}: ${view.cluster.metadata.name} on its PersistentVolumeClaim ${volume.name}`;
     const advice = volume.isLabelled ? '' : `; ${label}`;
     return {
       kind: 'Leave',
@@ -125,13 +126,13 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
   if (!pod.node.isReady) {
     return {
       kind: 'Leave',
-      why: `${away}, but node ${pod.node.name} may still run it: ${nodeFencingAdvice(pod.node)}`,
+      why: `${away}, but may still be running on node ${pod.node.name}: ${nodeFencingAdvice(pod.node)}`,
     };
   }
-  if (pod.deletionDueMs !== null) return { kind: 'Leave', why: `${away}, and its pod still ends` };
+  if (pod.deletionDueMs !== null) return { kind: 'Leave', why: `${away}, and its pod is still terminating` };
   // Even a member that opens its data is not waited for without end: one whose disk hangs is alive for ever.
   if (instance.isOpening && lostMs < lostTimeoutMs(view, instance)) {
-    return { kind: 'Leave', why: `${away}, but it is alive and still opens its data` };
+    return { kind: 'Leave', why: `${away}, but it is running and still opening its data` };
   }
   if (isImageTrouble(pod.waitingReason) || lacksObject(instance))
     return { kind: 'Await', why: whyUnresponsive(instance) };
@@ -139,7 +140,7 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
     (other) => other.isHealthy && other.set === instance.set && other.pod?.templateHash === pod.templateHash,
   );
   if (!worksElsewhere)
-    return { kind: 'Leave', why: `${away}, but so far no other member works with the same pod template` };
+    return { kind: 'Leave', why: `${away}, but no other member is healthy with the same pod template yet` };
   return { kind: 'Replace', why: `${away}${pod.waitingReason === null ? '' : ` (${pod.waitingReason})`}` };
 }
 
@@ -154,15 +155,18 @@ function assessUnscheduled(view: ClusterView, instance: Instance, away: string):
   if (volume === null || volume.disk.kind === 'OnNetwork') return { kind: 'Await', why };
   const { disk } = volume;
   if (disk.kind === 'NotKnown') {
-    return { kind: 'Await', why: `${why}; if its disk is lost, delete its claim ${volume.name} and its pod` };
+    return {
+      kind: 'Await',
+      why: `${why}; if its disk is lost, delete its PersistentVolumeClaim ${volume.name} and its pod`,
+    };
   }
-  if (!disk.isNodeGone) return { kind: 'Await', why: `${why}; its disk is in node ${disk.node}` };
+  if (!disk.isNodeGone) return { kind: 'Await', why: `${why}; its disk is local to node ${disk.node}` };
   const { notReadyAfterSeconds } = view.spec.healing;
   const goneSince = view.status.members?.find((member) => member.name === name)?.diskLostSince;
   if (goneSince === undefined || view.nowMs - Date.parse(goneSince) < notReadyAfterSeconds * 1000) {
-    return { kind: 'Leave', why: `${away}, and node ${disk.node}, which has its disk, may still come back` };
+    return { kind: 'Leave', why: `${away}, but node ${disk.node}, which has its disk, may still return` };
   }
-  return { kind: 'Replace', why: `${away}, and its disk was in node ${disk.node}, which is gone` };
+  return { kind: 'Replace', why: `${away}, and its disk was local to node ${disk.node}, which is gone` };
 }
 
 /** Whether a pod that is made anew, with an empty volume, would meet the same trouble. */

@@ -18,11 +18,11 @@ function stopAllPods(view: ClusterView): Outcome {
   const { status, sets, cluster } = view;
   const { name } = cluster.metadata;
   if (status.hibernation === undefined) {
-    if (sets.Voters === null) return wait('the StatefulSet is being made', [], { requeueAfterMs: SOON_MS });
+    if (sets.Voters === null) return wait('the StatefulSet is being created', [], { requeueAfterMs: SOON_MS });
     // Right after a quorum recovery, the one pod that runs may have any ordinal.
     const { start, replicas } = sets.Voters;
     const hibernation = { replicas: start + replicas, readReplicas: sets.Readers?.replicas ?? 0 };
-    const message = `Stopping ${replicas} members; their volumes stay`;
+    const message = `Stopping ${replicas} members; their volumes are retained`;
     return action(
       { kind: 'Record', status: { hibernation }, event: { type: 'Normal', reason: 'Hibernating', message } },
       name,
@@ -30,26 +30,29 @@ function stopAllPods(view: ClusterView): Outcome {
     );
   }
   const scaled = scaleBoth(view, { Voters: 0, Readers: 0 }, 'spec.replicas is 0');
-  return scaled ?? wait('spec.replicas is 0: pods are stopped, volumes stay', [], { requeueAfterMs: null });
+  return (
+    scaled ??
+    wait('spec.replicas is 0: the pods are stopped, and the volumes are retained', [], { requeueAfterMs: null })
+  );
 }
 
 function wake(view: ClusterView): Outcome {
   const { status, sets, cluster, configuration } = view;
   const { hibernation } = status;
   if (hibernation === undefined) return skip;
-  if (sets.Voters === null) return wait('the StatefulSet is being made', [], { requeueAfterMs: SOON_MS });
+  if (sets.Voters === null) return wait('the StatefulSet is being created', [], { requeueAfterMs: SOON_MS });
   // Volumes may have come since: users who bring a cluster back bind them one after the other.
   const sizes = {
     Voters: Math.max(hibernation.replicas, endOfData(view, 'Voters')),
     Readers: Math.max(hibernation.readReplicas, endOfData(view, 'Readers')),
   };
-  const scaled = scaleBoth(view, sizes, 'the members that were stopped come back first');
+  const scaled = scaleBoth(view, sizes, 'the hibernated members must start first');
   if (scaled !== null) return scaled;
   // A cluster that has not formed has no configuration to wait for.
   if (configuration === null && status.hasFormed === true) {
-    return note('waits for a quorum of the members that were stopped', SOON_MS);
+    return note('waiting for a quorum of the hibernated members', SOON_MS);
   }
-  const message = 'The members that were stopped are back';
+  const message = 'The cluster has resumed from hibernation';
   return record({ hibernation: undefined }, 'Normal', 'Woken', message, cluster.metadata.name);
 }
 

@@ -7,13 +7,17 @@ export const initialize: Rule = (view) => {
   const { cluster, spec, status, instances, observed } = view;
   const { name, finalizers, generation, deletionTimestamp } = cluster.metadata;
   if (finalizers?.includes(finalizer) !== true && deletionTimestamp === undefined) {
-    return action({ kind: 'AddFinalizer' }, name, 'its volumes shall not be forgotten when it is deleted');
+    return action(
+      { kind: 'AddFinalizer' },
+      name,
+      'the operator must handle the volumes when the RaftCluster is deleted',
+    );
   }
   if (status.image !== undefined && status.target !== undefined) return skip;
   // The image of a running pod is taken: a status that was lost must not roll a cluster that runs.
   const running = instances.find(({ pod, set }) => set === 'Voters' && pod !== null)?.pod?.image ?? undefined;
   const image = status.image ?? spec.image ?? running ?? observed.operatorImage;
   const target = status.target ?? { replicas: spec.replicas, readReplicas: spec.readReplicas, generation };
-  const message = `Image ${image} and size ${sizeText(target)} are written down before anything is made of them`;
+  const message = `Recorded image ${image} and size ${sizeText(target)} before creating any resources`;
   return record({ image, target }, 'Normal', 'Chosen', message, name);
 };

@@ -6,4 +6,6 @@ import type { ConfiguredView } from './cluster-view.ts';
 import { type Rule, SOON_MS, skip, wait } from './rule.ts';
 
 export const jointConsensus: Rule<ConfiguredView> = ({ configuration }) =>
-  configuration.leaving === undefined ? skip : wait('a change of voters is under way', [], { requeueAfterMs: SOON_MS });
+  configuration.leaving === undefined
+    ? skip
+    : wait('a joint configuration change is in progress', [], { requeueAfterMs: SOON_MS });

@@ -74,6 +74,6 @@ test('the first of several windows counts, and one that names no time keeps no o
   assert.deepEqual(at(friday, 'UTC', never, nightly, weekly), opens);
   const found = at(friday, 'UTC', never);
   assert.ok(found.kind === 'NeverOpens');
-  assert.equal(found.problem, '0 0 31 2 * (UTC) never comes');
+  assert.equal(found.problem, '0 0 31 2 * (UTC) never matches a date');
   assert.deepEqual(maintenanceWindow({}, Date.parse(friday)), { kind: 'Open' });
 });

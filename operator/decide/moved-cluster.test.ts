@@ -15,7 +15,7 @@ import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
 
 const unformed = { hasFormed: false, clusterID: undefined };
-const silent = { configuration: null, configurationError: 'no member knows a leader' };
+const silent = { configuration: null, configurationError: 'no member has a leader' };
 
 /** A RaftCluster that finds as many volumes, and nothing else. */
 function finding(count: number, volume: Partial<VolumeView>): Observed {
@@ -29,7 +29,7 @@ test('volumes from another namespace or of another name are refused before pods 
   const observed = finding(3, { home: 'shop/db' });
   const decision = decide(viewOf(observed));
   assert.deepEqual([decision.action, decision.desired.mayApply], [null, false]);
-  assert.match(decision.plan.blockers.join(), /those of the RaftCluster shop\/db, .* apply the RaftCluster there/);
+  assert.match(decision.plan.blockers.join(), /they belong to RaftCluster shop\/db .* apply the RaftCluster there/);
   const { conditions = [] } = statusOf(viewOf(observed), decision, observed.cluster.status);
   assert.equal(conditions.find(({ type }) => type === 'Stalled')?.reason, 'MembersMoved');
 });
@@ -55,6 +55,6 @@ test('volumes that an earlier release has marked are known by what their members
     );
   const reasonOf = (slots: ReturnType<typeof ledSlots>) =>
     decide(viewOf(settledOf({}, {}, { slots, ...silent }))).plan.reason;
-  assert.equal(reasonOf(listing(members)), 'the members cannot find each other here');
-  assert.match(reasonOf(listing(configurationOf(3).members)), /^no linearizable read/);
+  assert.equal(reasonOf(listing(members)), 'the members cannot reach each other under this name and namespace');
+  assert.match(reasonOf(listing(configurationOf(3).members)), /^a linearizable read failed/);
 });

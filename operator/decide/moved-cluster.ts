@@ -11,10 +11,13 @@ export const moved: Rule = (view) => {
   return home === null ? skip : wait(movedClusterReason, [movedClusterAdvice(home)], { mayApply: false });
 };
 
-export const movedClusterReason = 'the members cannot find each other here';
+export const movedClusterReason = 'the members cannot reach each other under this name and namespace';
 
 export function movedClusterAdvice(home: string): string {
-  return `they are those of the RaftCluster ${home}, and know each other by their addresses there: bind their volumes to claims of the same names in that namespace, and apply the RaftCluster there; or begin a new one with a backup`;
+  return (
+    `they belong to RaftCluster ${home} and use its peer addresses: bind their volumes to claims with the same ` +
+    'names in that namespace and apply the RaftCluster there, or restore a backup into a new RaftCluster'
+  );
 }
 
 /** NAMESPACE/NAME of the RaftCluster from which the members come; null when they are at home, or one is alone and needs no other. */

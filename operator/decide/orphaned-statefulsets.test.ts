@@ -31,7 +31,7 @@ test('no StatefulSet is made while a pod of a former one still has its name', ()
   for (const deletionDueMs of [null, startMs + 60_000, startMs - 1000]) {
     const { desired, plan, requeueAfterMs } = decide(viewOf(beside({ deletionDueMs })));
     assert.equal(desired.mayApply, false);
-    assert.match(plan.reason, /pod db-1 .* still ends/);
+    assert.match(plan.reason, /pod db-1 .* still terminating/);
     assert.equal(requeueAfterMs, 1000);
   }
 });

@@ -27,7 +27,7 @@ function podsOfFormer(view: ClusterView, set: SetName): Outcome {
       (pod.deletionDueMs === null || view.nowMs < pod.deletionDueMs + OVERDUE_MS),
   );
   if (former === undefined) return skip;
-  const reason = `pod ${former.name} of a StatefulSet that is gone still ends`;
+  const reason = `pod ${former.name} of a deleted StatefulSet is still terminating`;
   return wait(reason, [], { mayApply: false, requeueAfterMs: SOON_MS });
 }
 
@@ -37,18 +37,20 @@ function formerSet(view: ClusterView, set: SetName, live: SetView): Outcome {
   if (live.isTerminating) return wait(`${object} is being deleted`, [], { mayApply: false });
   if (live.ownerUid === uid) return skip;
   if (live.ownerUid === null) return takeOver(view, object, live);
-  const blocker = `${object} belongs to another object: delete it if nothing does soon`;
-  return wait(`${object} is not this RaftCluster's`, [blocker], { mayApply: false });
+  const blocker = `${object} is owned by another object: delete it if it is not garbage collected soon`;
+  return wait(`${object} does not belong to this RaftCluster`, [blocker], { mayApply: false });
 }
 
 /** Before the StatefulSet gets its new owner it is written down whose it was: its pods need not restart then. */
 function takeOver({ cluster, status }: ClusterView, object: string, { madeForUid }: SetView): Outcome {
   const { name, uid, deletionTimestamp } = cluster.metadata;
   if (deletionTimestamp !== undefined) {
-    const next = `to keep it, set spec.deletionProtection to false, then apply the RaftCluster again: it takes ${object} over as it runs`;
-    return wait(`${object} was let go when the RaftCluster was deleted`, [next], { mayApply: false });
+    const next =
+      'to keep it, set spec.deletionProtection to false, then apply the RaftCluster again: the new one adopts ' +
+      `${object} without a restart`;
+    return wait(`${object} was orphaned when the RaftCluster was deleted`, [next], { mayApply: false });
   }
   if (madeForUid === null || madeForUid === uid || status.adoptedUID !== undefined) return skip;
-  const message = `${object} was let go by a deleted RaftCluster, and is taken over as it runs`;
+  const message = `Adopting ${object}, orphaned by a deleted RaftCluster, without a restart`;
   return record({ adoptedUID: madeForUid }, 'Normal', 'Adopted', message, name);
 }

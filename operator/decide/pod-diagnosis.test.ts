@@ -24,9 +24,9 @@ test('of a pod that is not made, or does not start, the plan says whose events t
     ),
   );
   assert.deepEqual(plan.blockers, [
-    'pod db-0 is not there yet (if it stays so, the events of StatefulSet db say why)',
-    'pod db-1 has not started yet (if it stays so, its events say why)',
-    'db-2 does not answer yet: connection refused',
+    'pod db-0 does not exist yet (if this persists, check the events of StatefulSet db)',
+    'pod db-1 has not started yet (if this persists, check its events)',
+    'db-2 is not responding yet: connection refused',
   ]);
 });
 
@@ -42,8 +42,8 @@ test('what Kubernetes warns of is told at once, instead of where to look', () =>
     }),
   );
   assert.deepEqual(instances.map(whyUnresponsive), [
-    'pod db-0 is not there yet: pods "db-0" is forbidden: exceeded quota',
-    'pod db-1 does not start: secret "nope" not found',
+    'pod db-0 does not exist yet: pods "db-0" is forbidden: exceeded quota',
+    'pod db-1 cannot start: secret "nope" not found',
   ]);
   assert.deepEqual(instances.map(lacksObject), [false, true], 'with a new volume the second would wait as well');
 });

@@ -9,15 +9,15 @@ import type { ClusterView, Instance } from './cluster-view.ts';
 export function whyUnresponsive(instance: Pick<Instance, 'name' | 'pod' | 'error' | 'warning'>): string {
   const { name, pod, error, warning } = instance;
   if (pod === null)
-    return `pod ${name} is not there yet${warning === null ? ` (${eventsOfSet(name)})` : `: ${warning}`}`;
+    return `pod ${name} does not exist yet${warning === null ? ` (${eventsOfSet(name)})` : `: ${warning}`}`;
   const trouble = problemOf(pod);
   if (trouble !== null) return trouble;
-  if (warning !== null) return `pod ${name} does not start: ${warning}`;
+  if (warning !== null) return `pod ${name} cannot start: ${warning}`;
   if (pod.phase === 'Pending' && pod.node?.isReady === false) {
-    return `pod ${name} does not start: its node ${pod.node.name} does not answer`;
+    return `pod ${name} cannot start: its node ${pod.node.name} is not ready`;
   }
-  if (pod.phase === 'Pending') return `pod ${name} has not started yet (if it stays so, its events say why)`;
-  return `${name} does not answer yet${error === null ? '' : `: ${error}`}`;
+  if (pod.phase === 'Pending') return `pod ${name} has not started yet (if this persists, check its events)`;
+  return `${name} is not responding yet${error === null ? '' : `: ${error}`}`;
 }
 
 /** Whether the pod waits for a Secret or a ConfigMap that is not there: with a new volume it would wait as well. */
@@ -27,8 +27,8 @@ export function lacksObject({ warning }: Pick<Instance, 'warning'>): boolean {
 
 /** What keeps a pod from running, in Kubernetes' words, and the fields of the spec that decide it; null when nothing is said. */
 export function problemOf({ name, unschedulable, waitingReason }: PodView): string | null {
-  if (unschedulable !== null) return `pod ${name} has no node${fieldsIn(' for its', unschedulable)}: ${unschedulable}`;
-  if (waitingReason !== null) return `pod ${name} does not start${fieldsIn(' with', waitingReason)}: ${waitingReason}`;
+  if (unschedulable !== null) return `pod ${name} cannot be scheduled${fieldsIn(unschedulable)}: ${unschedulable}`;
+  if (waitingReason !== null) return `pod ${name} cannot start${fieldsIn(waitingReason)}: ${waitingReason}`;
   return null;
 }
 
@@ -49,12 +49,12 @@ const deciding: readonly (readonly [words: RegExp, field: string])[] = [
   [/^(ErrImage|ImagePull|InvalidImageName)/, 'spec.image'],
 ];
 
-function fieldsIn(before: string, words: string): string {
+function fieldsIn(words: string): string {
   const fields = deciding.flatMap(([pattern, field]) => (pattern.test(words) ? [field] : []));
-  return fields.length === 0 ? '' : `${before} ${listed(fields)}`;
+  return fields.length === 0 ? '' : ` (check ${listed(fields)})`;
 }
 
 /** @param pod the name of the pod, which ends in its ordinal */
 export function eventsOfSet(pod: string): string {
-  return `if it stays so, the events of StatefulSet ${pod.slice(0, pod.lastIndexOf('-'))} say why`;
+  return `if this persists, check the events of StatefulSet ${pod.slice(0, pod.lastIndexOf('-'))}`;
 }

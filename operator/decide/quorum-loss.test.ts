@@ -48,22 +48,25 @@ test('where pods that do not start have cost the quorum, the plan and the condit
     settledOf({ replicas: 1 }, { members, target: { replicas: 1, readReplicas: 0, generation: 1 } }, change),
   );
   const { plan, conditions } = statusOf(view, decide(view), view.status);
-  assert.ok(plan?.blockers.includes('pod db-0 does not start with spec.image: ImagePullBackOff'), JSON.stringify(plan));
+  assert.ok(
+    plan?.blockers.includes('pod db-0 cannot start (check spec.image): ImagePullBackOff'),
+    JSON.stringify(plan),
+  );
   assert.equal(
     conditions?.find(({ type }) => type === 'Ready')?.message,
-    '1 of 1 voters are needed, and db-0 is not ready. Pod db-0 does not start with spec.image: ImagePullBackOff.',
+    'Quorum requires 1 of 1 voters, but db-0 is not ready. Pod db-0 cannot start (check spec.image): ImagePullBackOff.',
   );
 });
 
 test('members that still open their data get as much longer as before a replacement, and are named', () => {
   const opening: Partial<Slot> = {
-    report: { kind: 'Unreachable', error: 'it still opens its data', isOpening: true },
+    report: { kind: 'Unreachable', error: 'it is still opening its data', isOpening: true },
   };
   const decision = afterMinutes(59, opening);
   assert.equal(decision.action, null);
   assert.match(
     decision.plan.blockers.join('; '),
-    /2 are away: db-1, db-2; db-1 is alive and still opens its data; db-2 is alive and still opens its data/,
+    /2 of 3 voters are unavailable: db-1, db-2; db-1 is running and still opening its data; db-2 is running and still opening its data/,
   );
   assert.equal(isOffered(afterMinutes(61, opening)), true);
 });
@@ -122,15 +125,15 @@ test('the last voter is known to be lost when its volume is, though others that 
   };
 
   const stopped = (ordinal: number): Slot => slotOf(ordinal, { pod: null, report: null });
-  assert.equal(planWith(stopped, 1).reason, 'members with data shall run');
-  assert.equal(planWith(stopped, 1).reason, 'members with data shall run', 'the first attempt may have failed');
+  assert.equal(planWith(stopped, 1).reason, 'members with data must run');
+  assert.equal(planWith(stopped, 1).reason, 'members with data must run', 'the first attempt may have failed');
   const started = (ordinal: number): Slot =>
     slotOf(ordinal, {
       report: { kind: 'Answered', status: answerOf(ordinal, { state: 'Parked', reason: 'Removed' }) },
     });
   const { reason, blockers } = planWith(started, 3);
-  assert.equal(reason, 'the quorum is lost');
-  assert.equal(blockers[0], 'of 1 voters 1 are away: db-0');
+  assert.equal(reason, 'quorum is lost');
+  assert.equal(blockers[0], '1 of 1 voters are unavailable: db-0');
 });
 
 test('where no member can serve data and the status has forgotten who had it, the quorum is lost, and what to do is said', () => {
@@ -144,11 +147,11 @@ test('where no member can serve data and the status has forgotten who had it, th
     const { plan } = decide(viewOf(settledOf({ replicas: 1 }, { members: [], founding: undefined }, seen)));
     return [plan.reason, ...plan.blockers].join('; ');
   };
-  assert.match(reasonWith('NoData'), /^the quorum is lost; .*restore a backup/);
-  assert.match(reasonWith('Damaged'), /^the quorum is lost; .*restore a backup/);
-  assert.match(reasonWith('NewerFormat'), /^no linearizable read/);
+  assert.match(reasonWith('NoData'), /^quorum is lost; .*restore a backup/);
+  assert.match(reasonWith('Damaged'), /^quorum is lost; .*restore a backup/);
+  assert.match(reasonWith('NewerFormat'), /^a linearizable read failed/);
   const withoutPod = (clusterId: string | null, incarnation: string | null): Slot =>
     slotOf(1, { pod: null, report: null, volume: volumeOf(1, { clusterId, memberId: null, incarnation }) });
-  assert.match(reasonWith('NoData', withoutPod(null, 'i1')), /^the quorum is lost/);
-  assert.match(reasonWith('NoData', withoutPod(null, null)), /^no linearizable read/);
+  assert.match(reasonWith('NoData', withoutPod(null, 'i1')), /^quorum is lost/);
+  assert.match(reasonWith('NoData', withoutPod(null, null)), /^a linearizable read failed/);
 });

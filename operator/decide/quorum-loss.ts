@@ -23,7 +23,7 @@ import { startMembersWithData } from './start-members-with-data.ts';
 
 export const quorumBack: Rule<ConfiguredView> = ({ status, cluster }) => {
   if (status.quorumRecovery?.step !== 'Offered') return skip;
-  const message = 'The quorum is back';
+  const message = 'Quorum is restored';
   return record({ quorumRecovery: undefined }, 'Normal', 'QuorumBack', message, cluster.metadata.name);
 };
 
@@ -33,7 +33,7 @@ export const quorumLoss: Rule = (view) => {
   // run cannot be heard.
   const starting = mayStartAll(view) ? startMembersWithData(view) : null;
   if (starting !== null) return starting;
-  const reason = `no linearizable read: ${observed.configurationError ?? 'nobody answers'}`;
+  const reason = `a linearizable read failed: ${observed.configurationError ?? 'no member responds'}`;
   const { voters, halves } = knownVoters(view);
   const lost = voters.filter((voter) => !isAlive(view, voter));
   if (
@@ -41,7 +41,9 @@ export const quorumLoss: Rule = (view) => {
     view.instances.length > 0 &&
     view.instances.every((instance) => isWithoutUse(instance) || isVacant(instance))
   ) {
-    return wait('the quorum is lost', ['no member has data to go on from, and nobody knows who had: restore a backup']);
+    return wait('quorum is lost', [
+      'no member has data to recover from, and the previous voters are unknown: restore a backup',
+    ]);
   }
   const home = originalLocation(view);
   if (home !== null) return wait(movedClusterReason, [movedClusterAdvice(home)]);
@@ -50,8 +52,8 @@ export const quorumLoss: Rule = (view) => {
   const names = lost.map(({ name }) => name).sort();
   const opening = names.filter((name) => instanceNamed(view, name)?.isOpening === true);
   const blockers = [
-    `of ${voters.length} voters ${lost.length} are away: ${names.join(', ')}`,
-    ...opening.map((name) => `${name} is alive and still opens its data`),
+    `${lost.length} of ${voters.length} voters are unavailable: ${names.join(', ')}`,
+    ...opening.map((name) => `${name} is running and still opening its data`),
     ...problemsOf(view, names),
   ];
   const lostForLong = lost.filter((voter) => isGone(view, voter) || isAwayForLong(view, voter));
@@ -59,27 +61,25 @@ export const quorumLoss: Rule = (view) => {
 
   const survivors = survivorsOf(view, voters);
   if (survivors.length === 0) {
-    return wait('the quorum is lost', [
-      ...blockers,
-      'no member with data answers: bring one back, or restore a backup',
-    ]);
+    return wait('quorum is lost', [...blockers, 'no member with data responds: bring one back, or restore a backup']);
   }
   if (spec.quorumRecovery.mode === 'Never') {
     if (status.quorumRecovery?.step === 'Offered') {
       // The status must be changed: otherwise the conditions would go on asking for a consent that the API server
       // refuses.
-      const message = 'Nothing is offered any more: spec.quorumRecovery.mode is Never';
+      const message = 'Quorum recovery is no longer offered: spec.quorumRecovery.mode is Never';
       return record({ quorumRecovery: undefined }, 'Normal', 'OfferWithdrawn', message, view.cluster.metadata.name);
     }
-    return wait('the quorum is lost', [...blockers, 'spec.quorumRecovery.mode is Never']);
+    return wait('quorum is lost', [...blockers, 'spec.quorumRecovery.mode is Never']);
   }
   const offered = status.quorumRecovery;
   const isOffered = offered?.step === 'Offered' && sameNames(offered.lost, names);
   if (!isOffered) return offer(view, names, survivors);
   if (spec.quorumRecovery.acknowledge === offered.nonce) return consent(view, offered, survivors);
-  return wait('the quorum is lost', [
+  return wait('quorum is lost', [
     ...blockers,
-    `to go on from ${offered.survivors[0]}, losing what only the others had, set spec.quorumRecovery.acknowledge to ${offered.nonce}`,
+    `to recover from ${offered.survivors[0]} and lose the writes that only the other members had, set ` +
+      `spec.quorumRecovery.acknowledge to ${offered.nonce}`,
   ]);
 };
 
@@ -202,7 +202,10 @@ function offer(view: ClusterView, lost: readonly string[], survivors: readonly I
     step: 'Offered',
     since,
   };
-  const message = `The quorum is lost: away ${verb(lost, 'is', 'are')} ${lost.join(', ')}, and what is left is ${quorumRecovery.survivors.join(', ')}. To go on from ${quorumRecovery.survivors[0]} set spec.quorumRecovery.acknowledge to ${quorumRecovery.nonce}`;
+  const message =
+    `Quorum is lost: ${lost.join(', ')} ${verb(lost, 'is', 'are')} unavailable, and ` +
+    `${quorumRecovery.survivors.join(', ')} survived. To recover from ${quorumRecovery.survivors[0]}, set ` +
+    `spec.quorumRecovery.acknowledge to ${quorumRecovery.nonce}`;
   return record({ quorumRecovery }, 'Warning', 'QuorumLost', message, cluster.metadata.name);
 }
 
@@ -210,18 +213,19 @@ function consent(view: ClusterView, offered: Offer, survivors: readonly Instance
   const { spec, status, cluster } = view;
   const chosen = spec.quorumRecovery.survivor ?? survivors[0]!.name;
   if (!survivors.some(({ name }) => name === chosen)) {
-    return wait('the quorum is lost', [
-      `spec.quorumRecovery.survivor is ${chosen}, which has no data or does not answer`,
+    return wait('quorum is lost', [
+      `spec.quorumRecovery.survivor is ${chosen}, which has no data or is not responding`,
     ]);
   }
   // This member has the most advanced log, but its keys are wrong: only the user knows which of the two counts for
   // more.
   if (spec.quorumRecovery.survivor === undefined && instanceNamed(view, chosen)?.differs === true) {
-    return wait('the quorum is lost', [
-      `${chosen} holds other keys than a quorum did: say by spec.quorumRecovery.survivor which of ${survivors.map(({ name }) => name).join(', ')} to go on from`,
+    return wait('quorum is lost', [
+      `the data of ${chosen} differs from the former majority's: set spec.quorumRecovery.survivor to one of ` +
+        `${survivors.map(({ name }) => name).join(', ')}`,
     ]);
   }
-  const message = `Going on from ${chosen}: all other members are stopped first`;
+  const message = `Recovering from ${chosen}: stopping all other members first`;
   const quorumRecovery: Offer = {
     ...offered,
     survivor: chosen,

@@ -31,9 +31,10 @@ export const quorumRecovery: Rule = (view) => {
 
 function stopOthers(view: ClusterView, recovery: Recovery): Outcome {
   const { spec, configuration } = view;
-  if (configuration !== null) return withdraw(view, recovery, 'The quorum is back: nothing needs to be given up');
+  if (configuration !== null)
+    return withdraw(view, recovery, 'Quorum is restored: the recovery is canceled, and no data was discarded');
   if (spec.quorumRecovery.acknowledge !== recovery.nonce) {
-    return withdraw(view, recovery, 'The consent was withdrawn before anything was given up');
+    return withdraw(view, recovery, 'The acknowledgment was withdrawn before any data was discarded');
   }
   const stopping = runAlone(view, recovery);
   if (stopping !== null) return stopping;
@@ -42,16 +43,16 @@ function stopOthers(view: ClusterView, recovery: Recovery): Outcome {
     return withdraw(
       view,
       recovery,
-      `${survivor.name} has nothing to go on from (${survivor.status.reason ?? 'parked'}): nothing was given up yet`,
+      `${survivor.name} has no data to recover from (${survivor.status.reason ?? 'parked'}): no data was discarded`,
     );
   }
   if (survivor?.status?.state !== 'Member' || (survivor.status.leader ?? 0) !== 0) {
-    return wait('the survivor must answer, without a leader', [`waits for ${recovery.survivor}`], {
+    return wait('the survivor must respond and have no leader', [`waiting for ${recovery.survivor}`], {
       requeueAfterMs: SOON_MS,
     });
   }
   const { clusterID } = recovery;
-  const message = `All other members are stopped: ${recovery.survivor} goes on as cluster ${clusterID}`;
+  const message = `All other members are stopped: ${recovery.survivor} continues as cluster ${clusterID}`;
   const status: Partial<RaftClusterStatus> = { clusterID, quorumRecovery: { ...recovery, step: 'Recovering' } };
   return record(status, 'Warning', 'RecoveringQuorum', message, recovery.survivor ?? '');
 }
@@ -62,20 +63,20 @@ function recover(view: ClusterView, recovery: Recovery): Outcome {
   const survivor = survivorOf(view, recovery);
   const { clusterID, nonce } = recovery;
   if (survivor === null || survivor.status === null || clusterID === undefined) {
-    return wait('the survivor must answer', [`waits for ${recovery.survivor}`], { requeueAfterMs: SOON_MS });
+    return wait('the survivor must respond', [`waiting for ${recovery.survivor}`], { requeueAfterMs: SOON_MS });
   }
   if (survivor.status.cluster_id === clusterID) {
-    const message = `${survivor.name} goes on as cluster ${clusterID}; the other volumes are wiped`;
+    const message = `${survivor.name} continues as cluster ${clusterID}; wiping the other volumes`;
     const status: Partial<RaftClusterStatus> = { quorumRecovery: { ...recovery, step: 'WipingOthers' } };
     return record(status, 'Warning', 'QuorumRecovered', message, survivor.name);
   }
   if ((survivor.status.leader ?? 0) !== 0) {
-    return wait('the survivor knows a leader', [`${survivor.name} refuses to recover while it has one`]);
+    return wait('the survivor still has a leader', [`${survivor.name} rejects a recovery while it has a leader`]);
   }
   return action(
     { kind: 'RecoverQuorum', slot: survivor.name, clusterId: clusterID, nonce },
     survivor.name,
-    `the user has consented with ${nonce}`,
+    `the recovery was acknowledged with ${nonce}`,
   );
 }
 
@@ -85,7 +86,7 @@ function wipeOthers(view: ClusterView, recovery: Recovery): Outcome {
   if (stopping !== null) return stopping;
   const { clusterID } = status;
   if (configuration === null || clusterID === undefined || configuration.cluster_id !== clusterID) {
-    return wait('waits for the survivor to lead', [], { requeueAfterMs: SOON_MS });
+    return wait('waiting for the survivor to become leader', [], { requeueAfterMs: SOON_MS });
   }
   const blockers: string[] = [];
   for (const { volume, name } of instances) {
@@ -94,17 +95,17 @@ function wipeOthers(view: ClusterView, recovery: Recovery): Outcome {
     // A volume without a mark never held a member's data, since it is marked before its member is added.
     else if (volume.incarnation === null) continue;
     else if (volume.ownerUid !== cluster.metadata.uid) {
-      blockers.push(`volume ${volume.name} was made for another RaftCluster: delete it yourself`);
+      blockers.push(`volume ${volume.name} was created for another RaftCluster: delete it manually`);
     } else if (!holds(configuration, volume.incarnation)) {
       return action(
         { kind: 'DeleteVolume', volume: ref(volume), incarnation: volume.incarnation, clusterId: clusterID },
         volume.name,
-        `cluster ${clusterID} goes on without it`,
+        `the recovered cluster ${clusterID} does not use it`,
       );
     }
   }
-  if (blockers.length > 0) return wait('the other volumes must be gone', blockers, { requeueAfterMs: SOON_MS });
-  const message = `Cluster ${clusterID} has one voter, ${recovery.survivor}, and grows again`;
+  if (blockers.length > 0) return wait('the other volumes must be deleted', blockers, { requeueAfterMs: SOON_MS });
+  const message = `Cluster ${clusterID} has one voter, ${recovery.survivor}, and is scaling up again`;
   const done: Partial<RaftClusterStatus> = { quorumRecovery: { ...recovery, step: 'Done' }, replacing: undefined };
   return record(done, 'Normal', 'QuorumRecovered', message, cluster.metadata.name);
 }
@@ -117,7 +118,7 @@ function runAlone(view: ClusterView, recovery: Recovery): Outcome | null {
   const { instances } = view;
   const { survivor } = recovery;
   const instance = survivorOf(view, recovery);
-  if (instance === null) return wait(`the place of ${survivor} is gone`, [], { requeueAfterMs: null });
+  if (instance === null) return wait(`the pod and volume of ${survivor} no longer exist`, [], { requeueAfterMs: null });
   const reason = `only ${survivor} may run until the others are wiped`;
   const scaled =
     scaleSet(view, 'Readers', { replicas: 0 }, reason) ??
@@ -126,10 +127,11 @@ function runAlone(view: ClusterView, recovery: Recovery): Outcome | null {
   const others = instances.filter(({ pod, name }) => pod !== null && name !== survivor);
   if (others.length === 0) return null;
   return wait(
-    'all other members must be proved gone',
+    'all other members must be confirmed stopped',
     others.map(
       ({ name, pod }) =>
-        `pod ${name} still exists${pod?.node == null || pod.node.isReady ? '' : `; if its node ${pod.node.name} is lost, taint it node.kubernetes.io/out-of-service or delete it`}`,
+        `pod ${name} still ` +
+        `exists${pod?.node == null || pod.node.isReady ? '' : `; if its node ${pod.node.name} is lost, taint the node with node.kubernetes.io/out-of-service or delete it`}`,
     ),
     { requeueAfterMs: SOON_MS },
   );
@@ -148,6 +150,6 @@ function withdraw(view: ClusterView, recovery: Recovery, message: string): Outco
 function startOthers(view: ClusterView): Outcome {
   const starting = startMembersWithData(view);
   if (starting !== null) return starting;
-  const message = 'The members that were stopped may start again';
+  const message = 'The stopped members can start again';
   return record({ quorumRecovery: undefined }, 'Normal', 'RecoveryWithdrawn', message, view.cluster.metadata.name);
 }

@@ -35,8 +35,8 @@ test('what was restored, from where and as of when is in the status and an event
     backup: 'b',
     asOf: '2026-12-24T06:47:43Z',
   });
-  const what = 'revision 4711 of cluster aa, as of 2026-12-24T06:47:43Z, from the backup b in s3://backups/quorate';
-  assert.deepEqual(action!.event, { type: 'Normal', reason: 'Restored', message: `The cluster begins with ${what}` });
+  const what = 'revision 4711 of cluster aa, as of 2026-12-24T06:47:43Z, from backup b in s3://backups/quorate';
+  assert.deepEqual(action!.event, { type: 'Normal', reason: 'Restored', message: `The cluster starts with ${what}` });
   // The API server hands fields out in order of their names.
   const stored = Object.fromEntries(Object.entries(restored!).sort(([a], [b]) => (a < b ? -1 : 1))) as typeof restored;
   assert.equal(noted({ archive }, fetched, { restored: stored }), null);
@@ -50,7 +50,7 @@ test('nothing is said to be restored once that was taken out before the cluster 
 test('a time after the end of the archive says so', () => {
   const { type, message } = noted({ archive }, { ...fetched, is_target: false })!.event;
   assert.equal(type, 'Warning');
-  assert.match(message, /This is as near to 2026-12-25T00:00:00Z as the backups lead$/);
+  assert.match(message, /This is the closest restorable point to 2026-12-25T00:00:00Z$/);
 });
 
 test('a URL is told without its secrets, and what an earlier release does not say is left out', () => {

@@ -11,7 +11,7 @@ export function recordRestore({ cluster, status }: ClusterView, founders: readon
   const from = locationOf(cluster);
   if (from === null) {
     if (status.restored === undefined) return skip;
-    const message = 'The cluster begins empty: spec.bootstrap was taken out';
+    const message = 'The cluster starts empty: spec.bootstrap was removed';
     return record({ restored: undefined }, 'Normal', 'Restored', message, cluster.metadata.name);
   }
   const fetched = founders.map(({ pod }) => pod?.fetched ?? null).find((one) => one !== null);
@@ -23,20 +23,23 @@ export function recordRestore({ cluster, status }: ClusterView, founders: readon
   };
   if (isDeepStrictEqual(restored, status.restored)) return skip;
   const isShort = fetched?.is_target === false;
-  const message = `The cluster begins with ${describe(restored)}${isShort ? `. ${shortfall(cluster)}` : ''}`;
+  const message = `The cluster starts with ${describe(restored)}${isShort ? `. ${shortfall(cluster)}` : ''}`;
   return record({ restored }, isShort ? 'Warning' : 'Normal', 'Restored', message, cluster.metadata.name);
 }
 
 function describe({ from, clusterID, revision, backup, asOf }: Restored): string {
   const what = revision === undefined ? 'the snapshot' : `revision ${revision} of cluster ${clusterID}`;
-  return `${what}${asOf === undefined ? '' : `, as of ${asOf}`}, from ${backup === undefined ? '' : `the backup ${backup} in `}${from}`;
+  return (
+    `${what}${asOf === undefined ? '' : `, as of ${asOf}`}, from ` +
+    `${backup === undefined ? '' : `backup ${backup} in `}${from}`
+  );
 }
 
 function shortfall({ spec }: RaftCluster): string {
   const time = spec.bootstrap?.restore?.archive?.time;
   return time === undefined
-    ? 'The archived log has a gap there, and no backup after it'
-    : `This is as near to ${time} as the backups lead`;
+    ? 'The archived log has a gap at that point, and there is no later backup'
+    : `This is the closest restorable point to ${time}`;
 }
 
 /** Where the snapshot or the backups lie, for the reader; without what a URL may hold of secrets. */

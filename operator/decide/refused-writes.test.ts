@@ -40,7 +40,7 @@ test('at rest the plan waits, and names the object and the words of the API serv
   const { action, plan } = withPods([settled, settled, settled], [refusal('PodMonitor', 'create')]);
   assert.equal(action, null);
   assert.equal(plan.action, 'Wait');
-  assert.deepEqual(plan.blockers, ['could not create the PodMonitor db: the quota is used up']);
+  assert.deepEqual(plan.blockers, ['could not create PodMonitor db: the quota is used up']);
 });
 
 test('a rollout goes on without a PodMonitor, and waits for the disruption budget and the labels that it counts', () => {
@@ -49,7 +49,7 @@ test('a rollout goes on without a PodMonitor, and waits for the disruption budge
   for (const refused of [refusal('PodDisruptionBudget'), refusal('Pod', 'label', 'db-1')]) {
     const { action, plan } = withPods(pods, [refused]);
     assert.equal(action, null);
-    assert.match(plan.reason, /^db-2 is not restarted now: could not (change|label) the .*: the quota is used up$/);
+    assert.match(plan.reason, /^db-2 is not restarted yet: could not (change|label) .*: the quota is used up$/);
   }
   assert.equal(withPods(pods, [refusal('PodDisruptionBudget', 'delete')]).action?.kind, 'EvictPod');
 });
@@ -102,7 +102,7 @@ test('a vote waits only where the budget that is there would let a drain take th
   assert.equal(joining(2, []).action?.kind, 'Promote');
   const { action, plan } = joining(2, refused);
   assert.equal(action, null);
-  assert.match(plan.blockers.join(), /db-3 must wait for the vote: its PodDisruptionBudget would let a drain/);
+  assert.match(plan.blockers.join(), /db-3 cannot be promoted yet: the PodDisruptionBudget would allow a drain/);
 });
 
 test('nothing forms where members do not find each other', () => {
@@ -126,5 +126,5 @@ test('nothing forms where members do not find each other', () => {
   const { action } = forming([]);
   assert.ok(action?.kind === 'Record' && action.status.founding !== undefined);
   assert.equal(forming(refused).action, null);
-  assert.deepEqual(forming(refused).plan.blockers, ['could not create the Service db-peers: the quota is used up']);
+  assert.deepEqual(forming(refused).plan.blockers, ['could not create Service db-peers: the quota is used up']);
 });

@@ -22,7 +22,7 @@ export function objectionToRestartUnprotected(view: ClusterView): string | null 
   const refused = observed.refused.find((write) => isOfBudget(write) || isLabelOfVoter(view, write));
   if (refused !== undefined) return refusalText(refused);
   // If somebody has deleted the budget, this pass makes it anew.
-  return observed.pdb === null ? 'its PodDisruptionBudget is not there yet' : null;
+  return observed.pdb === null ? 'the PodDisruptionBudget does not exist yet' : null;
 }
 
 /** Whether a refused label is that of a voter, which the budget counts. Labels of learners do not matter here. */
@@ -39,7 +39,7 @@ function isLabelOfVoter({ instances }: ClusterView, { kind, name }: RefusedWrite
 export function objectionToVoters({ observed }: ClusterView, voters: number): string | null {
   const { pdb } = observed;
   if (!observed.refused.some(isOfBudget) || pdb === null || pdb.minAvailable >= quorumOf(voters)) return null;
-  return `its PodDisruptionBudget would let a drain take the quorum of ${voters} voters`;
+  return `the PodDisruptionBudget would allow a drain to break the quorum of ${voters} voters`;
 }
 
 /**
@@ -50,5 +50,5 @@ export function objectionToBootstrap({ observed }: ClusterView, peerService: str
   const isMissing = observed.refused.some(
     ({ kind, name, task }) => kind === 'Service' && name === peerService && task === 'create',
   );
-  return isMissing ? `without the Service ${peerService} the members do not find each other` : null;
+  return isMissing ? `the members cannot reach each other without Service ${peerService}` : null;
 }

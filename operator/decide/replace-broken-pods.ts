@@ -12,7 +12,11 @@ export const replaceBrokenPods: Rule = (view) => {
     if (pod === null || pod.deletionDueMs !== null || pod.isReady || !canBeUpdated(view, instance)) continue;
     if (status !== null && status.state !== 'Parked') continue;
     if (isLateFounder(view, instance)) continue;
-    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'it is outdated and takes no part');
+    return action(
+      { kind: 'DeletePod', pod: ref(pod) },
+      pod.name,
+      'the pod is outdated and its member is not participating',
+    );
   }
   return skip;
 };

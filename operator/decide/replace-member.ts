@@ -20,9 +20,9 @@ export const continueReplacement: Rule<ConfiguredView> = (view) => {
   const member = configuration.members.find((candidate) => candidate.incarnation === incarnation);
   if (member !== undefined) {
     const instance = instanceNamed(view, name);
-    if (instance?.isThere === true) return finish(view, 'Recovered', `${name} is back before it was replaced`);
+    if (instance?.isThere === true) return finish(view, 'Recovered', `${name} recovered before it was replaced`);
     const objection = objectionToRemoval(view, member);
-    if (objection !== null) return note(`${name} is not replaced now: ${objection}`);
+    if (objection !== null) return note(`${name} is not replaced yet: ${objection}`);
     return action(
       {
         kind: 'RemoveMember',
@@ -35,7 +35,7 @@ export const continueReplacement: Rule<ConfiguredView> = (view) => {
       `member ${member.id} is being replaced`,
     );
   }
-  return wipe(view, name, incarnation) ?? finish(view, 'Replaced', `${name} is empty and joins as a new member`);
+  return wipe(view, name, incarnation) ?? finish(view, 'Replaced', `${name} is now empty and joins as a new member`);
 };
 
 /** Deletes the volume and the pod of an incarnation; null when nothing is left of it. */
@@ -53,7 +53,7 @@ function wipe(view: ConfiguredView, name: string, incarnation: string): Outcome 
     );
   }
   if (pod !== null && pod.deletionDueMs === null) {
-    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'it gets a new volume');
+    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'the pod needs a new volume');
   }
   return note(`volume ${volume.name} is being deleted`, SOON_MS);
 }

@@ -29,7 +29,7 @@ const kindsOf = (observed: Observed): string[] => {
 test('there are no founders before the archive is restored, and no Deployment once the cluster has formed', () => {
   for (const restorer of [null, { kind: 'Starting' }, { kind: 'Restoring' }] as const) {
     const { action, plan } = decide(viewOf(beginning(restorer)));
-    assert.deepEqual([action, plan.reason], [null, 'the archive is restored before there are founders']);
+    assert.deepEqual([action, plan.reason], [null, 'the archive must be restored before the initial members start']);
     const kinds = kindsOf(beginning(restorer));
     assert.ok(kinds.includes('Deployment') && !kinds.includes('StatefulSet'));
   }
@@ -50,7 +50,7 @@ test('why it cannot be restored is what the user reads', () => {
     told.map(({ type }) => type),
     ['Ready', 'Degraded', 'Stalled'],
   );
-  for (const { message } of told) assert.match(message, /again: There are no backups in \/data\/backups\.$/);
+  for (const { message } of told) assert.match(message, /retrying: There are no backups in \/data\/backups\.$/);
 });
 
 test('however long a restore takes, it is no failure', () => {

@@ -16,10 +16,13 @@ export const restoreArchive: Rule = ({ cluster, observed: { restorer } }) => {
       // It takes as long as the archive is large.
       return waitFor([], true);
     default:
-      return waitFor(['its pod has not started yet (if it stays so, its events say why)'], false);
+      return waitFor(['the restore pod has not started yet (if this persists, check its events)'], false);
   }
 };
 
 /** Each step of the pod wakes the next pass. */
 const waitFor = (blockers: readonly string[], mayTakeAnyTime: boolean) =>
-  wait('the archive is restored before there are founders', blockers, { requeueAfterMs: null, mayTakeAnyTime });
+  wait('the archive must be restored before the initial members start', blockers, {
+    requeueAfterMs: null,
+    mayTakeAnyTime,
+  });

@@ -31,7 +31,7 @@ test('a cluster that shall begin with a snapshot adopts no volumes of a deleted 
   const [advice] = plan.blockers;
   assert.equal(
     advice,
-    'take spec.bootstrap out to go on with all that data-db-0 holds; only to give that up for the snapshot, delete it',
+    'remove spec.bootstrap to keep the data in data-db-0, or delete it to discard that data and restore the snapshot',
   );
 });
 

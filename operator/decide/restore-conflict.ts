@@ -14,14 +14,17 @@ import { type Rule, skip, wait } from './rule.ts';
 export const restoreConflict: Rule = (view) => {
   const names = conflictingVolumes(view);
   if (names.length === 0) return skip;
-  const reason = 'volumes of a deleted RaftCluster are in the way of spec.bootstrap.restore';
+  const reason = 'volumes of a deleted RaftCluster conflict with spec.bootstrap.restore';
   return wait(reason, [restoreConflictAdvice(names)], { mayApply: false });
 };
 
 /** What to do about these volumes. What keeps all data comes first. */
 export function restoreConflictAdvice(names: readonly string[]): string {
   const them = verb(names, 'it', 'them');
-  return `take spec.bootstrap out to go on with all that ${listed(names)} ${verb(names, 'holds', 'hold')}; only to give that up for the snapshot, delete ${them}`;
+  return (
+    `remove spec.bootstrap to keep the data in ${listed(names)}, or delete ${them} to discard that data and ` +
+    'restore the snapshot'
+  );
 }
 
 /** Names of the volumes with data that a deleted RaftCluster of this name has left, where the data of a snapshot is asked for. */

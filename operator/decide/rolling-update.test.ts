@@ -28,7 +28,7 @@ test('the next one waits until the last has been ready for long enough', () => {
   const young: Partial<PodView> = { readyChangedMs: startMs - 2000 };
   const { action, plan, requeueAfterMs } = rolling([before, before, young]);
   assert.equal(action, null);
-  assert.deepEqual(plan.blockers, ['the rollout waits until db-2 has been ready for 5 s']);
+  assert.deepEqual(plan.blockers, ['the rollout is waiting until db-2 has been ready for 5 s']);
   assert.equal(requeueAfterMs, 3000);
   assert.equal(rolling([before, before, young], { updateStrategy: { minReadySeconds: 1 } }).action?.kind, 'EvictPod');
 });
@@ -36,17 +36,17 @@ test('the next one waits until the last has been ready for long enough', () => {
 test('the budget has the last word, and with Manual the user has', () => {
   const spent = rolling([before, before, before], {}, { pdb: { minAvailable: 2, disruptionsAllowed: 0 } });
   assert.equal(spent.action, null);
-  assert.deepEqual(spent.plan.blockers, ['the PodDisruptionBudget allows no eviction of db-2 now']);
+  assert.deepEqual(spent.plan.blockers, ['the PodDisruptionBudget does not currently allow evicting db-2']);
   const missing = rolling([before, before, before], {}, { pdb: null });
   assert.equal(missing.action, null);
-  assert.deepEqual(missing.plan.blockers, ['db-2 is not restarted now: its PodDisruptionBudget is not there yet']);
+  assert.deepEqual(missing.plan.blockers, ['db-2 is not restarted yet: the PodDisruptionBudget does not exist yet']);
   const unwanted = rolling([before, before, before], { disruption: { mode: 'Disabled' } }, { pdb: null });
   assert.equal(unwanted.action?.kind, 'DeletePod');
   const manual = rolling([before, done, done], { updateStrategy: { type: 'Manual' } });
   assert.equal(manual.action, null);
   assert.match(
     manual.plan.blockers.join(),
-    /^outdated, and left to you since spec\.updateStrategy\.type is Manual: delete pod db-0$/,
+    /^spec\.updateStrategy\.type is Manual: to update the outdated pods, delete pod db-0$/,
   );
 });
 

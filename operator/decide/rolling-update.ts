@@ -22,7 +22,7 @@ export const rollingUpdate: Rule<ConfiguredView> = (view) => {
   }
   const names = outdated.map(({ name }) => name).join(', ');
   if (view.spec.updateStrategy.type === 'Manual') {
-    return externalBlocker(`outdated, and left to you since spec.updateStrategy.type is Manual: delete pod ${names}`);
+    return externalBlocker(`spec.updateStrategy.type is Manual: to update the outdated pods, delete pod ${names}`);
   }
   const unsettled = firstOf(
     view.instances.filter(({ isWanted }) => isWanted).map((instance) => settled(view, instance)),
@@ -30,8 +30,8 @@ export const rollingUpdate: Rule<ConfiguredView> = (view) => {
   if (unsettled.kind !== 'Skip') return unsettled;
   const next = [...outdated].sort((a, b) => rank(view, a) - rank(view, b) || b.ordinal - a.ordinal)[0]!;
   const reason = canBeUpdated(view, next)
-    ? 'its template is outdated'
-    : 'its disk has grown, and its file system only grows with a restart';
+    ? 'the pod template is outdated'
+    : 'the volume was expanded, and resizing its file system requires a restart';
   return restart(view, next, reason);
 };
 
@@ -54,23 +54,23 @@ function isResizeStuck({ nowMs }: ClusterView, { resizePendingSinceMs }: VolumeV
 function settled(view: ClusterView, instance: Instance): Outcome {
   const { pod, name, isHealthy, member, status } = instance;
   const { minReadySeconds } = view.spec.updateStrategy;
-  if (pod === null || pod.deletionDueMs !== null) return note(`the rollout waits for pod ${name}`, SOON_MS);
+  if (pod === null || pod.deletionDueMs !== null) return note(`the rollout is waiting for pod ${name}`, SOON_MS);
   const trouble = problemOf(pod);
   if (trouble !== null) return note(trouble);
   // A member that is to join, or is parked, has no vote, and another rule deals with it.
   if (member === null && status?.state === 'Parked') return skip;
-  if (instance.differs) return note(`the rollout waits until ${name} holds the same keys as a quorum`, null);
-  if (!isHealthy) return note(`the rollout waits until ${name} takes part and has caught up`, SOON_MS);
-  if (!pod.isReady) return note(`the rollout waits until pod ${name} is ready`, SOON_MS);
+  if (instance.differs) return note(`the rollout is waiting until the data of ${name} matches the majority's`, null);
+  if (!isHealthy) return note(`the rollout is waiting until ${name} is healthy and has caught up`, SOON_MS);
+  if (!pod.isReady) return note(`the rollout is waiting until pod ${name} is ready`, SOON_MS);
   const readyMs = view.nowMs - (pod.readyChangedMs ?? view.nowMs);
   if (readyMs < minReadySeconds * 1000) {
     return note(
-      `the rollout waits until ${name} has been ready for ${minReadySeconds} s`,
+      `the rollout is waiting until ${name} has been ready for ${minReadySeconds} s`,
       minReadySeconds * 1000 - readyMs,
     );
   }
   const mismatch = otherVersion(view, instance);
-  return mismatch === null ? skip : externalBlocker(`the rollout stops: ${mismatch}`);
+  return mismatch === null ? skip : externalBlocker(`the rollout is stopped: ${mismatch}`);
 }
 
 function rank({ leader }: ClusterView, { member, name }: Instance): number {
@@ -84,10 +84,11 @@ export function restart(view: ClusterView, instance: Instance, reason: string): 
   const { name, member } = instance;
   if (member?.role !== 'Voter') return action({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
   const objection = objectionToRestartUnprotected(view) ?? objectionToRestart(view, instance);
-  if (objection !== null) return note(`${name} is not restarted now: ${objection}`);
+  if (objection !== null) return note(`${name} is not restarted yet: ${objection}`);
   if (view.leader?.name === name && view.voters.length > 1) return transferLeadership(view, instance, reason);
   const { pdb } = view.observed;
   if (pdb === null) return action({ kind: 'DeletePod', pod: ref(pod) }, name, reason);
-  if (pdb.disruptionsAllowed === 0) return note(`the PodDisruptionBudget allows no eviction of ${name} now`, SOON_MS);
+  if (pdb.disruptionsAllowed === 0)
+    return note(`the PodDisruptionBudget does not currently allow evicting ${name}`, SOON_MS);
   return action({ kind: 'EvictPod', pod: ref(pod) }, name, reason);
 }

@@ -20,14 +20,18 @@ function dispose(view: ConfiguredView, { set, ordinal, pod, volume, member }: In
   if (incarnation === null) {
     if (member !== null || spec.storage.scaleDownPolicy !== 'Delete') return skip;
     const { uid } = cluster.metadata;
-    return action({ kind: 'DisposeVolume', volume: ref(volume), ownerUid: uid }, volume.name, 'it never held a member');
+    return action(
+      { kind: 'DisposeVolume', volume: ref(volume), ownerUid: uid },
+      volume.name,
+      "the volume never held a member's data",
+    );
   }
   if (holds(configuration, incarnation)) return skip;
   if (spec.storage.scaleDownPolicy === 'Delete') {
     return action(
       { kind: 'DeleteVolume', volume: ref(volume), incarnation, clusterId: status.clusterID },
       volume.name,
-      'its member was scaled away',
+      'its member was removed by a scale-down',
     );
   }
   // A volume that never held a member's data is as good as new to the next member.
@@ -35,6 +39,6 @@ function dispose(view: ConfiguredView, { set, ordinal, pod, volume, member }: In
   return action(
     { kind: 'ReleaseVolume', volume: ref(volume) },
     volume.name,
-    'its member was scaled away, and the policy is Retain',
+    'its member was removed by a scale-down, and spec.storage.scaleDownPolicy is Retain',
   );
 }

@@ -34,7 +34,7 @@ function shrinking(pod: Partial<PodView>, voters = 5, awayMinutes = 10) {
 test('a healthy member goes before one that stays is back, if that one finds no node', () => {
   const { action, plan } = shrinking({ unschedulable: null });
   assert.equal(action, null);
-  assert.match(plan.blockers.join(), /db-4 is not scaled away now: first db-1, which stays, must be healthy again/);
+  assert.match(plan.blockers.join(), /db-4 is not removed yet: the remaining voter db-1 must be healthy first/);
   const next = shrinking({ unschedulable: NO_ROOM }).action;
   assert.ok(next?.kind === 'Record' && next.status.leaving?.name === 'db-4');
 });
@@ -49,5 +49,5 @@ test('nobody goes for a pod that more room would not help, or that waits for a s
 test('the next one stays until the pod of the last has made room', () => {
   const { action, plan } = shrinking({ unschedulable: NO_ROOM }, 4);
   assert.equal(action, null);
-  assert.match(plan.blockers.join(), /db-3 is not scaled away now: first db-1/);
+  assert.match(plan.blockers.join(), /db-3 is not removed yet: the remaining voter db-1/);
 });

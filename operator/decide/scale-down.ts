@@ -42,10 +42,11 @@ function remove(view: ConfiguredView, victim: Instance): Outcome {
   const { configuration, leader } = view;
   const { member, name } = victim;
   if (member === null) return skip;
-  assert(view.target.Voters > 0, 'a cluster is never shrunk to nothing');
+  assert(view.target.Voters > 0, 'a cluster is never scaled down to no voters');
   const objection = objectionToRemoval(view, member) ?? (victim.isHealthy ? objectionToFewer(view, member) : null);
-  if (objection !== null) return note(`${name} is not scaled away now: ${objection}`);
-  if (leader?.name === name && member.role === 'Voter') return transferLeadership(view, victim, 'it is scaled away');
+  if (objection !== null) return note(`${name} is not removed yet: ${objection}`);
+  if (leader?.name === name && member.role === 'Voter')
+    return transferLeadership(view, victim, 'the cluster is scaling down');
   const leaving = leaveServices(view, victim, member);
   if (leaving !== null) return leaving;
   return action(
@@ -57,7 +58,7 @@ function remove(view: ConfiguredView, victim: Instance): Outcome {
       expectedConfigIndex: configuration.config_index,
     },
     name,
-    'it is scaled away',
+    'the cluster is scaling down',
   );
 }
 
@@ -69,12 +70,12 @@ function leaveServices(view: ClusterView, { name, pod }: Instance, { incarnation
   if (pod === null || !pod.isReady || pod.deletionDueMs !== null) return null;
   const { leaving } = view.status;
   if (leaving?.incarnation !== incarnation) {
-    const message = `${name} leaves the Services before it is scaled away`;
+    const message = `Removing ${name} from the Services before the scale-down`;
     const since = isoTime(view.nowMs);
     return record({ leaving: { name, incarnation, since } }, 'Normal', 'LeavingServices', message, name);
   }
   if (view.nowMs - Date.parse(leaving.since) >= LEAVING_MS) return null;
-  return action({ kind: 'LeaveServices', slot: name }, name, 'it is scaled away');
+  return action({ kind: 'LeaveServices', slot: name }, name, 'the cluster is scaling down');
 }
 
 /**
@@ -87,9 +88,9 @@ function objectionToFewer(view: ClusterView, { role }: ApiMember): string | null
   const away = staying.find(
     (instance) => instance.member?.role === 'Voter' && !instance.isHealthy && !isCapacityNeeded(view, instance),
   );
-  if (away !== undefined) return `first ${away.name}, which stays, must be healthy again`;
+  if (away !== undefined) return `the remaining voter ${away.name} must be healthy first`;
   const left = view.voters.length - 1;
-  return left >= view.target.Voters ? null : `it would leave ${left} voters, and ${view.target.Voters} are wanted`;
+  return left >= view.target.Voters ? null : `only ${left} of the desired ${view.target.Voters} voters would remain`;
 }
 
 /**

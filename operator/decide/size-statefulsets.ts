@@ -12,7 +12,7 @@ function size(view: ClusterView, set: SetName): Outcome {
   const live = view.sets[set];
   const wanted = Math.max(view.target[set], endOfMembers(view, set));
   if (live === null) {
-    return wanted === 0 ? skip : wait('a StatefulSet is being made', [], { requeueAfterMs: SOON_MS });
+    return wanted === 0 ? skip : wait('a StatefulSet is being created', [], { requeueAfterMs: SOON_MS });
   }
   const obstacle = firstObstacle(view, set, live.start + live.replicas, wanted);
   const replicas = obstacle?.ordinal ?? wanted;
@@ -21,9 +21,7 @@ function size(view: ClusterView, set: SetName): Outcome {
     return action(
       { kind: 'ScaleSet', set, replicas, start: 0, resourceVersion },
       view.cluster.metadata.name,
-      replicas > live.replicas || live.start !== 0
-        ? 'pods are wanted for these members'
-        : 'no member lives in what is taken away',
+      replicas > live.replicas || live.start !== 0 ? 'the members need pods' : 'the removed pods hold no members',
     );
   }
   return obstacle === null ? skip : note(obstacle.why, obstacle.requeueAfterMs);
@@ -39,10 +37,10 @@ function firstObstacle(
   for (const { ordinal, volume, member, name } of instancesOf(view, set)) {
     if (ordinal < from || ordinal >= to || volume === null || member !== null) continue;
     if (volume.isTerminating) {
-      return { ordinal, why: `volume ${volume.name} is being deleted before ${name} starts`, requeueAfterMs: SOON_MS };
+      return { ordinal, why: `${name} starts after volume ${volume.name} is deleted`, requeueAfterMs: SOON_MS };
     }
     if (volume.isReleased) {
-      const why = `volume ${volume.name} is kept for you after its member was scaled away: delete it to let ${name} start`;
+      const why = `volume ${volume.name} was retained after a scale-down: delete it to let ${name} start`;
       return { ordinal, why, requeueAfterMs: null };
     }
   }

@@ -25,7 +25,7 @@ export const spreadVoters: Rule<ConfiguredView> = (view) => {
   const moving = lastMove === undefined ? null : instanceNamed(view, lastMove.name);
   const canMove = moving !== null && (criticalNode.ways[moving.name] ?? []).length > 0;
   if (canMove && moving.pod?.uid === lastMove?.podUID && criticalNode.voters.includes(moving.name)) {
-    return restart(view, moving, `with node ${criticalNode.name} the quorum would go`);
+    return restart(view, moving, `losing node ${criticalNode.name} would lose quorum`);
   }
   return begin(view, criticalNode);
 };
@@ -47,7 +47,9 @@ function begin(
   const next = movable.find(({ name }) => name !== view.leader?.name) ?? movable[0];
   if (next === undefined || next.pod === null) return skip;
   const nodes = [...new Set([...tried, ...(ways[next.name] ?? [])])];
-  const message = `${voters.join(', ')} run on node ${node}, with which the quorum would go: ${next.name} moves, to ${(ways[next.name] ?? []).join(' or ')} if there is room`;
+  const message =
+    `${voters.join(', ')} run on node ${node}, whose loss would lose quorum: moving ${next.name} to ` +
+    `${(ways[next.name] ?? []).join(' or ')} if there is capacity`;
   const move = { name: next.name, podUID: next.pod.uid, nodes, at: isoTime(view.nowMs) };
   return record({ lastMove: move }, 'Normal', 'Spreading', message, next.name);
 }

@@ -12,7 +12,7 @@ export function startMembersWithData(view: ClusterView): Outcome | null {
     const live = view.sets[set];
     if (live === null) continue;
     const replicas = Math.max(live.start + live.replicas, endOfData(view, set));
-    const scaled = scaleSet(view, set, { replicas }, 'members with data shall run');
+    const scaled = scaleSet(view, set, { replicas }, 'members with data must run');
     if (scaled !== null) return scaled;
   }
   return null;

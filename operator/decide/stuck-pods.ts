@@ -19,7 +19,7 @@ export const stuckPods: Rule = ({ instances, nowMs }) =>
         return action(
           { kind: 'DeletePod', pod: ref(pod) },
           pod.name,
-          'its volume is gone, and a new pod gets a new one',
+          'its volume no longer exists, and a new pod gets a new volume',
         );
       }
       if (pod.node === null || pod.node.isReady) return skip;
@@ -29,13 +29,13 @@ export const stuckPods: Rule = ({ instances, nowMs }) =>
         return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, `its node ${pod.node.name} is out of service`);
       }
       if (nowMs < pod.deletionDueMs) return skip;
-      return note(`pod ${pod.name} cannot be proved to have stopped: ${nodeFencingAdvice(pod.node)}`);
+      return note(`cannot confirm that pod ${pod.name} has stopped: ${nodeFencingAdvice(pod.node)}`);
     }),
   );
 
 /** Tells what to do about a node that is not ready, so that it is certain that nothing runs there. */
 export function nodeFencingAdvice({ name, exists, isOutOfService }: NodeView): string {
   return exists && !isOutOfService
-    ? `bring node ${name} back, taint it node.kubernetes.io/out-of-service, or delete it`
-    : `Kubernetes removes it soon, for node ${name} is gone`;
+    ? `bring node ${name} back, taint it with node.kubernetes.io/out-of-service, or delete it`
+    : `Kubernetes will remove the pod soon because node ${name} is gone`;
 }

@@ -17,6 +17,6 @@ function growthBeside(ordinal: number): Decision {
 test('a volume that is in the way of a growth is named, and one beyond the new size is not waited for', () => {
   const hindered = growthBeside(4);
   assert.equal(hindered.action, null);
-  assert.match(hindered.plan?.reason ?? '', /waits until you delete the volume data-db-4, which an earlier/);
-  assert.equal(growthBeside(5).plan?.reason, 'Going from 3 to 5 voters');
+  assert.match(hindered.plan?.reason ?? '', /waiting for you to delete volume data-db-4, left by an earlier/);
+  assert.equal(growthBeside(5).plan?.reason, 'Scaling from 3 to 5 voters');
 });

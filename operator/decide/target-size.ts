@@ -15,10 +15,11 @@ import { note, type Outcome, type Rule, record, skip } from './rule.ts';
 export const updateTargetSize: Rule<ConfiguredView> = (view) => {
   const { spec, target, status, sets } = view;
   if (spec.replicas === target.Voters && spec.readReplicas === target.Readers) return skip;
-  const subject = `the size ${spec.replicas}+${spec.readReplicas}`;
+  const subject = `scaling to ${spec.replicas}+${spec.readReplicas}`;
   // A size of 0 comes from a status that was lost while the pods were stopped. To shrink to it would lose everything.
   if (target.Voters === 0) return recordTarget(view);
-  if (status.replacing !== undefined) return note(`${subject} waits until ${status.replacing.name} is replaced`);
+  if (status.replacing !== undefined)
+    return note(`${subject} is waiting for the replacement of ${status.replacing.name}`);
   for (const set of setNames) {
     const wanted = set === 'Voters' ? spec.replicas : spec.readReplicas;
     if (wanted <= target[set]) continue;
@@ -30,11 +31,11 @@ export const updateTargetSize: Rule<ConfiguredView> = (view) => {
         ordinal >= target[set] && member === null && volume !== null && !volume.isReleased && volume.clusterId !== null,
     );
     const isOurs = ({ volume }: Instance): boolean => volume!.ownerUid === view.cluster.metadata.uid;
-    if (isLeaving || stale.some(isOurs)) return note(`${subject} waits until what was scaled away is gone`);
+    if (isLeaving || stale.some(isOurs)) return note(`${subject} is waiting for the previous scale-down to finish`);
     // The operator deletes no volume that an earlier RaftCluster of this name has marked, so it would wait for that in vain.
     const inTheWay = stale.find(({ ordinal }) => ordinal < wanted)?.volume?.name;
     if (inTheWay !== undefined)
-      return note(`${subject} waits until you delete the volume ${inTheWay}, which an earlier RaftCluster has left`);
+      return note(`${subject} is waiting for you to delete volume ${inTheWay}, left by an earlier RaftCluster`);
   }
   return recordTarget(view);
 };
@@ -45,6 +46,6 @@ function recordTarget({ spec, target, cluster }: ClusterView): Outcome {
     ...(spec.replicas === target.Voters ? [] : [`from ${target.Voters} to ${spec.replicas} voters`]),
     ...(spec.readReplicas === target.Readers ? [] : [`from ${target.Readers} to ${spec.readReplicas} read replicas`]),
   ];
-  const message = `Going ${changes.join(', and ')}`;
+  const message = `Scaling ${changes.join(', and ')}`;
   return record({ target: latched }, 'Normal', 'Scaling', message, cluster.metadata.name);
 }

@@ -13,7 +13,7 @@ export const unblockTerminatingVolumes: Rule<ConfiguredView> = ({ instances }) =
 export function deletePodOfTerminatingVolume(instances: readonly Instance[]): Outcome {
   for (const { pod, volume } of instances) {
     if (volume?.isTerminating !== true || pod === null || pod.deletionDueMs !== null) continue;
-    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'its volume is being deleted, and waits for it');
+    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'the pod blocks the deletion of its volume');
   }
   return skip;
 }

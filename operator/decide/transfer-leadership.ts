@@ -6,11 +6,11 @@ import { action, note, type Outcome } from './rule.ts';
 /** @param reason why the leader has to give leadership up */
 export function transferLeadership(view: ClusterView, leader: Instance, reason: string): Outcome {
   const successor = successorOf(view, leader);
-  if (successor === null) return note(`${leader.name} leads, and nobody can take over`);
+  if (successor === null) return note(`${leader.name} is the leader, and no other voter can take over`);
   return action(
     { kind: 'TransferLeader', to: successor.member!.id, toName: successor.name },
     leader.name,
-    `${reason}; it hands leadership over to ${successor.name} first`,
+    `${reason}; leadership is transferred to ${successor.name} first`,
   );
 }
 

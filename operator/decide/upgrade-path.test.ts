@@ -22,11 +22,11 @@ test('one minor version at a time, and into the next major one by its first', ()
     assert.equal(objectionToUpgrade(from, to), null, `${from} to ${to}`);
   }
   const refused: readonly (readonly [string, string, RegExp])[] = [
-    ['1.2.3', '1.4.0', /skips a minor version: go to 1\.3 first/],
-    ['1.4.0', '1.2.0', /is more than one minor version/],
-    ['1.2.3', '3.0.0', /go through 2\.0 first/],
-    ['1.2.3', '2.1.0', /go through 2\.0 first/],
-    ['2.0.0', '1.9.0', /is another major version: restore a snapshot instead/],
+    ['1.2.3', '1.4.0', /skips a minor version: upgrade to 1\.3 first/],
+    ['1.4.0', '1.2.0', /spans more than one minor version/],
+    ['1.2.3', '3.0.0', /upgrade to 2\.0 first/],
+    ['1.2.3', '2.1.0', /upgrade to 2\.0 first/],
+    ['2.0.0', '1.9.0', /crosses a major version: restore a snapshot instead/],
   ];
   for (const [from, to, why] of refused) assert.match(objectionToUpgrade(from, to) ?? '', why, `${from} to ${to}`);
 });
@@ -56,7 +56,7 @@ test('a version that the running one cannot become keeps the image as it is, and
   );
   assert.equal(action, null);
   assert.deepEqual(plan.blockers, [
-    'spec.version is refused: from 1.0.0 to 1.2.0 skips a minor version: go to 1.1 first',
+    'spec.version is rejected: an upgrade from 1.0.0 to 1.2.0 skips a minor version: upgrade to 1.1 first',
   ]);
 });
 
@@ -64,7 +64,9 @@ test('an image that is another version than it was said to be stops the rollout 
   const spec = { image, version: '1.1.0' };
   const { action, plan } = decide(viewOf(running(spec, [old, old, { version: '1.0.7', isNew: true }])));
   assert.equal(action, null);
-  assert.deepEqual(plan.blockers, ['the rollout stops: the image of db-2 is version 1.0.7, spec.version is 1.1.0']);
+  assert.deepEqual(plan.blockers, [
+    'the rollout is stopped: the image of db-2 is version 1.0.7, but spec.version is 1.1.0',
+  ]);
   const right = decide(viewOf(running(spec, [old, old, { version: '1.1.0', isNew: true }])));
   assert.ok(right.action?.kind === 'EvictPod' && right.action.pod.name === 'db-1');
 });
@@ -81,5 +83,5 @@ test("a cluster that must have another version than the operator's keeps its ima
   assert.equal(action?.kind === 'Record' ? action.status.image : null, 'quorate:1.1.0');
   // No image is known that has this version.
   const { blockers } = decide(after('1.0.5')).plan;
-  assert.deepEqual(blockers, ['the image of db-0 is version 1.0.0, spec.version is 1.0.5']);
+  assert.deepEqual(blockers, ['the image of db-0 is version 1.0.0, but spec.version is 1.0.5']);
 });

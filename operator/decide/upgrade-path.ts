@@ -21,7 +21,7 @@ export function refusedVersion(view: ClusterView): string | null {
     ...(status.currentVersion === undefined ? [] : [status.currentVersion]),
   ])) {
     const objection = objectionToUpgrade(version, spec.version);
-    if (objection !== null) return `spec.version is refused: ${objection}`;
+    if (objection !== null) return `spec.version is rejected: ${objection}`;
   }
   return null;
 }
@@ -31,7 +31,7 @@ export function otherVersion(view: ClusterView, { name, answer, isOutdated }: In
   const { spec, status } = view;
   if (spec.version === undefined || status.image !== wantedImage(view)) return null;
   if (answer === null || isOutdated || answer.version === spec.version) return null;
-  return `the image of ${name} is version ${answer.version}, spec.version is ${spec.version}`;
+  return `the image of ${name} is version ${answer.version}, but spec.version is ${spec.version}`;
 }
 
 /**
@@ -42,13 +42,14 @@ export function objectionToUpgrade(from: string, to: string): string | null {
   const [a, b] = [parse(from), parse(to)];
   if (a === null || b === null) return null;
   if (a.major !== b.major) {
-    if (b.major < a.major) return `from ${from} back to ${to} is another major version: restore a snapshot instead`;
+    if (b.major < a.major)
+      return `a downgrade from ${from} to ${to} crosses a major version: restore a snapshot instead`;
     if (b.major === a.major + 1 && b.minor === 0) return null;
-    return `from ${from} to ${to} skips versions: go through ${a.major + 1}.0 first`;
+    return `an upgrade from ${from} to ${to} skips versions: upgrade to ${a.major + 1}.0 first`;
   }
   if (b.minor > a.minor + 1)
-    return `from ${from} to ${to} skips a minor version: go to ${a.major}.${a.minor + 1} first`;
-  if (b.minor < a.minor - 1) return `from ${from} back to ${to} is more than one minor version`;
+    return `an upgrade from ${from} to ${to} skips a minor version: upgrade to ${a.major}.${a.minor + 1} first`;
+  if (b.minor < a.minor - 1) return `a downgrade from ${from} to ${to} spans more than one minor version`;
   return null;
 }
 

@@ -54,34 +54,36 @@ export function growthOf(view: ClusterView): Growth {
     bytesOf(status.volumeGrowth?.size ?? '0') > mostBytes &&
     instances.some((instance) => hasFailed(instance, mostBytes))
   )
-    return { kind: 'Due', size: growTo, why: 'the storage cannot give more, and storage.growTo is less now' };
+    return { kind: 'Due', size: growTo, why: 'the storage cannot provide more, and storage.growTo was lowered' };
   const hasBytes = Math.max(bytesOf(wantedSize(view)), smallestOfMembers(view));
   const fullest = instances.find((instance) => isFillingUp(view, instance));
   if (hasBytes >= mostBytes) {
     return fullest === undefined
       ? { kind: 'NotNeeded' }
-      : heldUp(`the volume of ${fullest.name} is filling up, and is as large as storage.growTo allows`);
+      : heldUp(`the volume of ${fullest.name} is filling up and has reached storage.growTo`);
   }
   const fixed = instances.find(({ volume }) => !volume!.canExpand);
   if (fixed !== undefined) {
-    return heldUp(`volumes do not grow by themselves: the storage class of ${fixed.volume!.name} does not allow it`);
+    return heldUp(
+      `automatic volume expansion is unavailable: the storage class of ${fixed.volume!.name} does not allow it`,
+    );
   }
   if (fullest === undefined) {
     const silent = instances.find(({ answer }) => answer !== null && answer.disk_free_bytes === undefined);
     return silent === undefined
       ? { kind: 'NotNeeded' }
-      : heldUp(`volumes do not grow by themselves: ${silent.name} does not tell how full its volume is`);
+      : heldUp(`automatic volume expansion is unavailable: ${silent.name} does not report its disk usage`);
   }
   // A growth that the storage still owes comes first: another one would only be refused.
   if (instances.some((instance) => isGrowing(view, instance))) return { kind: 'NotNeeded' };
   const againMs = Date.parse(status.volumeGrowth?.at ?? '') + EVERY_MS;
   if (nowMs < againMs) {
-    const again = `volumes grow by themselves again at ${isoTime(againMs)}, six hours after the last time`;
+    const again = `the next automatic expansion is possible at ${isoTime(againMs)}, six hours after the last one`;
     return heldUp(`the volume of ${fullest.name} is filling up: ${again}`);
   }
   // Clouds give whole GiB, so a smaller step would be none.
   const nextBytes = Math.min(Math.ceil((hasBytes * GROWTH) / GIB) * GIB, mostBytes);
-  return { kind: 'Due', size: bytesText(nextBytes), why: `that of ${fullest.name} is filling up` };
+  return { kind: 'Due', size: bytesText(nextBytes), why: `the volume of ${fullest.name} is filling up` };
 }
 
 /** Whether a volume has so little free space that writes may soon be refused. */

@@ -16,15 +16,15 @@ function wipeOne(view: ConfiguredView, instance: Instance): Outcome {
   if (volume === null || volume.isTerminating) return skip;
   const isInSet = ordinal < (view.sets[set]?.replicas ?? 0);
   if (volume.isReleased) {
-    return note(
-      `volume ${volume.name} is kept for you after its member was scaled away: delete it to let ${name} join`,
-      null,
-    );
+    return note(`volume ${volume.name} was retained after a scale-down: delete it to let ${name} join`, null);
   }
   if (!isInSet || volume.incarnation === null || volume.clusterId === null) return skip;
   if (holds(configuration, volume.incarnation) || instance.incarnation !== volume.incarnation) return skip;
   if (spec.storage.scaleDownPolicy === 'Retain') {
-    return note(`volume ${volume.name} holds a former member and is kept: delete it to let ${name} join`, null);
+    return note(
+      `volume ${volume.name} holds the data of a former member and is retained: delete it to let ${name} join`,
+      null,
+    );
   }
   const replacing = {
     name,
@@ -32,6 +32,6 @@ function wipeOne(view: ConfiguredView, instance: Instance): Outcome {
     incarnation: volume.incarnation,
     since: isoTime(nowMs),
   };
-  const message = `Volume ${volume.name} holds a former member, incarnation ${volume.incarnation}: it is wiped`;
+  const message = `Wiping volume ${volume.name}: it holds the data of a former member (incarnation ${volume.incarnation})`;
   return record({ replacing }, 'Normal', 'WipingVolume', message, name);
 }

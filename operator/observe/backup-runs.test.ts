@@ -63,6 +63,6 @@ test('a pod that replaces one on a dead node has not started because the other h
 
 test('why Kubernetes gave a Job up is told in words', () => {
   const failedAs = (reason: string) => jobWith([], [{ type: 'Failed', status: 'True', reason }]).givenUpFor;
-  assert.match(failedAs('DeadlineExceeded') ?? '', /not done within a day/);
-  assert.match(failedAs('BackoffLimitExceeded') ?? '', /failed each time/);
+  assert.match(failedAs('DeadlineExceeded') ?? '', /did not finish within a day/);
+  assert.match(failedAs('BackoffLimitExceeded') ?? '', /every attempt failed/);
 });

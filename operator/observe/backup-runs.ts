@@ -93,9 +93,9 @@ function isOutlivedByOthers(pod: Pod): boolean {
 }
 
 function whyGivenUp({ reason, message }: { readonly reason?: string; readonly message?: string }): string {
-  if (reason === 'DeadlineExceeded') return 'it was not done within a day, and was stopped';
-  if (reason === 'BackoffLimitExceeded') return 'it failed each time, and its pods are gone that could say why';
-  return message ?? reason ?? 'the Job failed, and its pod is gone';
+  if (reason === 'DeadlineExceeded') return 'the Job did not finish within a day and was stopped';
+  if (reason === 'BackoffLimitExceeded') return 'every attempt failed, and the pods with the error no longer exist';
+  return message ?? reason ?? 'the Job failed, and its pod no longer exists';
 }
 
 /** The container of `quorate backup`, whatever else is in its pod. */

@@ -26,7 +26,7 @@ export const clusterEventSubject = ({ namespace, name, uid }: ObjectName & { rea
 /** Thrown at a spec that this operator does not understand, as when it was written past an older CRD. */
 export class SpecNotUnderstood extends Error {
   constructor(problems: readonly string[]) {
-    super(`the spec is not understood: ${problems.join('; ')}`);
+    super(`the spec cannot be parsed: ${problems.join('; ')}`);
     this.name = 'SpecNotUnderstood';
   }
 }

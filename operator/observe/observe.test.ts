@@ -229,12 +229,12 @@ test('the claim of a member that has lost its labels is found by its name', asyn
   assert.deepEqual(labelled, [true, false, true, true]);
 });
 
-test('a member that does not answer is asked whether it still opens its data', async () => {
+test('a member that does not answer is asked whether it is still opening its data', async () => {
   const silent = async (member: string) =>
     member === 'db-0' ? Promise.reject(new Error('connection refused')) : status(member);
   const asked = (isOpening: boolean) =>
     observe(name, source(), parts({ ...wellMembers, status: silent, isOpening: async () => isOpening }));
-  const opening = { kind: 'Unreachable', error: 'it still opens its data', isOpening: true };
+  const opening = { kind: 'Unreachable', error: 'it is still opening its data', isOpening: true };
   assert.deepEqual((await asked(true))?.slots[0]?.report, opening);
   assert.deepEqual((await asked(false))?.slots[0]?.report, { kind: 'Unreachable', error: 'connection refused' });
 });
@@ -254,19 +254,19 @@ test('the configuration is read from members of the cluster in status only, the 
   const { cluster } = { cluster: { metadata: meta('db'), spec: {}, status: { clusterID: 'another' } } };
   const other = await observe(name, source({ cluster }), parts(members));
   assert.equal(other?.configuration, null);
-  assert.equal(other?.configurationError, 'no member of the cluster answers');
+  assert.equal(other?.configurationError, 'no member of the cluster responds');
 });
 
-test('nobody is asked for the configuration where no member knows a leader, or two clusters answer', async () => {
+test('nobody is asked for the configuration where no member has a leader, or two clusters answer', async () => {
   const cluster = () => assert.fail('must not be asked');
   const leaderless = await observe(name, source(), parts({ status: async (m) => status(m, { leader: 0 }), cluster }));
-  assert.equal(leaderless?.configurationError, 'no member knows a leader');
+  assert.equal(leaderless?.configurationError, 'no member has a leader');
   const two = await observe(
     name,
     source(),
     parts({ status: async (m) => status(m, { cluster_id: `of ${m}` }), cluster }),
   );
-  assert.equal(two?.configurationError, 'members name several cluster ids');
+  assert.equal(two?.configurationError, 'the members report different cluster IDs');
 });
 
 test('a cluster that follows the operator waits for another that has its image and is not well', async () => {

@@ -46,7 +46,9 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     // change would put off every deadline.
     waitingReason: waiting === 'ErrImagePull' ? 'ImagePullBackOff' : (waiting ?? null),
     unschedulable:
-      scheduled?.status === 'False' ? (scheduled.message ?? scheduled.reason ?? 'no node takes the pod') : null,
+      scheduled?.status === 'False'
+        ? (scheduled.message ?? scheduled.reason ?? 'no node is available for the pod')
+        : null,
     node: spec?.nodeName === undefined ? null : nodeView(spec.nodeName, node),
     roleLabel: metadata.labels?.[labels.role] ?? null,
     snapshot: metadata.annotations?.[annotations.snapshot] ?? null,

@@ -18,10 +18,10 @@ export async function queryMember(members: Members, name: string): Promise<Membe
     const status = await members.status(name);
     if (status.name === name) return { kind: 'Answered', status };
     // The address of a pod that is gone may belong to another one by now.
-    return { kind: 'Unreachable', error: `at its address answers another member, ${status.name}` };
+    return { kind: 'Unreachable', error: `another member, ${status.name}, responds at its address` };
   } catch (error) {
     if (await members.isOpening(name))
-      return { kind: 'Unreachable', error: 'it still opens its data', isOpening: true };
+      return { kind: 'Unreachable', error: 'it is still opening its data', isOpening: true };
     return { kind: 'Unreachable', error: (error as Error).message };
   }
 }
@@ -45,17 +45,17 @@ export async function readConfiguration(
     report?.kind === 'Answered' && report.status.state === 'Member' ? [{ name, status: report.status }] : [],
   );
   const ids = new Set(candidates.map(({ status }) => status.cluster_id));
-  if (clusterId === undefined && ids.size > 1) return none('members name several cluster ids');
+  if (clusterId === undefined && ids.size > 1) return none('the members report different cluster IDs');
   const wanted = clusterId ?? [...ids][0];
   const ours = candidates.filter(({ status }) => status.cluster_id === wanted);
-  if (wanted === undefined || ours.length === 0) return none('no member of the cluster answers');
+  if (wanted === undefined || ours.length === 0) return none('no member of the cluster responds');
   // A linearizable read would wait for a leader that nobody knows.
-  if (!ours.some(({ status }) => (status.leader ?? 0) !== 0)) return none('no member knows a leader');
+  if (!ours.some(({ status }) => (status.leader ?? 0) !== 0)) return none('no member has a leader');
   const names = ours.sort((a, b) => rank(b.status) - rank(a.status)).map(({ name }) => name);
   try {
     const configuration = await members.cluster(names);
     if (configuration.cluster_id === wanted) return { configuration, configurationError: null };
-    return none(`the members answer for cluster ${configuration.cluster_id}, not for ${wanted}`);
+    return none(`the members report cluster ID ${configuration.cluster_id}, not ${wanted}`);
   } catch (error) {
     return none((error as Error).message);
   }

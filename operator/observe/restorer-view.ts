@@ -46,6 +46,6 @@ function problemOf({ state, lastState, restartCount }: ContainerStatus): string 
   const ended = state?.terminated ?? lastState?.terminated;
   if (ended === undefined || restartCount === 0) return null;
   if (ended.reason === 'OOMKilled')
-    return 'it needs more memory than spec.resources.limits allows, or spec.auxiliaryResources.restore if set';
-  return ended.message ? errorMessageIn(ended.message) : (ended.reason ?? `it ended with code ${ended.exitCode}`);
+    return 'the restore needs more memory than spec.resources.limits allows, or spec.auxiliaryResources.restore if set';
+  return ended.message ? errorMessageIn(ended.message) : (ended.reason ?? `the restore exited with code ${ended.exitCode}`);
 }

@@ -46,7 +46,7 @@ export async function claimOwnership(
   if (turn.kind === 'Ours') return null;
   log.write(turn.write === null ? 'debug' : 'warn', 'other_operator', {
     in_charge: turn.inCharge,
-    message: 'this operator does nothing for the cluster, as long as the other one answers; uninstall one of the two',
+    message: 'this operator ignores the cluster while the other operator responds; uninstall one of them',
   });
   return { againAfterMs: turn.againAfterMs };
 }

@@ -41,7 +41,7 @@ test('a spec that this operator does not understand is said in an event, and not
       note: { type: 'Warning', reason: 'SpecNotUnderstood' },
     },
   ]);
-  assert.match(JSON.stringify(events), /does nothing: the spec is not understood: healing\.mode: /);
+  assert.match(JSON.stringify(events), /ignoring this RaftCluster: the spec cannot be parsed: healing\.mode: /);
 });
 
 type Status = { readonly plan: { readonly blockers: readonly string[] } };
@@ -126,7 +126,7 @@ test('what an older CustomResourceDefinition does not keep is said, and tried le
   const parts = { ...partsOf(told, ({ plan }) => shown.push(plan.blockers), planAlone), decide };
   const reconciler = new Reconciler(parts);
   const problem =
-    'the CustomResourceDefinition is older than this operator and does not know status.leaving: apply that of this version';
+    'the CustomResourceDefinition is older than this operator and lacks status.leaving: apply the CRDs of this version';
   // The work queue waits longer after each pass that fails.
   for (let times = 0; times < 2; times++) await assert.rejects(reconciler.reconcile('apps/db'), { message: problem });
   assert.deepEqual(told, ['ActFailed', 'ActFailed']);

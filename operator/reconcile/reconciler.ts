@@ -205,7 +205,9 @@ export class Reconciler {
     reporter.tell({ metadata: { namespace, name, uid: object.metadata.uid } }, 'Observe', {
       type: 'Warning',
       reason: 'SpecNotUnderstood',
-      message: `This operator does nothing: ${message}. It may be older than the CustomResourceDefinition.`,
+      message:
+        `The operator is ignoring this RaftCluster: ${message}. The operator may be older than the ` +
+        'CustomResourceDefinition.',
     });
   }
 }
@@ -222,6 +224,6 @@ function changesImage({ view, decision: { action } }: DecidedView): boolean {
 
 /** The event of an error that ends a pass before its act, as when the status is refused. */
 function writeFailedEvent(problem: string): ActionEvent {
-  const message = `${sentence(`Could not write what belongs to the cluster, or its status: ${problem}`)} It is tried again.`;
+  const message = `${sentence(`Could not write the cluster's resources or status: ${problem}`)} The operator will retry.`;
   return { type: 'Warning', reason: 'WriteFailed', message };
 }

@@ -71,8 +71,8 @@ test('what says nothing of this one object ends the pass', () => {
   const ofAll: KubeErrorCode[] = ['Conflict', 'NotFound', 'TooLate', 'Unreachable', 'TooManyRequests'];
   assert.ok(!ofAll.some(isRefusal));
   assert.match(
-    refusalOf(creation(), new NameTaken('the Service db is not of this RaftCluster'))!.words,
-    /is not of this/,
+    refusalOf(creation(), new NameTaken('Service db exists but does not belong to this RaftCluster'))!.words,
+    /does not belong to this/,
   );
   assert.equal(refusalOf(creation(), new TypeError('a mistake')), null);
 });

@@ -54,7 +54,9 @@ export async function runAction(
     const lost = fieldsNotKept(action.status, cluster.status);
     if (lost.length > 0) {
       metrics.actions.inc({ kind: action.kind, outcome: 'Failed' });
-      const problem = `the CustomResourceDefinition is older than this operator and does not know ${listed(lost)}: apply that of this version`;
+      const problem =
+        `the CustomResourceDefinition is older than this operator and lacks ${listed(lost)}: apply the CRDs of ` +
+        'this version';
       await holdUp(problem, failedEvent(action, plan, problem));
       throw new Error(problem);
     }

@@ -63,7 +63,7 @@ test('a refused object is told, and the next is written; once it may be written,
     told.map(({ type, reason }) => `${type} ${reason}`),
     ['Warning WriteRefused', 'Normal ObjectsCreated'],
   );
-  assert.match(told[0]!.message, /^Could not create the Service db: the policy says no\. /);
+  assert.match(told[0]!.message, /^Could not create Service db: the policy says no\. /);
   assert.equal(await run(), null);
   api.code = null;
   assert.equal(await run(), 'Allowed');
@@ -77,7 +77,7 @@ test('after one that took too long the others wait, and count as refused until t
   assert.deepEqual(written(), []);
   assert.deepEqual(refused(), [
     'Service: the policy says no',
-    'PodDisruptionBudget: not tried after the policy says no',
+    'PodDisruptionBudget: not attempted after the policy says no',
   ]);
 });
 
@@ -107,7 +107,7 @@ test('what an admission webhook changes is told by its own name, and not as put 
       type: 'Warning',
       reason: 'ObjectsAltered',
       message:
-        'Otherwise than the operator writes it, by an admission webhook or policy, and left so: the PodDisruptionBudget db (spec.minAvailable).',
+        'An admission webhook or policy modified these objects, and the operator keeps the changes: PodDisruptionBudget db (spec.minAvailable).',
     },
   ]);
 });

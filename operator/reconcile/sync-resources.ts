@@ -49,7 +49,7 @@ export async function syncResources(
       const { kind, name } = objectOf(one);
       const { verb } = one;
       if (slow !== null) {
-        const untried = { ...objectOf(one), words: `not tried after ${slow.words}`, advice: slow.advice };
+        const untried = { ...objectOf(one), words: `not attempted after ${slow.words}`, advice: slow.advice };
         isRefused = refusals.note(one, untried, clock.nowMs()) || isRefused;
         continue;
       }

@@ -214,14 +214,14 @@ test('a short absence is not Degraded, a long one is', () => {
   const lost = statusAfterHealth({ slots: slotsWith([1, gone]) });
   assert.equal(conditionIn(lost, 'Degraded').status, 'False');
   const still = statusOf(viewOf(observedOf({ nowMs: later(80), slots: slotsWith([1, gone]) })), decisionOf(), lost);
-  assert.deepEqual(conditionIn(still, 'Degraded').message, 'db-1 (PodMissing) takes no part.');
+  assert.deepEqual(conditionIn(still, 'Degraded').message, 'db-1 (PodMissing) is not participating.');
 });
 
 test('what waiting does not cure is Degraded at once', () => {
   for (const reason of ['CrashLoopBackOff', 'ImagePullBackOff']) {
     const pod = podOf(1, { isReady: false, waitingReason: reason });
     const status = statusAfterHealth({ slots: slotsWith([1, { pod, ...unreachable }]) });
-    assert.equal(conditionIn(status, 'Degraded').message, `db-1 (${reason}) takes no part.`);
+    assert.equal(conditionIn(status, 'Degraded').message, `db-1 (${reason}) is not participating.`);
   }
 });
 
@@ -229,7 +229,10 @@ test('without a quorum it is not available, and says who is away', () => {
   const slots = slotsWith([1, gone], [2, gone]);
   const status = statusAfterHealth({ configuration: null, configurationError: 'no quorum', slots });
   assert.equal(conditionIn(status, 'Available').reason, 'NoQuorum');
-  assert.equal(conditionIn(status, 'Available').message, '2 of 3 voters are needed, and db-1 and db-2 are not ready.');
+  assert.equal(
+    conditionIn(status, 'Available').message,
+    'Quorum requires 2 of 3 voters, but db-1 and db-2 are not ready.',
+  );
   assert.equal(conditionIn(status, 'Ready').reason, 'NoQuorum');
   assert.equal(conditionIn(status, 'Degraded').status, 'True');
   assert.equal(status.members?.[1]?.role, 'Follower');
@@ -287,7 +290,10 @@ test('a plan that stays the same for too long is no progress, until the spec cha
 test('a cluster that is stopped on purpose is not stuck, however long', () => {
   const cluster = clusterOf({ replicas: 0 }, { hibernation: { replicas: 3, readReplicas: 0 } });
   const asleep = { cluster, configuration: null, slots: slotsWith([0, gone], [1, gone], [2, gone]) };
-  const plan = decisionOf({ action: 'Wait', reason: 'spec.replicas is 0: pods are stopped, volumes stay' });
+  const plan = decisionOf({
+    action: 'Wait',
+    reason: 'spec.replicas is 0: the pods are stopped, and the volumes are retained',
+  });
   const first = statusOf(viewOf(observedOf(asleep)), plan, cluster.status);
   const late = statusOf(viewOf(observedOf({ ...asleep, nowMs: later(700) })), plan, first);
   assert.equal(conditionIn(late, 'Progressing').reason, 'Hibernating');
@@ -300,8 +306,8 @@ test('a cluster that is stopped on purpose is not stuck, however long', () => {
 });
 
 test('a cluster that waits for its turn alone, or for whoever restarts pods, is not stuck', () => {
-  const turn = "waits for a/b to be well with the operator's image";
-  const left = 'outdated, and left to you since spec.updateStrategy.type is Manual: delete pod db-0';
+  const turn = "waiting for a/b to be healthy with the operator's image";
+  const left = 'spec.updateStrategy.type is Manual: to update the outdated pods, delete pod db-0';
   const manual = clusterOf({ updateStrategy: { type: 'Manual' } });
   const outdated = slotsWith([0, { pod: podOf(0, { templateHash: 'before' }) }]);
   for (const [blocker, change] of [
@@ -339,7 +345,7 @@ test('a cluster that waits for its turn and for whoever restarts pods, both at o
 
 test('an object that is refused beside members that are as they shall be makes no cluster not ready, however long', () => {
   const refused = [{ kind: 'PodMonitor', name: 'db', task: 'create', words: 'no', advice: 'Allow it.' }] as const;
-  const text = 'could not create the PodMonitor db: no';
+  const text = 'could not create PodMonitor db: no';
   const after = (seconds: number, change: Partial<Observed>, blockers: string[], reason = blockers[0]!) => {
     const decision = decisionOf({ action: 'Wait', reason, blockers });
     const before = statusOf(viewOf(observedOf({ refused, ...change })), decision, formed);
@@ -352,7 +358,7 @@ test('an object that is refused beside members that are as they shall be makes n
   const outdated = slotsWith([0, { pod: podOf(0, { templateHash: 'before' }) }]);
   for (const stuck of [
     after(700, {}, [text, 'volume data-db-0 cannot grow']),
-    after(700, {}, [text], 'no linearizable read: nobody answers'),
+    after(700, {}, [text], 'a linearizable read failed: nobody answers'),
     after(700, { slots: outdated }, [text]),
   ]) {
     assert.equal(conditionIn(stuck, 'Progressing').reason, 'DeadlineExceeded');
@@ -378,7 +384,7 @@ test('pods of another template are named, and say who restarts them', () => {
     [2, { pod: podOf(2, { templateHash: 'old' }) }],
   );
   const rolling = statusAfterHealth({ slots });
-  assert.equal(conditionIn(rolling, 'MembersUpToDate').message, 'db-0 and db-2 still run as an earlier spec said.');
+  assert.equal(conditionIn(rolling, 'MembersUpToDate').message, 'db-0 and db-2 still run an outdated pod template.');
   assert.equal(conditionIn(rolling, 'Ready').reason, 'RollingOut');
   const manual = statusAfterHealth({ slots, cluster: clusterOf({ updateStrategy: { type: 'Manual' } }) });
   assert.equal(conditionIn(manual, 'Ready').reason, 'RestartPending');
@@ -386,15 +392,15 @@ test('pods of another template are named, and say who restarts them', () => {
 
 test('a cluster that waits for another to take the image of the operator is ready and says so', () => {
   const status = statusAfterHealth({ operatorImage: 'quorate:2', rollingElsewhere: 'apps/other' });
-  assert.match(conditionIn(status, 'MembersUpToDate').message, /until apps\/other is well with/);
+  assert.match(conditionIn(status, 'MembersUpToDate').message, /until apps\/other is healthy with/);
   assert.equal(conditionIn(status, 'Ready').status, 'True');
 });
 
 test('a cluster that waits for a maintenance window is ready, not stuck, and says until when', () => {
-  const why = "the operator's image quorate:2 waits for a maintenance window";
+  const why = "the upgrade to the operator's image quorate:2 is waiting for a maintenance window";
   for (const [start, reason, end] of [
     ['0 2 * * 6', 'WaitsForWindow', ', which opens at 2026-01-03T02:00:00.000Z'],
-    ['0 0 31 2 *', 'NoWindowOpens', ', and none ever opens: 0 0 31 2 * (UTC) never comes'],
+    ['0 0 31 2 *', 'NoWindowOpens', ', but no window ever opens: 0 0 31 2 * (UTC) never matches a date'],
   ] as const) {
     const cluster = clusterOf({ maintenance: { windows: [{ start, durationMinutes: 60 }] } });
     const decision = decisionOf({ action: 'Wait', reason: why + end, blockers: [why + end] }, {}, [why + end]);
@@ -436,7 +442,7 @@ test("a newcomer whose volume cannot become like the members' is not told to ask
   });
   assert.equal(
     conditionIn(status, 'StorageReady').message,
-    "The storage cannot give data-db-1 the 100Gi that the members' volumes have, and db-1 does not join with less: make room in the storage, or raise its quota.",
+    "The storage cannot expand data-db-1 to 100Gi, the size of the members' volumes, and db-1 cannot join with less: free up storage capacity, or raise the quota.",
   );
 });
 
@@ -451,7 +457,7 @@ test('a growth that failed for some volumes alone can be taken back to more than
   assert.deepEqual([status.volumeSize, status.requestedSize], ['10Gi', '100Gi']);
   assert.equal(
     conditionIn(status, 'StorageReady').message,
-    'The storage cannot give data-db-1 100Gi: set storage.size to less, but to more than it has.',
+    'The storage cannot expand data-db-1 to 100Gi: lower storage.size to a size above the current capacity.',
   );
 });
 
@@ -461,7 +467,10 @@ test('a drain that the budget refuses is named with pod, node and cause', () => 
   const pdb = { minAvailable: 2, disruptionsAllowed: 0 };
   const blocked = conditionIn(statusAfterHealth({ slots, pdb }), 'DrainBlocked');
   assert.equal(blocked.status, 'True');
-  assert.equal(blocked.message, 'db-1 on node-1 cannot be evicted: 2 voters must stay, and db-0 is not ready.');
+  assert.equal(
+    blocked.message,
+    'db-1 on node-1 cannot be evicted: 2 voters must stay available, and db-0 is not ready.',
+  );
   const allowed = conditionIn(statusAfterHealth({ slots, pdb: { ...pdb, disruptionsAllowed: 1 } }), 'DrainBlocked');
   assert.equal(allowed.status, 'False');
 });
@@ -476,7 +485,7 @@ test('a pod that waits in its preStop hook is named', () => {
     'DrainBlocked',
   );
   assert.equal(reason, 'QuorumCritical');
-  assert.match(message, /^db-1 waits to be stopped/);
+  assert.match(message, /^db-1 is delaying shutdown/);
 });
 
 test('one or two voters have no budget, and it says what that means', () => {
@@ -494,7 +503,7 @@ test('what the API server refuses is named with its words, and what there is to 
   const status = statusAfterHealth({ refused });
   const { reason, message } = conditionIn(status, 'Degraded');
   assert.equal(reason, 'WriteRefused');
-  assert.equal(message, `Could not change the PodDisruptionBudget db: ${words}. Find it.`);
+  assert.equal(message, `Could not change PodDisruptionBudget db: ${words}. Find it.`);
   assert.equal(conditionIn(status, 'DisruptionBudget').reason, 'Refused');
   assert.equal(conditionIn(status, 'Available').status, 'True');
 });
@@ -532,8 +541,8 @@ test('a member that holds other keys is named, with what its user does about it'
   assert.deepEqual([holds, reason], ['False', 'MembersDiffer']);
   assert.equal(
     message,
-    'db-1 holds other keys than a quorum, and writes are refused. The operator destroys nothing: keep a copy of its ' +
-      'volume, then have it replaced by deleting pvc/data-db-1 and pod/db-1 (runbook QuorateCorrupt).',
+    "The data of db-1 differs from the majority's, and writes are rejected. The operator deletes nothing. Copy its " +
+      'volume, then replace the member by deleting pvc/data-db-1 and pod/db-1 (runbook QuorateCorrupt).',
   );
   assert.equal(conditionIn(status, 'Ready').reason, 'MembersDiffer');
   assert.equal(conditionIn(status, 'Degraded').reason, 'MembersDiffer');
@@ -644,12 +653,12 @@ test('paused, even voters and missing kinds are said', () => {
   assert.equal(conditionIn(status, 'Paused').status, 'True');
   assert.equal(conditionIn(status, 'Progressing').status, 'Unknown');
   assert.equal(conditionIn(status, 'EvenVoters').status, 'True');
-  assert.match(conditionIn(status, 'Degraded').message, /no PodMonitor/);
+  assert.match(conditionIn(status, 'Degraded').message, /CRD for PodMonitor/);
   const noGrafana = statusAfterHealth({
     cluster: clusterOf({ monitoring: { dashboards: 'Enabled' } }),
     hasGrafanaDashboards: false,
   });
-  assert.match(conditionIn(noGrafana, 'Degraded').message, /no GrafanaDashboard:/);
+  assert.match(conditionIn(noGrafana, 'Degraded').message, /CRD for GrafanaDashboard is/);
   const auto = statusAfterHealth({ hasGrafanaDashboards: false });
   assert.equal(conditionIn(auto, 'Degraded').status, 'False');
 });
@@ -657,10 +666,13 @@ test('paused, even voters and missing kinds are said', () => {
 test('before it has formed', () => {
   const status = statusOf(
     viewOf(observedOf({ cluster: clusterOf({}, {}), configuration: null, slots: [] })),
-    decisionOf({ action: 'Wait', reason: 'waits for all founders', blockers: ['db-0 is not there'] }),
+    decisionOf({ action: 'Wait', reason: 'waiting for all initial members', blockers: ['db-0 is not there'] }),
     {},
   );
-  assert.equal(conditionIn(status, 'Ready').message, 'The cluster forms: waits for all founders: db-0 is not there.');
+  assert.equal(
+    conditionIn(status, 'Ready').message,
+    'The cluster is bootstrapping: waiting for all initial members: db-0 is not there.',
+  );
   assert.equal(conditionIn(status, 'ClusterIDConsistent').status, 'Unknown');
   assert.equal(status.voters, '0/3');
   assert.equal(status.leader, undefined);
@@ -677,7 +689,7 @@ test('a version that is refused is not ready, and waits for its user however lon
       assert.deepEqual([is, reason], ['False', 'VersionRefused']);
       assert.equal(
         message,
-        'spec.version is refused: from 1.0.0 to 1.2.0 skips a minor version: go to 1.1 first. The members stay with quorate:1.0.0.',
+        'spec.version is rejected: an upgrade from 1.0.0 to 1.2.0 skips a minor version: upgrade to 1.1 first. The members keep running quorate:1.0.0.',
       );
     }
     assert.equal(conditionIn(status, 'Stalled').status, 'True');
@@ -688,10 +700,10 @@ test('a version that is refused is not ready, and waits for its user however lon
 test('members whose image is not the version that the spec says are not up to date', () => {
   const view = viewOf(settledOf({ image, version: '1.1.0' }, {}));
   const decision = decide(view);
-  assert.equal(decision.plan.reason, 'the image of db-0 is version 1.0.0, spec.version is 1.1.0');
+  assert.equal(decision.plan.reason, 'the image of db-0 is version 1.0.0, but spec.version is 1.1.0');
   const { reason, message } = conditionIn(statusOf(view, decision, view.status), 'Ready');
   assert.equal(reason, 'OtherVersion');
-  assert.match(message, /name an image of that version in spec\.image/);
+  assert.match(message, /set spec\.image to an image of that version/);
   // As soon as another image is written down, the members are on their way.
   const next = statusOf(view, decision, { ...view.status, image: 'quorate:1.1.0' });
   assert.equal(conditionIn(next, 'MembersUpToDate').reason, 'Outdated');
@@ -708,8 +720,8 @@ test('what keeps a pod from running is told first, with the field of the spec th
   // The operator has a newer image, too, which the cluster takes when it is well.
   const view = viewOf(settledOf({}, { members: [lost] }, { nowMs: later(10), slots, operatorImage: 'quorate:1.1.0' }));
   const decision = decide(view);
-  const cause = `pod db-2 has no node for its spec.resources: ${words}`;
-  assert.deepEqual(decision.plan.blockers, [cause, "takes the operator's image when db-2 is well"]);
+  const cause = `pod db-2 cannot be scheduled (check spec.resources): ${words}`;
+  assert.deepEqual(decision.plan.blockers, [cause, "the upgrade to the operator's image starts when db-2 is healthy"]);
   const status = statusOf(view, decision, view.status);
   for (const type of ['Ready', 'Progressing'] as const)
     assert.ok(conditionIn(status, type).message.startsWith(`P${cause.slice(1)}`), conditionIn(status, type).message);
@@ -722,7 +734,7 @@ test('a second operator is named, with what to do, while there is one', () => {
     statusOf(viewOf(observedOf()), decisionOf(), { ...formed, operator });
   const { status, message } = conditionIn(statusWith({ name, other }), 'SoleOperator');
   assert.equal(status, 'False');
-  assert.match(message, /^The operator quorate-system\/\S+ looks after .* elsewhere\/\S+, which .* Uninstall the one/);
+  assert.match(message, /^Operator quorate-system\/\S+ manages .* elsewhere\/\S+ also .* Uninstall one/);
   assert.equal(
     statusWith({ name }).conditions?.some(({ type }) => type === 'SoleOperator'),
     false,

@@ -49,7 +49,7 @@ test('a value changed on the volume of the leader: shown, kept from spreading, a
       isConditionTrue(object, 'Available'),
   );
   assert.deepEqual(found.status.dataMismatch.members, ['db-1']);
-  assert.match(conditionOf(found, 'DataConsistent')!.message, /^db-1 holds other keys than a quorum/);
+  assert.match(conditionOf(found, 'DataConsistent')!.message, /^The data of db-1 differs from the majority's/);
   assert.deepEqual(
     ['Ready', 'Available', 'Degraded'].map((type) => isConditionTrue(found, type)),
     [false, true, true],
@@ -66,7 +66,7 @@ test('a value changed on the volume of the leader: shown, kept from spreading, a
   });
   await changeSpec(cluster, { restartedAt: new Date().toISOString() });
   await untilCluster(cluster, 'a plan that leaves all as it is', ({ status }) =>
-    status.plan.blockers.includes('the rollout waits until db-1 holds the same keys as a quorum'),
+    status.plan.blockers.includes("the rollout is waiting until the data of db-1 matches the majority's"),
   );
   assert.deepEqual((await podsOf(cluster)).map(({ metadata }) => metadata.uid).sort(), pods);
   assert.equal((await kubectl.get('pvc', 'data-db-1'))!.metadata.uid, volume);
@@ -79,8 +79,8 @@ test('a value changed on the volume of the leader: shown, kept from spreading, a
   for (const pod of ['db-0', 'db-1', 'db-2']) assert.equal(await valueIn(cluster, pod), 'second', pod);
   assert.equal(await call(cluster, 'db-1', 'PUT', '/v1/kv/key', 'third'), 200);
   const events = await kubectl.run(['get', 'events', '-o', 'custom-columns=R:.reason,N:.note,M:.message']);
-  assert.match(events, /DataDiffers.*db-1 holds other keys than a quorum of the members/);
-  assert.match(events, /DataConsistent.*writes go on/);
+  assert.match(events, /DataDiffers.*The data of db-1 differs from the majority's/);
+  assert.match(events, /DataConsistent.*writes resume/);
 });
 
 /** The HTTP status with which the member in a pod answers whoever has the token of its cluster. */

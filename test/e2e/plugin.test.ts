@@ -48,7 +48,7 @@ test('kubectl quorate does what it says, and its report holds no secret', async 
     (output) => output.startsWith('db: ready.') && output.match(readyMember)?.length === 3,
   );
 
-  await outputOf('plan', (output) => output === 'Nothing to do: the cluster is as it shall be.\n');
+  await outputOf('plan', (output) => output === 'Nothing to do: the cluster matches its spec.\n');
   const growth = await quorate('plan', '--replicas=5');
   assert.match(growth, /add db-3 as a member without a vote[\s\S]*give db-4 a vote[\s\S]*Then it is done\.\n$/);
   await assert.rejects(quorate('plan', '--replicas=99'), /spec\.replicas/);

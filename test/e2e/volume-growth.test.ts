@@ -25,7 +25,7 @@ test('volumes that fill up grow under writes, all of them, and a newcomer joins 
   await changeSpec(cluster, { storage: { growTo: '2Ti' }, config: { minFreeSpace } });
   await untilVolumesHaveGrown(cluster, ['data-db-0', 'data-db-1', 'data-db-2']);
   await untilCluster(cluster, 'to say when they may grow again', ({ status }) =>
-    /volumes grow by themselves again at /.test(status.plan.reason),
+    /next automatic expansion is possible at /.test(status.plan.reason),
   );
 
   await changeSpec(cluster, { readReplicas: 1 });

@@ -90,14 +90,14 @@ const cases: Readonly<
       ),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    words: /The cluster forms/,
+    words: /The cluster is bootstrapping/,
   },
   ready: { see: () => seen(settledOf({}, {})), kstatus: 'Current', argo: 'Healthy', words: /3 of 3 voters are ready/ },
   scaling: {
     see: () => seen(settledOf({ replicas: 5 }, {}, { configuration: configurationOf(3) })),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    words: /3 of 5 voters are there/,
+    words: /3 of 5 voters have joined/,
   },
   rolling: {
     see: () => seen(settledOf({}, {}, { templateHashes: { Voters: 'next', Readers: 'next' } })),
@@ -109,7 +109,7 @@ const cases: Readonly<
     see: () => seenLater(settledOf({}, {}, { slots: withAway(2) }), 5),
     kstatus: 'InProgress',
     argo: 'Degraded',
-    words: /db-2 \(PodMissing\) takes no part/,
+    words: /db-2 \(PodMissing\) is not participating/,
   },
   'a change that does not come through': {
     see: () => {
@@ -145,7 +145,7 @@ const cases: Readonly<
     },
     kstatus: 'Failed',
     argo: 'Degraded',
-    words: /The quorum is lost.*acknowledge to abc/,
+    words: /Quorum is lost.*acknowledge to abc/,
   },
   'an object that is refused': {
     see: () => {

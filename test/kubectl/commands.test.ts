@@ -87,7 +87,7 @@ test('plan: the next acts after a change, and no change', async () => {
 
 test('plan of a cluster that is as it shall be: nothing, though this program makes other pods than the operator', async () => {
   const { stdout } = await kubectl('plan');
-  assert.equal(stdout, 'Nothing to do: the cluster is as it shall be.\n');
+  assert.equal(stdout, 'Nothing to do: the cluster matches its spec.\n');
 });
 
 test('plan without the right to what decides falls back on what the operator said', async () => {

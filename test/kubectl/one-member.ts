@@ -177,7 +177,13 @@ function raftCluster(clusterID: string, incarnation: string): ObjectJson {
       voters: '1/1',
       target: { replicas: 1, readReplicas: 0, generation: 1 },
       members: [{ name: POD, role: 'Leader', ready: true, memberID: '1', incarnation, node: 'node-1' }],
-      plan: { action: 'Steady', subject: '', reason: 'as it shall be', blockers: [], since: '2026-01-02T03:04:05Z' },
+      plan: {
+        action: 'Steady',
+        subject: '',
+        reason: 'the cluster matches its spec',
+        blockers: [],
+        since: '2026-01-02T03:04:05Z',
+      },
       conditions: [
         condition('Ready', 'True', 'Healthy', '1 of 1 voters are ready.'),
         condition(

@@ -170,7 +170,7 @@ test('what Kubernetes warns of when a Job gets no pod reaches its RaftBackup and
   warn(world.store.list('Job')[0]!.metadata.uid, 'pods "x" is forbidden: exceeded quota');
   world.nowMs += 2 * MINUTE_MS;
   await world.settle();
-  const message = 'Its pod does not start: pods "x" is forbidden: exceeded quota.';
+  const message = 'The backup pod cannot start: pods "x" is forbidden: exceeded quota.';
   assert.equal(world.backups()[0]?.status?.conditions?.[0]?.message, message);
   assert.equal(world.cluster.status().backup?.failure?.message, message);
 });
@@ -194,7 +194,7 @@ test('a backup that was refused at first, and has lost its Job since, begins ane
   world.makesPods = false;
   world.refusedKinds.add('Job');
   await world.settle();
-  assert.match(world.backups()[0]?.status?.conditions?.[0]?.message ?? '', /^Its Job cannot be made/);
+  assert.match(world.backups()[0]?.status?.conditions?.[0]?.message ?? '', /^The Job cannot be created/);
   world.nowMs += 10 * MINUTE_MS;
   world.refusedKinds.clear();
   await world.settle();
@@ -228,5 +228,5 @@ test('a Job of somebody else that has the name of a RaftBackup fails that one al
     ['c-20260310-1200', 'Proved'],
   ]);
   const message = world.backups()[0]?.status?.conditions?.[0]?.message;
-  assert.match(message ?? '', /the Job nightly is not of this RaftBackup: delete it/);
+  assert.match(message ?? '', /Job nightly exists but does not belong to this RaftBackup: delete it/);
 });

@@ -48,7 +48,7 @@ export class FakeKubernetes {
         observedGeneration: 1,
         image: 'quorate:1',
         leader: 'db-0',
-        plan: { action: 'Steady', subject: '', reason: 'as it shall be', blockers: [], since: time },
+        plan: { action: 'Steady', subject: '', reason: 'the cluster matches its spec', blockers: [], since: time },
         conditions: [{ type: 'Ready', status: 'True', reason: 'Healthy', message: 'well', lastTransitionTime: time }],
       },
     );

@@ -73,7 +73,7 @@ export const bugs: readonly Bug[] = [
           set === 'Voters' && pod?.isReady === true && pod.templateHash !== observed.templateHashes.Voters,
       );
       const isWaiting =
-        decision.action === null && decision.plan.blockers.some((blocker) => /rollout waits/.test(blocker));
+        decision.action === null && decision.plan.blockers.some((blocker) => /rollout is waiting/.test(blocker));
       return isWaiting && next?.pod != null ? { ...decision, action: { kind: 'DeletePod', pod: next.pod } } : decision;
     },
     caught: /takes the quorum/,
@@ -84,7 +84,7 @@ export const bugs: readonly Bug[] = [
       const { observed } = view;
       const decision = decide(view);
       const { configuration } = observed;
-      const name = /(\S+) is not scaled away now: first/.exec(decision.plan.blockers.join('; '))?.[1];
+      const name = /(\S+) is not removed yet: the remaining voter/.exec(decision.plan.blockers.join('; '))?.[1];
       const member = configuration?.members.find((one) => one.name === name);
       if (decision.action !== null || configuration === null || member === undefined) return decision;
       const { id: memberId, incarnation } = member;

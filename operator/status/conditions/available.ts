@@ -8,29 +8,29 @@ import { type Finder, no, unknown, yes } from './finding.ts';
 
 export const available: Finder = ({ view, observed, cluster, voters, previous, members }) => {
   if (cluster.spec.replicas === 0) {
-    return no('Hibernating', 'replicas is 0: the pods are stopped, and the volumes are kept.');
+    return no('Hibernating', 'spec.replicas is 0: the pods are stopped, and the volumes are retained.');
   }
   if (observed.configuration !== null) {
     if (observed.comparison.kind === 'Differs') {
       return yes(
         'ReadsOnly',
-        'A quorum of voters answers reads; writes are refused, see the condition DataConsistent.',
+        'A quorum of voters serves reads, but writes are rejected. See the DataConsistent condition.',
       );
     }
-    return yes('QuorumServes', 'A quorum of voters answers reads and writes.');
+    return yes('QuorumServes', 'A quorum of voters serves reads and writes.');
   }
-  if (previous.hibernation !== undefined) return no('Waking', 'The pods of the cluster are started again.');
-  if (previous.hasFormed !== true) return no('NotFormed', 'The cluster has not formed yet.');
+  if (previous.hibernation !== undefined) return no('Waking', 'The cluster is resuming from hibernation.');
+  if (previous.hasFormed !== true) return no('NotFormed', 'The cluster is not bootstrapped yet.');
   const { names, ready, quorum } = voters;
   if (names.length > 0 && ready.length >= quorum) {
     return unknown(
       'NoAnswer',
-      `${listed(ready)} ${verb(ready, 'is', 'are')} ready, but the operator got no answer from them.`,
+      `${listed(ready)} ${verb(ready, 'is', 'are')} ready but did not respond to the operator.`,
     );
   }
   const away = names.filter((name) => members.some((member) => member.name === name && !member.ready));
-  const who = away.length === 0 ? 'too few answer' : `${listed(away)} ${verb(away, 'is', 'are')} not ready`;
+  const who = away.length === 0 ? 'too few respond' : `${listed(away)} ${verb(away, 'is', 'are')} not ready`;
   const [trouble] = problemsOf(view, away);
   const why = trouble === undefined ? '' : ` ${wholeSentence(trouble)}`;
-  return no('NoQuorum', `${quorum} of ${names.length} voters are needed, and ${who}.${why}`);
+  return no('NoQuorum', `Quorum requires ${quorum} of ${names.length} voters, but ${who}.${why}`);
 };

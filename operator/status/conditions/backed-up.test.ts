@@ -38,7 +38,10 @@ test('after two periods one is missing, whether or not runs fail, and why is tol
   assert.equal(backedUp(provedAt(hoursAgo(3)))?.reason, 'Overdue');
   const failed = backedUp({ ...provedAt(hoursAgo(3)), failure });
   assert.equal(failed?.reason, 'Overdue');
-  assert.match(failed.message, /^No backup was proved since 2026-\S+, .* schedule\. db-2: Access Denied$/);
+  assert.match(
+    failed.message,
+    /^No backup has been verified since 2026-\S+, .* schedule periods\. db-2: Access Denied$/,
+  );
 });
 
 test('where the archived log has a gap, it says since when one can go back to every revision', () => {
@@ -46,9 +49,9 @@ test('where the archived log has a gap, it says since when one can go back to ev
   const backup = { ...provedAt(newest), restorableFrom: oldest, everyRevisionSince: afterGap, log: { archived: true } };
   assert.match(
     backedUp(backup, {}, 3, true)!.message,
-    new RegExp(`^One can go back to every revision since ${afterGap}, and to each backup since ${oldest}\\.`),
+    new RegExp(`^The cluster can be restored to any revision since ${afterGap}, and to any backup since ${oldest}\\.`),
   );
-  assert.match(backedUp(backup)!.message, new RegExp(`^One can go back to each backup since ${oldest}\\.`));
+  assert.match(backedUp(backup)!.message, new RegExp(`^The cluster can be restored to any backup since ${oldest}\\.`));
 });
 
 test('nobody is told that a cluster which is stopped has no new backups', () => {

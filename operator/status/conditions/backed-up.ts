@@ -6,28 +6,34 @@ import { type Finder, type Finding, no, unknown, yes } from './finding.ts';
 
 export const backedUp: Finder = ({ cluster: { spec }, previous, observed }) => {
   const { backup } = spec;
-  if (backup === undefined) return unknown('NotAsked', 'The RaftCluster has no spec.backup.');
-  if (spec.replicas === 0) return unknown('Hibernating', 'replicas is 0: no backup is taken, and nothing is written.');
+  if (backup === undefined) return unknown('NotAsked', 'spec.backup is not set.');
+  if (spec.replicas === 0)
+    return unknown('Hibernating', 'spec.replicas is 0: there are no writes, and no backups are taken.');
   const { lastProved, failure, restorableFrom, everyRevisionSince, log } = previous.backup ?? {};
   const why =
     failure === undefined ? '' : `${failure.name === '' ? 'No backup can be taken' : failure.name}: ${failure.message}`;
   const misplanned = late(backup, lastProved?.takenAt ?? failingSince(previous), observed.nowMs);
   if (misplanned !== null) return { ...misplanned, message: `${misplanned.message} ${why}`.trimEnd() };
   if (why !== '') return no('BackupFailed', why);
-  if (lastProved === undefined) return unknown('NotYet', 'No backup was taken yet.');
+  if (lastProved === undefined) return unknown('NotYet', 'No backup has been taken yet.');
   if (backup.continuous && log?.archived !== true) {
-    return no('LogNotArchived', `The log is not archived: ${log?.message ?? 'it begins once there is a backup'}.`);
+    return no(
+      'LogNotArchived',
+      `The log is not being archived: ${log?.message ?? 'archiving starts after the first backup'}.`,
+    );
   }
   const { name, revision, takenAt, proof } = lastProved;
-  const eachBackup = `to each backup since ${restorableFrom}`;
+  const eachBackup = `to any backup since ${restorableFrom}`;
   const span =
     !backup.continuous || everyRevisionSince === undefined
       ? eachBackup
-      : `to every revision since ${everyRevisionSince}${everyRevisionSince === restorableFrom ? '' : `, and ${eachBackup}`}`;
-  const wasCompared = proof === 'Compared' ? ' and equal to what a quorum had' : '';
+      : 'to any revision since ' +
+        `${everyRevisionSince}${everyRevisionSince === restorableFrom ? '' : `, and ${eachBackup}`}`;
+  const wasCompared = proof === 'Compared' ? ' and matches the data of a quorum' : '';
   return yes(
     'Proved',
-    `One can go back ${span}. The last one, ${name} of ${takenAt}, revision ${revision}, was read back${wasCompared}.`,
+    `The cluster can be restored ${span}. The latest backup, ${name} (${takenAt}, revision ${revision}), was ` +
+      `read back${wasCompared}.`,
   );
 };
 
@@ -44,8 +50,8 @@ function failingSince({ conditions = [] }: RaftClusterStatus): string | undefine
 function late({ schedule, timeZone }: BackupSpec, since: string | undefined, nowMs: number): Finding | null {
   if (schedule === undefined) return null;
   const next = nextTime({ schedule, timeZone }, since === undefined ? nowMs : Date.parse(since));
-  if (next.kind === 'Never') return no('ScheduleInvalid', `spec.backup.schedule cannot be followed: ${next.problem}.`);
+  if (next.kind === 'Never') return no('ScheduleInvalid', `spec.backup.schedule is invalid: ${next.problem}.`);
   const second = nextTime({ schedule, timeZone }, next.timeMs);
   if (since === undefined || second.kind === 'Never' || second.timeMs > nowMs) return null;
-  return no('Overdue', `No backup was proved since ${since}, for more than two periods of the schedule.`);
+  return no('Overdue', `No backup has been verified since ${since}, which is more than two schedule periods.`);
 }

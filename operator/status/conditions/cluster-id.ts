@@ -13,7 +13,8 @@ export const clusterIdConsistent: Finder = ({ view, observed, previous }) => {
   if (conflicting.length > 0) {
     return no(
       'RestoreHindered',
-      `${listed(conflicting)} ${verb(conflicting, 'holds', 'hold')} data of a deleted RaftCluster, and nothing is started on it: ${restoreConflictAdvice(conflicting)}.`,
+      `${listed(conflicting)} ${verb(conflicting, 'holds', 'hold')} data of a deleted RaftCluster, so no pods ` +
+        `are started: ${restoreConflictAdvice(conflicting)}.`,
     );
   }
   const home = originalLocation(view);
@@ -28,10 +29,10 @@ export const clusterIdConsistent: Finder = ({ view, observed, previous }) => {
     if (ids.length > 1) {
       return no(
         'SeveralClusters',
-        `${held.map(({ name, id }) => `${name} holds ${id}`).join(', ')}: nothing is started.`,
+        `${held.map(({ name, id }) => `${name} holds cluster ${id}`).join(', ')}: no pods are started.`,
       );
     }
-    return unknown('NotFormed', 'The cluster has not formed yet.');
+    return unknown('NotFormed', 'The cluster is not bootstrapped yet.');
   }
   // During a quorum recovery, volumes may still hold the data of the former cluster, until it is wiped.
   const isExpected = (id: string): boolean =>

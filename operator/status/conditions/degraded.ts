@@ -26,7 +26,7 @@ export const degraded: Finder = (facts) =>
   refusedWrites(facts) ??
   becauseOf(progressing(facts), ['DeadlineExceeded']) ??
   missingKinds(facts) ??
-  no('AsExpected', 'Nothing is broken.');
+  no('AsExpected', 'No problems detected.');
 
 /** The finding that the quorum is lost. It holds even while nobody has consented to go on without it. */
 export function quorumLost(facts: Facts): Finding | null {
@@ -36,11 +36,11 @@ export function quorumLost(facts: Facts): Finding | null {
     return yes(
       'QuorumLost',
       step === 'Offered'
-        ? `The quorum is lost; ${survivors.length === 0 ? 'nobody' : listed(survivors)} survived. ` +
-            `To go on from what is left, set spec.quorumRecovery.acknowledge to ${nonce}.`
+        ? `Quorum is lost; ${survivors.length === 0 ? 'no member' : listed(survivors)} survived. To recover from ` +
+            `the surviving data, set spec.quorumRecovery.acknowledge to ${nonce}.`
         : step === 'Withdrawing'
-          ? 'The quorum is lost; the members that were stopped for a recovery start again.'
-          : `The quorum was lost; the cluster is being formed again from ${quorumRecovery.survivor ?? 'a survivor'}.`,
+          ? 'Quorum is lost; the members that were stopped for a recovery are starting again.'
+          : `Quorum was lost; the cluster is being recovered from ${quorumRecovery.survivor ?? 'a survivor'}.`,
     );
   }
   return becauseOf(available(facts), ['NoQuorum']);
@@ -51,7 +51,8 @@ function brokenMembers({ members, observed }: Facts): Finding | null {
   if (broken.length === 0) return null;
   return yes(
     'MembersBroken',
-    `${listed(broken.map(({ name, reason }) => `${name} (${reason ?? 'Lost'})`))} ${verb(broken, 'takes', 'take')} no part.`,
+    `${listed(broken.map(({ name, reason }) => `${name} (${reason ?? 'Lost'})`))} ${verb(broken, 'is', 'are')} ` +
+      'not participating.',
   );
 }
 
@@ -92,6 +93,7 @@ function missingKinds({ cluster, observed }: Facts): Finding | null {
   if (missing.length === 0) return null;
   return yes(
     'KindMissing',
-    `The API server has no ${listed(missing)}: install the operator of Prometheus or Grafana that brings it, then restart this one, or set spec.monitoring to Auto.`,
+    `The CRD for ${listed(missing)} is not installed: install the Prometheus or Grafana operator and restart ` +
+      'the Quorate operator, or set spec.monitoring to Auto.',
   );
 }

@@ -9,12 +9,12 @@ import { type Finder, no, yes } from './finding.ts';
 export const disruptionBudget: Finder = ({ observed, cluster, decision, voters }) => {
   const { minAvailable } = decision.desired;
   if (cluster.spec.disruption.mode === 'Disabled') {
-    return no('Disabled', 'disruption.mode is Disabled: a drain may take the quorum.');
+    return no('Disabled', 'spec.disruption.mode is Disabled: a drain can break quorum.');
   }
   if (minAvailable === null) {
     return cluster.spec.replicas === 0
-      ? no('Hibernating', 'There are no pods to keep.')
-      : no('TooFewVoters', 'With one or two voters each is needed: a drain interrupts writes until the pod is back.');
+      ? no('Hibernating', 'There are no pods to protect.')
+      : no('TooFewVoters', 'With fewer than three voters, a drain interrupts writes until the evicted pod is back.');
   }
   const refused = observed.refused.find(isOfBudget);
   if (refused !== undefined) {
@@ -23,8 +23,11 @@ export const disruptionBudget: Finder = ({ observed, cluster, decision, voters }
       `Could not ${refused.task} the PodDisruptionBudget, so healthy voters are not restarted: ${refused.words}`,
     );
   }
-  if (observed.pdb === null) return no('Missing', 'There is no PodDisruptionBudget yet.');
-  return yes('QuorumKept', `Drains leave ${minAvailable} of ${Math.max(voters.wanted, voters.names.length)} voters.`);
+  if (observed.pdb === null) return no('Missing', 'The PodDisruptionBudget does not exist yet.');
+  return yes(
+    'QuorumKept',
+    `Drains leave at least ${minAvailable} of ${Math.max(voters.wanted, voters.names.length)} voters running.`,
+  );
 };
 
 export const drainBlocked: Finder = (facts) => {
@@ -34,7 +37,8 @@ export const drainBlocked: Finder = (facts) => {
     const names = waiting.map(({ name }) => name);
     return yes(
       'QuorumCritical',
-      `${listed(names)} ${verb(names, 'waits', 'wait')} to be stopped, for a bounded time: without ${verb(names, 'it', 'them')} the cluster has no quorum.`,
+      `${listed(names)} ${verb(names, 'is', 'are')} delaying shutdown for a limited time: without ` +
+        `${verb(names, 'it', 'them')} the cluster has no quorum.`,
     );
   }
   const { pdb } = observed;
@@ -42,13 +46,13 @@ export const drainBlocked: Finder = (facts) => {
     ({ name, pod }) => pod?.node?.isCordoned === true && pod.deletionDueMs === null && voters.names.includes(name),
   );
   if (pdb === null || pdb.disruptionsAllowed > 0 || draining.length === 0) {
-    return no('NotBlocked', 'No drain waits for this cluster.');
+    return no('NotBlocked', 'This cluster is not blocking any drain.');
   }
   const pods = draining.map(({ name, pod }) => `${name} on ${pod?.node?.name}`);
   const away = voters.names.filter((name) => !voters.ready.includes(name));
   return yes(
     'BudgetSpent',
-    `${listed(pods)} cannot be evicted: ${pdb.minAvailable} voters must stay` +
+    `${listed(pods)} cannot be evicted: ${pdb.minAvailable} voters must stay available` +
       (away.length === 0 ? '.' : `, and ${listed(away)} ${verb(away, 'is', 'are')} not ready.`),
   );
 };

@@ -5,13 +5,14 @@ import { type Finder, no, unknown, yes } from './finding.ts';
 
 export const survivesNodeLoss: Finder = ({ cluster, observed: { configuration, criticalNode }, voters }) => {
   if (cluster.spec.replicas === 0) return no('Hibernating', 'There are no pods.');
-  if (configuration === null) return unknown('NoQuorum', 'Nobody says who votes.');
-  if (voters.names.length <= 2) return no('TooFewVoters', 'With one or two voters each node that has one is needed.');
-  if (criticalNode === null) return yes('VotersApart', 'A quorum stays whichever node is lost.');
+  if (configuration === null) return unknown('NoQuorum', 'The voters are unknown without a quorum.');
+  if (voters.names.length <= 2)
+    return no('TooFewVoters', "With fewer than three voters, losing a voter's node loses quorum.");
+  if (criticalNode === null) return yes('VotersApart', 'The cluster keeps quorum if any one node is lost.');
   const { name, voters: there, ways } = criticalNode;
   const isMovable = Object.values(ways).some((nodes) => nodes.length > 0);
   const next = isMovable
-    ? 'One of them moves if another node has room.'
-    : 'No other node can take one of them, as far as their disks, spec.scheduling and the nodes tell.';
-  return no('VotersShareNode', `${listed(there)} run on node ${name}, and the quorum would go with it. ${next}`);
+    ? 'The operator moves one of them if another node has capacity.'
+    : 'Their disks, spec.scheduling or the state of the nodes prevent moving any of them to another node.';
+  return no('VotersShareNode', `${listed(there)} run on node ${name}, whose loss would lose quorum. ${next}`);
 };

@@ -14,16 +14,13 @@ export const progressing: Finder = (facts) => {
   const { observed, cluster, decision, previous } = facts;
   const { plan } = decision;
   const { spec, metadata } = cluster;
-  if (spec.paused) return unknown('Paused', 'The operator only observes.');
-  if (plan.action === 'Steady') return yes('Complete', 'There is nothing to do.');
-  if (isAsleep(facts)) return yes('Hibernating', 'replicas is 0, and all pods are stopped.');
+  if (spec.paused) return unknown('Paused', 'Reconciliation is paused.');
+  if (plan.action === 'Steady') return yes('Complete', 'The cluster matches its spec.');
+  if (isAsleep(facts)) return yes('Hibernating', 'spec.replicas is 0, and all pods are stopped.');
   if (waitsForOthers(facts)) return yes('Waiting', wholeSentence(plan.reason));
   const waited = observed.nowMs - Date.parse(planSince(previous, plan, metadata.generation, observed.nowMs));
   if (waited >= spec.progressDeadlineSeconds * 1000) {
-    return no(
-      'DeadlineExceeded',
-      `Nothing has come of this for ${spec.progressDeadlineSeconds} seconds: ${reasonOf(plan)}.`,
-    );
+    return no('DeadlineExceeded', `No progress for ${spec.progressDeadlineSeconds} seconds: ${reasonOf(plan)}.`);
   }
   return yes(plan.action === 'Wait' ? 'Waiting' : plan.action, wholeSentence(plan.reason));
 };

@@ -32,7 +32,7 @@ export const ready: Finder = (facts) =>
   falseOf(storageReady(facts)) ??
   yes(
     isHeldBack(facts.cluster) ? 'DeletionProtected' : 'Healthy',
-    `${facts.voters.ready.length} of ${facts.voters.wanted} voters are ready, and all is as the spec says.`,
+    `${facts.voters.ready.length} of ${facts.voters.wanted} voters are ready, and the cluster matches its spec.`,
   );
 
 function deleting({ cluster, decision }: Facts): Finding | null {
@@ -42,7 +42,8 @@ function deleting({ cluster, decision }: Facts): Finding | null {
 function hibernating(facts: Facts): Finding | null {
   if (facts.cluster.spec.replicas > 0) return null;
   const pods = facts.observed.slots.filter(({ pod }) => pod !== null).map(({ name }) => name);
-  if (pods.length > 0) return no('Stopping', `replicas is 0: ${listed(pods)} ${verb(pods, 'stops', 'stop')}.`);
+  if (pods.length > 0)
+    return no('Stopping', `spec.replicas is 0: ${listed(pods)} ${verb(pods, 'is', 'are')} stopping.`);
   return falseOf(available(facts));
 }
 
@@ -50,15 +51,15 @@ function forming(facts: Facts): Finding | null {
   if (facts.previous.hasFormed === true) return null;
   const failed = restoreFailed(facts);
   if (failed !== null) return no(failed.reason, failed.message);
-  return no('Forming', `The cluster forms: ${reasonOf(facts.decision.plan)}.`);
+  return no('Forming', `The cluster is bootstrapping: ${reasonOf(facts.decision.plan)}.`);
 }
 
 function recovering({ previous }: Facts): Finding | null {
   const { quorumRecovery } = previous;
   if (quorumRecovery === undefined || quorumRecovery.step === 'Done') return null;
   return quorumRecovery.step === 'Offered'
-    ? no('QuorumLost', 'The quorum is lost; see the condition Degraded.')
-    : no('Recovering', 'The cluster is formed again from a survivor.');
+    ? no('QuorumLost', 'Quorum is lost. See the Degraded condition.')
+    : no('Recovering', 'The cluster is being recovered from a surviving member.');
 }
 
 function unavailable(facts: Facts): Finding | null {
@@ -69,28 +70,28 @@ function unavailable(facts: Facts): Finding | null {
 function replacing({ previous }: Facts): Finding | null {
   return previous.replacing === undefined
     ? null
-    : no('Replacing', `${previous.replacing.name} is replaced by a new member.`);
+    : no('Replacing', `${previous.replacing.name} is being replaced by a new member.`);
 }
 
 function scaling({ observed, cluster, voters }: Facts): Finding | null {
   const { replicas, readReplicas } = cluster.spec;
   if (voters.names.length < replicas)
-    return no('ScalingOut', `${voters.names.length} of ${replicas} voters are there.`);
+    return no('ScalingOut', `${voters.names.length} of ${replicas} voters have joined.`);
   if (voters.names.length > replicas) {
-    return no('ScalingIn', `There are ${voters.names.length} voters, and ${replicas} shall stay.`);
+    return no('ScalingIn', `Scaling down from ${voters.names.length} to ${replicas} voters.`);
   }
   const ofCluster = ({ name }: ApiMember): boolean => parsePodName(cluster.metadata.name, name) !== null;
   const learners =
     observed.configuration?.members.filter((member) => member.role === 'Learner' && ofCluster(member)).length ??
     readReplicas;
-  if (learners < readReplicas) return no('ScalingOut', `${learners} of ${readReplicas} read replicas are there.`);
+  if (learners < readReplicas) return no('ScalingOut', `${learners} of ${readReplicas} read replicas have joined.`);
   if (learners > readReplicas) {
-    return no('ScalingIn', `There are ${learners} learners, and ${readReplicas} shall stay.`);
+    return no('ScalingIn', `Scaling down from ${learners} to ${readReplicas} learners.`);
   }
   const surplus = observed.slots
     .filter(({ set, ordinal, pod }) => pod !== null && ordinal >= (set === 'Voters' ? replicas : readReplicas))
     .map(({ name }) => name);
-  return surplus.length === 0 ? null : no('ScalingIn', `${listed(surplus)} ${verb(surplus, 'stops', 'stop')}.`);
+  return surplus.length === 0 ? null : no('ScalingIn', `${listed(surplus)} ${verb(surplus, 'is', 'are')} stopping.`);
 }
 
 function outdated(facts: Facts): Finding | null {

@@ -9,6 +9,6 @@ export function restoreFailed({ cluster: { spec }, previous, observed: { restore
   const { problem } = restorer;
   return yes(
     'RestoreFailed',
-    `The archive cannot be restored, which is tried again and again: ${wholeSentence(problem)}`,
+    `The archive cannot be restored, and the operator keeps retrying: ${wholeSentence(problem)}`,
   );
 }

@@ -3,9 +3,9 @@ import { type Finder, no, yes } from './finding.ts';
 
 export const soleOperator: Finder = ({ previous: { operator } }) =>
   operator?.other === undefined
-    ? yes('NoOther', 'No other operator sees the RaftCluster.')
+    ? yes('NoOther', 'No other operator watches this RaftCluster.')
     : no(
         'OtherStandsBy',
-        `The operator ${operator.name} looks after the cluster, and ${operator.other.name}, which sees it too, does nothing for it. ` +
-          'Uninstall the one that you do not need, or keep each to a namespace of its own (scope=Namespace).',
+        `Operator ${operator.name} manages this cluster. Operator ${operator.other.name} also watches it and ` +
+          'is standing by. Uninstall one of them, or restrict each to its own namespace (scope=Namespace).',
       );

@@ -26,7 +26,7 @@ export const stalled: Finder = (facts) => {
       becauseOf(membersUpToDate(facts), versionReasons) ??
       becauseOf(storageReady(facts), ['NoSpace', 'CannotGrow', 'GrowthFailed']) ??
       becauseOf(progressing(facts), ['DeadlineExceeded']));
-  return cause ?? deletionHeldBack(facts) ?? no('NotStalled', 'Nothing waits for you.');
+  return cause ?? deletionHeldBack(facts) ?? no('NotStalled', 'No manual intervention is needed.');
 };
 
 /** The cluster serves on, but whoever deleted it has to decide: Kubernetes cannot take a deletion back. */
@@ -35,8 +35,9 @@ function deletionHeldBack({ cluster }: Facts): Finding | null {
   const { name } = cluster.metadata;
   return yes(
     'DeletionProtected',
-    'The RaftCluster was deleted, and spec.deletionProtection keeps it, with all that is done for it. A deletion cannot be taken back. ' +
-      `To keep the cluster: kubectl delete raftcluster ${name} --cascade=orphan --wait=false, then set spec.deletionProtection to false, then apply the manifest again: its pods run on meanwhile. ` +
-      'To let the cluster go, only set spec.deletionProtection to false.',
+    'The RaftCluster was deleted, but spec.deletionProtection keeps it running and managed. A deletion cannot ' +
+      `be undone. To keep the cluster, run kubectl delete raftcluster ${name} --cascade=orphan --wait=false, set ` +
+      'spec.deletionProtection to false, and apply the manifest again; the pods keep running. To finish the ' +
+      'deletion, only set spec.deletionProtection to false.',
   );
 }

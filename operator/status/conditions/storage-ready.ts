@@ -17,32 +17,33 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
 
   const lost = volumesWhere(({ phase }) => phase === 'Lost');
   if (lost.length > 0) {
-    return no('VolumeLost', `The persistent volume of ${listed(lost)} is gone.`);
+    return no('VolumeLost', `The PersistentVolume of ${listed(lost)} no longer exists.`);
   }
   const going = volumesWhere(({ isTerminating }) => isTerminating);
   if (going.length > 0) {
     return no(
       'VolumeTerminating',
-      `${listed(going)} ${verb(going, 'is', 'are')} being deleted, and ${verb(going, 'goes', 'go')} when the pod stops.`,
+      `${listed(going)} ${verb(going, 'is', 'are')} being deleted and will be removed when the pod stops.`,
     );
   }
   const pending = volumesWhere(({ phase }) => phase === 'Pending');
   if (pending.length > 0) {
-    return no('VolumePending', `${listed(pending)} ${verb(pending, 'waits', 'wait')} for a volume.`);
+    return no('VolumePending', `${listed(pending)} ${verb(pending, 'is', 'are')} waiting for a PersistentVolume.`);
   }
   const full = slots.filter(({ report }) => report?.kind === 'Answered' && report.status.no_space === true);
   if (full.length > 0) {
     const names = full.map(({ name }) => name);
     return no(
       'NoSpace',
-      `${listed(names)} ${verb(names, 'has', 'have')} too little free space: writes that grow the store are refused.`,
+      `${listed(names)} ${verb(names, 'has', 'have')} too little free space: writes that grow the store are rejected.`,
     );
   }
   const stuck = volumesWhere(({ canExpand, requestedBytes }) => !canExpand && requestedBytes < wanted);
   if (stuck.length > 0) {
     return no(
       'CannotGrow',
-      `The storage class of ${listed(stuck)} does not let volumes grow to ${size}: set allowVolumeExpansion there, or ${field} back to what it was.`,
+      `The storage class of ${listed(stuck)} does not allow expansion to ${size}: set allowVolumeExpansion on ` +
+        `the class, or revert ${field}.`,
     );
   }
   const newcomer = view.instances.find(
@@ -56,21 +57,23 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
   if (newcomer !== undefined && wantedSizeIn(view, newcomer) !== size) {
     return no(
       'GrowthFailed',
-      `The storage cannot give ${newcomer.volume!.name} the ${wantedSizeIn(view, newcomer)} that the members' volumes have, and ${newcomer.name} does not join with less: make room in the storage, or raise its quota.`,
+      `The storage cannot expand ${newcomer.volume!.name} to ${wantedSizeIn(view, newcomer)}, the size of the ` +
+        `members' volumes, and ${newcomer.name} cannot join with less: free up storage capacity, or raise the ` +
+        'quota.',
     );
   }
   const failed = volumesWhere(({ hasGrowthFailed }) => hasGrowthFailed);
   if (failed.length > 0) {
     return no(
       'GrowthFailed',
-      `The storage cannot give ${listed(failed)} ${size}: set ${field} to less, but to more than ${verb(failed, 'it has', 'they have')}.`,
+      `The storage cannot expand ${listed(failed)} to ${size}: lower ${field} to a size above the current capacity.`,
     );
   }
   const smallerThan = (bytes: number): readonly string[] =>
     volumesWhere(({ requestedBytes, capacityBytes }) => Math.min(requestedBytes, capacityBytes ?? 0) < bytes);
   const small = smallerThan(wanted);
   if (small.length > 0) {
-    const message = `${listed(small)} ${verb(small, 'grows', 'grow')} to ${size}.`;
+    const message = `${listed(small)} ${verb(small, 'is', 'are')} expanding to ${size}.`;
     // A cloud may take hours for a growth that the operator has chosen by itself, and nobody has to wait for that.
     return smallerThan(quantityValue(cluster.spec.storage.size) ?? 0).length > 0
       ? no('Growing', message)
@@ -78,6 +81,6 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
   }
   if (slots.every(({ volume }) => volume === null)) return unknown('NoVolumes', 'There are no volumes yet.');
   const growth = growthOf(view);
-  if (growth.kind === 'HeldUp') return yes('GrowthHeldUp', `Every volume is there, but ${growth.why}.`);
-  return yes('Bound', 'Every volume is there and as large as the spec says.');
+  if (growth.kind === 'HeldUp') return yes('GrowthHeldUp', `All volumes are bound, but ${growth.why}.`);
+  return yes('Bound', 'All volumes are bound and have the requested size.');
 };

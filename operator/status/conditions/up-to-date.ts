@@ -13,17 +13,17 @@ export const membersUpToDate: Finder = ({ view, observed, cluster, outdated, pre
   const { spec } = cluster;
   const refusal = refusedVersion(view);
   if (refusal !== null) {
-    return no('VersionRefused', `${capitalized(refusal)}. The members stay with ${previous.image}.`);
+    return no('VersionRefused', `${capitalized(refusal)}. The members keep running ${previous.image}.`);
   }
   const mismatch = view.instances.map((instance) => otherVersion(view, instance)).find((found) => found !== null);
   // An image that this pass has written down is not that of any member yet.
   if (mismatch !== undefined && previous.image === view.status.image) {
-    return no('OtherVersion', `${capitalized(mismatch)}: name an image of that version in spec.image.`);
+    return no('OtherVersion', `${capitalized(mismatch)}: set spec.image to an image of that version.`);
   }
   if (outdated.length > 0) {
-    const what = `${listed(outdated)} still ${verb(outdated, 'runs', 'run')} as an earlier spec said`;
+    const what = `${listed(outdated)} still ${verb(outdated, 'runs', 'run')} an outdated pod template`;
     return spec.updateStrategy.type === 'Manual'
-      ? no('RestartPending', `${what}; with updateStrategy.type Manual whoever deletes a pod brings it up to date.`)
+      ? no('RestartPending', `${what}; spec.updateStrategy.type is Manual, so delete each pod to update it.`)
       : no('Outdated', `${what}.`);
   }
   if (spec.image === undefined && previous.image !== undefined && previous.image !== wantedImage(view)) {
@@ -33,9 +33,10 @@ export const membersUpToDate: Finder = ({ view, observed, cluster, outdated, pre
       'WaitsForTurn',
       observed.rollingElsewhere === null
         ? `The members run ${previous.image}; the operator's image is ${observed.operatorImage}.`
-        : `The members run ${previous.image} until ${observed.rollingElsewhere} is well with the operator's image ${observed.operatorImage}.`,
+        : `The members run ${previous.image} until ${observed.rollingElsewhere} is healthy with the operator's ` +
+            `image ${observed.operatorImage}.`,
     );
   }
   if (observed.slots.every(({ pod }) => pod === null)) return unknown('NoPods', 'There are no pods.');
-  return yes('UpToDate', 'All pods are as the spec says.');
+  return yes('UpToDate', 'All pods match the spec.');
 };

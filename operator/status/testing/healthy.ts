@@ -208,7 +208,7 @@ export function settledOf(
   });
 }
 
-export const steady: Plan = { action: 'Steady', subject: '', reason: 'the cluster is as it shall be', blockers: [] };
+export const steady: Plan = { action: 'Steady', subject: '', reason: 'the cluster matches its spec', blockers: [] };
 
 export function decisionOf(
   plan: Partial<Plan> = {},

@@ -10,7 +10,7 @@ import type { Live, ObjectStore } from './object-store.ts';
 import { FORMER, NAME, NAMESPACE, type StoredCluster } from './stored-cluster.ts';
 
 /** Why a cluster may be at rest without being whole. */
-const legitimate = [/^spec\.replicas is 0/, /^the quorum is lost/, /^too few founders answer/];
+const legitimate = [/^spec\.replicas is 0/, /^quorum is lost/, /^too few initial members respond/];
 
 export class InvariantChecker {
   readonly #cluster: StoredCluster;
@@ -69,7 +69,7 @@ export class InvariantChecker {
   mustBeHealed(kind: string): void {
     const status = this.#cluster.status();
     const { reason = '', blockers = [] } = status.plan ?? {};
-    if ([...legitimate, /^without the Service/, /StatefulSet is being made/].some((one) => one.test(reason))) return;
+    if ([...legitimate, /without Service/, /StatefulSet is being created/].some((one) => one.test(reason))) return;
     const set = this.#store.get('StatefulSet', NAMESPACE, NAME)!['spec'] as {
       replicas: number;
       ordinals?: { start?: number };
@@ -82,7 +82,7 @@ export class InvariantChecker {
     if (isSetRefused && (set.replicas < replicas || status.quorumRecovery !== undefined)) return;
     // Without a quorum every pod with data must run before anything else, which is the size of a StatefulSet.
     const id = status.clusterID ?? '';
-    if (isSetRefused && !this.#members.hasQuorum(id) && reason === 'members with data shall run') return;
+    if (isSetRefused && !this.#members.hasQuorum(id) && reason === 'members with data must run') return;
     // Members that were stopped come back by the size of their StatefulSet.
     if (isSetRefused && status.hibernation !== undefined) return;
     const members = this.#members.rafts.get(id)?.members ?? [];
@@ -90,7 +90,7 @@ export class InvariantChecker {
     if (dead.length > 0 || status.replacing !== undefined) {
       throw new Error(`not healed while each ${kind} is refused: ${dead.join(', ')}: ${JSON.stringify(status.plan)}`);
     }
-    const waits = blockers.some((blocker) => /must wait for the vote/.test(blocker));
+    const waits = blockers.some((blocker) => /cannot be promoted yet/.test(blocker));
     if (!isSetRefused && !waits && this.#members.votersOf(id).length !== replicas) {
       throw new Error(`not ${replicas} voters while each ${kind} is refused: ${JSON.stringify(status.plan)}`);
     }

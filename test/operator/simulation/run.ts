@@ -398,7 +398,7 @@ class Run {
     const isLimited =
       this.#cluster
         .status()
-        .plan?.blockers.some((blocker) => /in the last hour|six hours after the last time/.test(blocker)) === true;
+        .plan?.blockers.some((blocker) => /in the last hour|six hours after the last one/.test(blocker)) === true;
     // Each growth is waited for once: another one may follow it at any time.
     const growths = this.#store.list('PersistentVolumeClaim').filter(waitsForRestart).map(growthOf);
     const isGrowing = growths.some((growth) => !this.#awaitedGrowths.has(growth));
