@@ -104,8 +104,11 @@ async function changeOf(kubernetes: Kubernetes, name: string | undefined, option
 }
 
 function show(name: string, result: Forecast, operator: OperatorPresence, { output }: Options): void {
-  if (output === 'json')
-    return printJson({ ...result, operatorActions: operator.kind === 'Unknown' ? null : operator.kind === 'Acts' });
+  if (output === 'json') {
+    // `act` is the released name of the field.
+    const steps = result.steps.map(({ action, ...step }) => ({ act: action, ...step }));
+    return printJson({ ...result, steps, operatorActs: operator.kind === 'Unknown' ? null : operator.kind === 'Acts' });
+  }
   const lines = forecastLines(name, result);
   if (operator.kind !== 'Absent') return printLines(lines);
   printLines([`No operator runs: ${operator.why}. Once one does, it would go on like this:`, ...lines]);

@@ -38,11 +38,11 @@ async function status(name: string | undefined, options: Options): Promise<void>
   try {
     const isAll = options.allNamespaces === true;
     const clusters = name === undefined ? await listClusters(kubernetes, isAll ? null : kubernetes.namespace) : [];
-    const isReadyAndHealthy =
+    const areReady =
       clusters.length > 1 || isAll
         ? overview(clusters, await presences(kubernetes, clusters), options)
         : await details(kubernetes, name, options);
-    if (!isReadyAndHealthy) process.exitCode = 1;
+    if (!areReady) process.exitCode = 1;
   } finally {
     await kubernetes.close();
   }

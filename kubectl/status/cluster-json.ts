@@ -8,7 +8,7 @@ type ClusterJson = {
   readonly name: string;
   readonly isReady: boolean;
   /** Null when nobody can tell. */
-  readonly operatorActions: boolean | null;
+  readonly operatorActs: boolean | null;
   readonly plan: RaftClusterStatus['plan'] | null;
   readonly conditions: readonly Condition[];
   readonly members: readonly MemberView[];
@@ -26,6 +26,6 @@ export function clusterJson({ metadata, status }: RaftCluster, found: Found): Cl
   const { isReady, operator, members, outside, obstacles } = found;
   const { namespace, name } = metadata;
   const { plan = null, conditions = [] } = status;
-  const operatorActions = operator.kind === 'Unknown' ? null : operator.kind === 'Acts';
-  return { namespace, name, isReady, operatorActions, plan, conditions, members, outside, obstacles };
+  const operatorActs = operator.kind === 'Unknown' ? null : operator.kind === 'Acts';
+  return { namespace, name, isReady, operatorActs, plan, conditions, members, outside, obstacles };
 }

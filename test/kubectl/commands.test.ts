@@ -83,6 +83,7 @@ test('plan: the next acts after a change, and no change', async () => {
   const kinds = steps.map(({ act }) => act.kind);
   assert.ok(kinds.includes('ScaleSet') && kinds.includes('SetVoters'), kinds.join());
   assert.equal(end, 'Done');
+  assert.deepEqual(Object.keys(JSON.parse(stdout) as object), ['steps', 'end', 'plan', 'operatorActs']);
 });
 
 test('plan of a cluster that is as it shall be: nothing, though this program makes other pods than the operator', async () => {
