@@ -5,7 +5,7 @@ import { isKubeError } from '../operator/kube/errors.ts';
 import { raftClusterKind, readCluster } from '../operator/observe/cluster-kind.ts';
 import type { Kubernetes } from './access/kubernetes.ts';
 
-const NOT_INSTALLED = 'this Kubernetes cluster has no kind RaftCluster: install the operator first';
+const NOT_INSTALLED = 'the RaftCluster CRD is not installed in this Kubernetes cluster: install the operator first';
 
 export async function listClusters({ api }: Kubernetes, namespace: string | null): Promise<readonly RaftCluster[]> {
   const { items } = await served(api.list(raftClusterKind, namespace === null ? {} : { namespace }));
@@ -18,15 +18,16 @@ export async function chooseCluster(kubernetes: Kubernetes, name: string | undef
   if (name !== undefined) {
     const plain = name.replace(/^(?:raft|raftclusters?(?:\.quorate\.dev)?)\//, '');
     const found = await served(api.get(raftClusterKind, { namespace, name: plain }));
-    if (found === null) throw new UserError(`there is no RaftCluster ${plain} in namespace ${namespace}`);
+    if (found === null) throw new UserError(`RaftCluster ${plain} not found in namespace ${namespace}`);
     return readCluster(found);
   }
   const clusters = await listClusters(kubernetes, namespace);
   if (clusters.length === 1) return clusters[0]!;
   if (clusters.length === 0)
-    throw new UserError(`there is no RaftCluster in namespace ${namespace}; choose one with -n`);
+    throw new UserError(`no RaftCluster found in namespace ${namespace}; select another namespace with -n`);
   throw new UserError(
-    `which one? Namespace ${namespace} has ${clusters.map(({ metadata }) => metadata.name).join(', ')}`,
+    `namespace ${namespace} has several RaftClusters; specify one of ` +
+      `${clusters.map(({ metadata }) => metadata.name).join(', ')}`,
     2,
   );
 }

@@ -13,11 +13,11 @@ export type CommonOptions = {
 
 export function addCommonOptions(program: Command): Command {
   return program
-    .option('--kubeconfig <FILE>', 'in place of KUBECONFIG and ~/.kube/config')
-    .option('--context <NAME>', 'of the kubeconfig, in place of the current one')
-    .option('-n, --namespace <NAME>', "in place of the context's")
-    .option('--request-timeout <TIME>', 'for each answer, as 5s or 1m (default: 30s)', parseDurationMs)
-    .addOption(new Option('-o, --output <FORMAT>', 'for programs').choices(['json']));
+    .option('--kubeconfig <FILE>', 'path of the kubeconfig file (default: $KUBECONFIG, or ~/.kube/config)')
+    .option('--context <NAME>', 'kubeconfig context to use (default: the current context)')
+    .option('-n, --namespace <NAME>', "namespace of the RaftCluster (default: the context's namespace)")
+    .option('--request-timeout <TIME>', 'timeout for each request, such as 5s or 1m (default: 30s)', parseDurationMs)
+    .addOption(new Option('-o, --output <FORMAT>', 'output format').choices(['json']));
 }
 
 /** Prints obstacles on standard error: the command goes on with what it could get. */

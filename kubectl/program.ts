@@ -18,15 +18,15 @@ const definitions: readonly {
 }[] = [
   {
     name: 'status',
-    summary: 'what is wrong, what the operator does about it, and every member',
+    summary: "show the health of a cluster, the operator's plan, and the members",
     define: status.define,
   },
-  { name: 'plan', summary: 'what the operator does next, or would do after a change', define: plan.define },
-  { name: 'logs', summary: 'what members and operator say, by time', define: logs.define },
-  { name: 'snapshot', summary: 'back up', define: snapshot.define },
-  { name: 'transfer-leader', summary: 'hand leadership over', define: transferLeader.define },
-  { name: 'drill', summary: 'break one thing after the other, and prove that nothing is lost', define: drill.define },
-  { name: 'report', summary: 'pack all that a bug report needs into one file', define: report.define },
+  { name: 'plan', summary: "show the operator's next steps, or preview a change", define: plan.define },
+  { name: 'logs', summary: 'print the merged logs of the members and the operator', define: logs.define },
+  { name: 'snapshot', summary: 'back up a cluster to a snapshot file', define: snapshot.define },
+  { name: 'transfer-leader', summary: 'transfer leadership to another voter', define: transferLeader.define },
+  { name: 'drill', summary: 'inject faults and verify that no data is lost', define: drill.define },
+  { name: 'report', summary: 'collect diagnostics for a bug report into one file', define: report.define },
 ];
 
 /** Runs one command line. What fails is told on standard error, and by the exit code that the process will have. */
@@ -40,13 +40,13 @@ export async function runPlugin(args: readonly string[]): Promise<void> {
 
 export function pluginProgram(): Command {
   const program = addCommonOptions(new Command('kubectl quorate'))
-    .description('Looks after the RaftClusters of Quorate.')
-    .version(VERSION.quorate, '--version', 'version of this plugin')
+    .description('Inspect and manage Quorate RaftClusters.')
+    .version(VERSION.quorate, '--version', 'print the plugin version')
     .helpCommand(false)
     .exitOverride()
     .configureHelp({ showGlobalOptions: true })
     .configureOutput({ writeErr: (text) => void process.stderr.write(text.replace(/^error: /, 'kubectl quorate: ')) })
-    .showHelpAfterError('(--help says what there is)');
+    .showHelpAfterError('(run with --help for usage)');
   for (const { name, summary, define } of definitions) {
     define(program
       .command(name)

@@ -22,7 +22,7 @@ export async function withClient<T>(
   work: (client: Client) => Promise<T>,
 ): Promise<T> {
   const names = reachableMembers(cluster);
-  if (names.length === 0) throw new UserError(`${cluster.metadata.name} has no members that run`);
+  if (names.length === 0) throw new UserError(`RaftCluster ${cluster.metadata.name} has no running members`);
   const access = await openMembers(kubernetes, cluster);
   try {
     const client = createClient({

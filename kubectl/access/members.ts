@@ -64,7 +64,7 @@ export async function openMembers(
     healthUrl: (pod) => urlOf(pod, 'http', ports.health),
     obstacles: () => {
       const refused = refusal();
-      return refused === null ? obstacles : [...obstacles, `no member can be asked: ${refused.message}`];
+      return refused === null ? obstacles : [...obstacles, `cannot query the members: ${refused.message}`];
     },
     close,
   };
@@ -75,7 +75,7 @@ async function readSecret(api: KubeApi, namespace: string, name: string, obstacl
     return await api.get(secretKind, { namespace, name });
   } catch (error) {
     if (!isKubeError(error, 'Forbidden')) throw error;
-    obstacles.push(`no administrative calls, and no certificates, without this Secret: ${error.message}`);
+    obstacles.push(`cannot read a Secret that administrative calls or TLS require: ${error.message}`);
     return null;
   }
 }

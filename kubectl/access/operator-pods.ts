@@ -19,7 +19,7 @@ export type OperatorPods = {
 /** Finds the operator's pods. An operator in the cluster's own namespace looks after that alone, and comes first. */
 export async function findOperatorPods(api: KubeApi, namespace: string): Promise<OperatorPods> {
   let found: readonly Stored<Pod>[] = [];
-  let obstacle = 'no pod of an operator was found';
+  let obstacle = 'no operator pod was found';
   let isForbidden = false;
   for (const scope of [{}, { namespace }, { namespace: USUAL_NAMESPACE }]) {
     try {
@@ -28,7 +28,7 @@ export async function findOperatorPods(api: KubeApi, namespace: string): Promise
       if (found.length > 0) break;
     } catch (error) {
       if (!isKubeError(error, 'Forbidden')) throw error;
-      obstacle = `the operator's pods cannot be seen: ${error.message}`;
+      obstacle = `cannot list the operator's pods: ${error.message}`;
       isForbidden = true;
     }
   }

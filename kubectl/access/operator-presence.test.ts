@@ -25,7 +25,7 @@ test('a Lease that is renewed is held, whatever time it tells', async () => {
   assert.deepEqual(await operatorPresence(renewed, 'apps', 1), { kind: 'Acts' });
 });
 
-test('a Lease that nobody renews tells that no operator runs', async () => {
+test('a Lease that nobody renews tells that no operator is running', async () => {
   const left = await operatorPresence(apiWith([{ resourceVersion: '1', renewTime: longAgo }]), 'apps', 1);
   assert.ok(left.kind === 'Absent');
   assert.match(left.why, /^the Lease quorate-system\/quorate-operator was last renewed \d+d ago$/);

@@ -47,7 +47,7 @@ export async function* podLog(
     if (options.follow === true) yield* received;
     else
       yield* prompt(received, deadlineMs, () =>
-        reading.abort(new KubeError('Timeout', `the log of Pod ${object} breaks off`)),
+        reading.abort(new KubeError('Timeout', `timed out reading the log of Pod ${object}`)),
       );
   } finally {
     signal.removeEventListener('abort', stop);

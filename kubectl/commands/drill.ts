@@ -22,19 +22,26 @@ type Options = CommonOptions & { for: number; userSecret?: string; reportFile?: 
 
 export function define(command: Command): void {
   command
-    .argument('<NAME>', 'a RaftCluster')
-    .addOption(new Option('--for <TIME>', 'how long, as 5m or 1h30m').argParser(parseDurationMs).default(300_000, '5m'))
-    .option('--user-secret <NAME>', 'where it has users: a Secret with username and password of one with the role root')
-    .option('--report-file <FILE>', 'the report, as JSON (default: NAME-drill-TIME.json, with -o json none)')
+    .argument('<NAME>', 'name of the RaftCluster')
+    .addOption(
+      new Option('--for <TIME>', 'duration of the drill, such as 5m or 1h30m')
+        .argParser(parseDurationMs)
+        .default(300_000, '5m'),
+    )
+    .option(
+      '--user-secret <NAME>',
+      'Secret with the username and password of a user with the root role; required if authentication is enabled',
+    )
+    .option('--report-file <FILE>', 'file for the JSON report (default: NAME-drill-TIME.json; none with -o json)')
     .addHelpText(
       'after',
       `
-Breaks the cluster as any day may, one thing after the other, each once all is well again: hands leadership over, evicts
-a pod, deletes the leader's, restarts all. Meanwhile a Job beside the members writes and reads keys of its own. It proves
-that every acknowledged write is there once, that no read went back, and that a quorum holds the same keys. Where there
-are backups, the newest is restored first, in a folder of the Job.
+Injects routine faults one at a time, and waits for the cluster to recover after each: a leadership transfer, a pod
+eviction, the deletion of the leader's pod, and a rolling restart. Meanwhile, a Job writes and reads its own keys. The
+drill verifies that every acknowledged write was applied exactly once, that no read was stale, and that a quorum holds
+the same data. If the cluster has backups, the Job first restores the latest one into a scratch directory.
 
-Exit code 1 when something was lost, when a fault does not heal, or when the cluster is not well enough to begin.
+Exits with code 1 if data was lost, if the cluster does not recover from a fault, or if it is not healthy enough to start.
 
 Examples:
   kubectl quorate drill db
@@ -60,9 +67,9 @@ async function drill(name: string, options: Options): Promise<void> {
 async function refuseUnlessWell({ api }: Kubernetes, cluster: RaftCluster): Promise<void> {
   const { namespace, name } = cluster.metadata;
   const operator = await operatorPresence(api, namespace);
-  const trouble = operator.kind === 'Absent' ? `no operator runs: ${operator.why}` : whyNotSteady(cluster);
+  const trouble = operator.kind === 'Absent' ? `no operator is running: ${operator.why}` : whyNotSteady(cluster);
   const obstacles = [...permanentBlockers(cluster), ...(trouble === null ? [] : [trouble])];
-  if (obstacles.length > 0) throw new UserError(`no drill on ${name} now: ${obstacles.join('; ')}`);
+  if (obstacles.length > 0) throw new UserError(`cannot start a drill on ${name}: ${obstacles.join('; ')}`);
 }
 
 function carryOut(
@@ -72,16 +79,15 @@ function carryOut(
   signal: AbortSignal,
 ): Promise<ClusterReport> {
   const say = (line: string): void => (output === 'json' ? undefined : printLines([line]));
-  say(`a Job writes to ${cluster.metadata.name} beside its members`);
+  say(`starting a Job that writes to ${cluster.metadata.name}`);
   return drillCluster({
     kubernetes,
     cluster,
     request: { forMs, userSecretName: userSecret ?? null },
     transferLeader: () => transferLeader(kubernetes, cluster),
     signal,
-    onRestored: (revision) => say(row('restore the newest backup', `revision ${revision}`)),
-    onFaultResult: ({ fault, longest_gap }) =>
-      say(row(fault, `longest time without a write ${gapLength(longest_gap)}`)),
+    onRestored: (revision) => say(row('restore the latest backup', `revision ${revision}`)),
+    onFaultResult: ({ fault, longest_gap }) => say(row(fault, `longest write pause ${gapLength(longest_gap)}`)),
   });
 }
 

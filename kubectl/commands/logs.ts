@@ -26,15 +26,15 @@ type Options = CommonOptions & {
 
 export function define(command: Command): void {
   command
-    .argument('[NAME]', 'a RaftCluster; may be left out where there is one')
-    .option('-f, --follow', 'go on with what is written from now on, also by pods that start later')
-    .option('--since <TIME>', 'only what is newer, as 90s, 10m or 1h30m', parseSeconds)
-    .option('--tail <LINES>', 'the last lines of each pod; -1 for all', parseTail, -1)
-    .option('-p, --previous', 'of the containers before their last restart')
+    .argument('[NAME]', 'name of the RaftCluster; optional if the namespace has only one')
+    .option('-f, --follow', 'stream new log lines, including those of pods that start later')
+    .option('--since <TIME>', 'show only lines newer than this duration, such as 90s, 10m or 1h30m', parseSeconds)
+    .option('--tail <LINES>', 'number of recent lines to show for each pod; -1 shows all', parseTail, -1)
+    .option('-p, --previous', 'show the logs of the previous container instances')
     .addHelpText(
       'after',
       `
-Members and operator together, by time. Of the operator, only what is about this RaftCluster, or about none.
+Merges the logs of the members and the operator in time order. Operator lines about other RaftClusters are omitted.
 
 Examples:
   kubectl quorate logs --since=10m
@@ -114,7 +114,7 @@ async function showAsWritten(reading: Reading, find: () => Promise<Pods>): Promi
       },
       show: (lines) => print(lines, reading),
       refused: (_pod, error) => warn([error.message]),
-      lost: (error) => warn([`${error.message}; trying again`]),
+      lost: (error) => warn([`${error.message}; retrying`]),
     },
     reading.signal,
   );

@@ -24,22 +24,22 @@ type Change = { readonly current: Stored<RaftClusterObject> | null; readonly wan
 
 export function define(command: Command): void {
   command
-    .argument('[NAME]', 'a RaftCluster; may be left out where there is one')
-    .option('--replicas <N>', 'with so many voting members', parseWhole)
-    .option('--read-replicas <N>', 'with so many read replicas', parseWhole)
-    .option('--image <IMAGE>', 'with this image')
+    .argument('[NAME]', 'name of the RaftCluster; optional if the namespace has only one')
+    .option('--replicas <N>', 'preview scaling to this number of voting members', parseWhole)
+    .option('--read-replicas <N>', 'preview scaling to this number of read replicas', parseWhole)
+    .option('--image <IMAGE>', 'preview an upgrade to this image')
     .option(
       '-f, --filename <FILE>',
-      'as this manifest has it, which may be one that is not there yet; - is standard input',
+      'preview applying this manifest, which may describe a new RaftCluster; - reads standard input',
     )
     .addHelpText(
       'after',
       `
-Asks the operator's own decision function, on what is there now. Nothing is changed. What follows the first act is what
-comes next if all goes well: pods start, members catch up.
+Runs the operator's decision logic on the current state, and changes nothing. Steps after the first assume that each
+step succeeds: pods start, and members catch up.
 
 Examples:
-  kubectl quorate plan                  what is next
+  kubectl quorate plan
   kubectl quorate plan db --replicas=5
   kubectl quorate plan -f db.yaml`,
     )
@@ -59,7 +59,7 @@ async function plan(name: string | undefined, options: Options): Promise<void> {
       ]);
       const obstacles = access.obstacles();
       // Without all members' answers the decision would be made on less than the operator knows.
-      if (obstacles.length > 0) throw new UserError(`cannot tell what the operator would do: ${obstacles.join('; ')}`);
+      if (obstacles.length > 0) throw new UserError(`cannot compute the plan: ${obstacles.join('; ')}`);
       show(cluster.metadata.name, forecast(observed, templateHashes), operator, options);
     } finally {
       await access.close();
@@ -68,7 +68,7 @@ async function plan(name: string | undefined, options: Options): Promise<void> {
     if (!(error instanceof UserError || isKubeError(error, 'Forbidden')) || !isAsIs(options)) throw error;
     // The plan that the operator has last written into the status is shown, because reading it needs fewer rights.
     const cluster = await chooseCluster(kubernetes, name);
-    warn([(error as Error).message, 'this is what the operator has last said']);
+    warn([(error as Error).message, 'showing the status that the operator last reported']);
     printLines(clusterLines(cluster, Date.now()));
     process.exitCode = 1;
   } finally {
@@ -89,13 +89,13 @@ async function changeOf(kubernetes: Kubernetes, name: string | undefined, option
   if (filename === undefined) {
     const { metadata } = await chooseCluster(kubernetes, name);
     const current = await api.get(raftClusterKind, metadata);
-    if (current === null) throw new UserError(`RaftCluster ${metadata.name} is gone`);
+    if (current === null) throw new UserError(`RaftCluster ${metadata.name} no longer exists`);
     if (isAsIs(options)) return { current, wanted: current };
     return { current, wanted: await tryChange(kubernetes, current, { ...(current.spec as object), ...fields }) };
   }
   const manifest = await readManifest(filename);
   if (name !== undefined && name !== manifest.name)
-    throw new UserError(`${filename} is about ${manifest.name}, not about ${name}`, 2);
+    throw new UserError(`${filename} describes RaftCluster ${manifest.name}, not ${name}`, 2);
   const spec = { ...manifest.spec, ...fields };
   const home = options.namespace ?? manifest.namespace ?? namespace;
   const current = await api.get(raftClusterKind, { namespace: home, name: manifest.name });
@@ -111,5 +111,5 @@ function show(name: string, result: Forecast, operator: OperatorPresence, { outp
   }
   const lines = forecastLines(name, result);
   if (operator.kind !== 'Absent') return printLines(lines);
-  printLines([`No operator runs: ${operator.why}. Once one does, it would go on like this:`, ...lines]);
+  printLines([`No operator is running: ${operator.why}. A running operator would do the following:`, ...lines]);
 }

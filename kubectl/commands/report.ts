@@ -19,15 +19,15 @@ type Options = CommonOptions & { file?: string; tail: number };
 
 export function define(command: Command): void {
   command
-    .argument('[NAME]', 'a RaftCluster; may be left out where there is one')
-    .option('--file <FILE>', 'must not exist (default: NAME-report-TIME.tar.gz)')
-    .option('--tail <LINES>', 'the last lines of each log', parsePositive, 2000)
+    .argument('[NAME]', 'name of the RaftCluster; optional if the namespace has only one')
+    .option('--file <FILE>', 'output file, which must not exist (default: NAME-report-TIME.tar.gz)')
+    .option('--tail <LINES>', 'number of recent lines to include from each log', parsePositive, 2000)
     .addHelpText(
       'after',
       `
-Holds objects, events, the operator's decision, metrics and ends of logs. Never keys, values or Secrets; of variables,
-arguments, annotations and URLs nothing that could be one. Look at it all the same before you give it away: about.txt says
-what is in it, and what could not be read.
+The report contains Kubernetes objects, events, the operator's plan, metrics and recent logs. It never contains keys,
+values or Secrets. Anything in environment variables, arguments, annotations and URLs that could be a secret is
+redacted. Review the report before you share it: about.txt lists its contents and anything that could not be read.
 
 Examples:
   kubectl quorate report
@@ -43,7 +43,7 @@ async function report(name: string | undefined, options: Options): Promise<void>
     const time = new Date();
     const directory = `${cluster.metadata.name}-report-${time.toISOString().slice(0, 19).replace(/[-:]/g, '')}Z`;
     const { file = `${directory}.tar.gz`, tail: tailLines } = options;
-    if (existsSync(file)) throw new UserError(`${file} exists already`);
+    if (existsSync(file)) throw new UserError(`${file} already exists: choose another name with --file`);
     const access = await openMembers(kubernetes, cluster);
     try {
       await untilInterrupted(async (signal) => {
@@ -51,7 +51,7 @@ async function report(name: string | undefined, options: Options): Promise<void>
         const about = { path: 'about.txt', content: aboutText(cluster.metadata, time, collected) };
         const content = await archive(directory, [...collected.files, about], time);
         await makeWhole(file, (unfinished) => writeFile(unfinished, content));
-        warn(collected.missing.map((one) => `not in it: ${one}`));
+        warn(collected.missing.map((one) => `not included: ${one}`));
         if (options.output === 'json') printJson({ file, missing: collected.missing });
         else printLines([`${file}: ${collected.files.length + 1} files`]);
       });
@@ -69,10 +69,10 @@ function aboutText(
   { files, missing }: Collected,
 ): string {
   const lines = [
-    `RaftCluster ${namespace}/${name}, seen at ${time.toISOString()} by kubectl-quorate ${VERSION.quorate}.`,
+    `RaftCluster ${namespace}/${name}, collected at ${time.toISOString()} by kubectl-quorate ${VERSION.quorate}.`,
     '',
-    'Keys, values and Secrets are in none of these files. Of objects only the fields are here that are known to hold no',
-    'secret; "(removed)" stands where a text was taken out.',
+    'These files contain no keys, values or Secrets. Objects include only the fields that are known to hold no',
+    'secrets; "(removed)" marks redacted text.',
     '',
     ...files.map(({ path }) => path).sort(),
     ...(missing.length === 0 ? [] : ['', 'Could not be read:', ...missing]),

@@ -10,14 +10,17 @@ import type { CommonOptions } from '../common-options.ts';
 import { saveToFile, saveToOutput } from '../snapshot/save.ts';
 
 export function define(command: Command): void {
-  const save = command.command('save').description('Save a consistent backup of everything, checked as it arrives.');
+  const save = command
+    .command('save')
+    .description('Save a consistent snapshot of all data, and verify it during the download.');
   save
-    .argument('<FILE>', 'must not exist; - is standard output')
-    .argument('[NAME]', 'a RaftCluster; may be left out where there is one')
+    .argument('<FILE>', 'output file, which must not exist; - writes to standard output')
+    .argument('[NAME]', 'name of the RaftCluster; optional if the namespace has only one')
     .addHelpText(
       'after',
       `
-What was written when it breaks off is no backup, and never looks like one: the exit code is 1, and FILE is not there.
+If the download is interrupted, the command exits with code 1 and does not create FILE. Partial output is never a valid
+snapshot.
 
 Examples:
   kubectl quorate snapshot save db.snapshot
@@ -31,7 +34,7 @@ Examples:
 async function saveSnapshot(file: string, name: string | undefined, options: CommonOptions): Promise<void> {
   const isStream = file === '-';
   if (isStream && process.stdout.isTTY)
-    throw new UserError('a backup is no text for a terminal: redirect it, or name a file', 2);
+    throw new UserError('cannot write a binary snapshot to a terminal: redirect the output, or specify a file', 2);
   const kubernetes = await openKubernetes(options);
   // The exit code says "failed" until everything is written, even when the reader of standard output leaves, which ends
   // the process at once.

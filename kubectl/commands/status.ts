@@ -18,12 +18,13 @@ type Options = CommonOptions & { allNamespaces?: true; output?: 'json' };
 
 export function define(command: Command): void {
   command
-    .argument('[NAME]', 'a RaftCluster; may be left out where there is one')
-    .option('-A, --all-namespaces', 'a line for each RaftCluster of all namespaces')
+    .argument('[NAME]', 'name of the RaftCluster; optional if the namespace has only one')
+    .option('-A, --all-namespaces', 'list the RaftClusters of all namespaces')
     .addHelpText(
       'after',
       `
-The first line says what is wrong. LAG is how many entries a member has yet to apply. Exit code 1 when one is not ready.
+The first line shows whether the cluster is ready and, if not, the cause. LAG is the number of log entries that a member
+has yet to apply. Exits with code 1 if a cluster is not ready.
 
 Examples:
   kubectl quorate status

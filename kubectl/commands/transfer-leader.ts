@@ -11,8 +11,8 @@ type Options = CommonOptions & { to?: string };
 
 export function define(command: Command): void {
   command
-    .argument('[NAME]', 'a RaftCluster; may be left out where there is one')
-    .option('--to <MEMBER>', 'name or id; left out, the most caught-up voter')
+    .argument('[NAME]', 'name of the RaftCluster; optional if the namespace has only one')
+    .option('--to <MEMBER>', 'name or ID of the new leader (default: the most caught-up voter)')
     .addHelpText(
       'after',
       `
@@ -32,7 +32,7 @@ async function transferLeader(name: string | undefined, options: Options): Promi
       const { to } = options;
       const { leader } = await client.transferLeader(to === undefined ? {} : { to: memberId(cluster, to) });
       if (options.output === 'json') printJson({ leader });
-      else printLines([`${nameOf(cluster, leader)} leads`]);
+      else printLines([`${nameOf(cluster, leader)} is the leader`]);
     });
   } finally {
     await kubernetes.close();

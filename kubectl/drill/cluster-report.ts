@@ -32,9 +32,9 @@ export async function drillCluster(options: DrillInJob): Promise<ClusterReport> 
       restored = { restored_revision: revision };
       options.onRestored(revision);
     },
-    onFaultResult: (results) => {
-      faults.push(results);
-      options.onFaultResult(results);
+    onFaultResult: (result) => {
+      faults.push(result);
+      options.onFaultResult(result);
     },
   });
   return { ...outcome, namespace, name, image: status.image, ...restored, faults };

@@ -28,12 +28,12 @@ function begin(
 }
 
 test('one fault after the other, each with its own gap, and the Job is deleted', async () => {
-  const results: FaultResult[] = [];
-  const { model, drilling } = begin({ endAt: 5 }, undefined, (one) => results.push(one));
+  const result: FaultResult[] = [];
+  const { model, drilling } = begin({ endAt: 5 }, undefined, (one) => result.push(one));
   assert.equal((await drilling).verdict, 'PASSED');
   assert.deepEqual(model.actions, ['transfer', 'evict db-2', 'delete db-0', 'patch restartedAt', 'transfer']);
   assert.deepEqual(
-    results.map(({ longest_gap }) => longest_gap?.gap_ms),
+    result.map(({ longest_gap }) => longest_gap?.gap_ms),
     [100, 200, 300, 400],
   );
   assert.equal(model.jobs, 0);
@@ -68,16 +68,13 @@ test('an API server that is away while a fault is inflicted is asked again, and 
 
 test('writers that are killed have no report, and that is told', async () => {
   const { model, drilling } = begin({ endAt: 1, isKilled: true });
-  await assert.rejects(
-    drilling,
-    /^UserError: the writers have no report: their pod was ended from outside, or is gone$/,
-  );
+  await assert.rejects(drilling, /^UserError: the workload produced no report: its pod was terminated or deleted$/);
   assert.equal(model.jobs, 0);
 });
 
-test('nothing is broken where the newest backup cannot be restored', async () => {
+test('nothing is broken where the latest backup cannot be restored', async () => {
   const { model, drilling } = begin({ endAt: 9, restoreFailure: 'quorate: there are no backups in /data' });
-  await assert.rejects(drilling, /^UserError: the newest backup cannot be restored: there are no backups in \/data$/);
+  await assert.rejects(drilling, /^UserError: the latest backup cannot be restored: there are no backups in \/data$/);
   assert.deepEqual([model.actions, model.jobs], [[], 0]);
 });
 
@@ -100,13 +97,13 @@ test('a fault that does not heal ends it, and the pod is named', async (t) => {
     workload,
     forMs: HOUR_MS,
     onFaultResult: () => {},
-    lostTimeoutMs: 50,
+    timeoutPerPodMs: 50,
   });
   await until('the eviction', () => model.actions.length === 2);
   const list = t.mock.method(model, 'list');
   await until('the drill to check the pods twice', () => list.mock.callCount() >= 2);
   deadline.abort();
-  await assert.rejects(breaking, /evict a follower: given up after .* since db-2 is not back/);
+  await assert.rejects(breaking, /evict a follower: timed out after .*: db-2 has not recovered/);
   clearInterval(writing);
   assert.deepEqual(model.actions, ['transfer', 'evict db-2']);
 });

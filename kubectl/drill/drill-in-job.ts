@@ -21,13 +21,13 @@ export type DrillInJob = {
   readonly signal: AbortSignal;
   /** Told which revision the newest backup had, once it was restored. */
   readonly onRestored: (revision: number) => void;
-  readonly onFaultResult: (results: FaultResult) => void;
+  readonly onFaultResult: (result: FaultResult) => void;
   /** How often it looks for what it waits for. */
   readonly lookEveryMs?: number;
 };
 
 /** How long the writers may take to prove what they have written, once they were told to end. */
-const LAST_WORDS_MS = 60_000;
+const FINAL_REPORT_MS = 60_000;
 
 /**
  * Resolves with what the writers report, which they do when interrupted, too.
@@ -39,7 +39,7 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
   const { api } = kubernetes;
   const { namespace, name } = cluster.metadata;
   const image = cluster.status.image ?? cluster.spec.image;
-  if (image === undefined) throw new UserError('the operator has not said yet which image the members have');
+  if (image === undefined) throw new UserError('the operator has not selected an image for the members yet');
   const wanted = drillJob(cluster, image, { ...request, name: `${name}-drill-${Date.now().toString(36)}` });
   const { metadata: job } = await api.create(jobKind, wanted);
   const removeJob = () => api.delete(jobKind, { namespace, name: job.name }, { uid: job.uid });
@@ -66,20 +66,22 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
         if (!options.signal.aborted || !workload.hasBegun) throw error;
         // Their pod goes with the Job. It is told to end first, as by Ctrl-C.
         await removeJob();
-        const patience = AbortSignal.any([end.signal, AbortSignal.timeout(LAST_WORDS_MS)]);
-        await untilOver(workload, lookEveryMs, patience).catch(() => {
-          throw new UserError('the writers have no report: they were interrupted, and have not ended within a minute');
+        const deadline = AbortSignal.any([end.signal, AbortSignal.timeout(FINAL_REPORT_MS)]);
+        await untilOver(workload, lookEveryMs, deadline).catch(() => {
+          throw new UserError('the workload produced no report: it did not exit within a minute of the interruption');
         });
       }
     };
     await Promise.all([listening(), breaking()]);
     if (workload.report === null)
-      throw new UserError(`the writers have no report: ${workload.lastMessage.replace(/^quorate: /, '')}`);
+      throw new UserError(`the workload produced no report: ${workload.lastMessage.replace(/^quorate: /, '')}`);
     return workload.report;
   } finally {
     end.abort();
     // What the drill has shown counts more than a Job that ends by itself.
-    await removeJob().catch((error: Error) => warn([`the Job ${job.name} stays until its end: ${error.message}`]));
+    await removeJob().catch((error: Error) =>
+      warn([`could not delete Job ${job.name}, which runs until it finishes: ${error.message}`]),
+    );
   }
 }
 
@@ -92,7 +94,7 @@ async function tellRestored({ kubernetes, onRestored, signal }: DrillInJob, pod:
   const failed = states.find(({ state }) => (state?.terminated?.exitCode ?? 0) !== 0);
   if (failed !== undefined) {
     const why = await lastLineOf(kubernetes, pod, failed.name, signal);
-    throw new UserError(`the newest backup cannot be restored: ${why.replace(/^quorate: /, '')}`);
+    throw new UserError(`the latest backup cannot be restored: ${why.replace(/^quorate: /, '')}`);
   }
   const [fetching] = restoringContainers;
   if (!states.some(({ name }) => name === fetching)) return;

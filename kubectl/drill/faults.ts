@@ -98,7 +98,7 @@ export async function unhealed(target: Target, replaced: readonly Stored<Pod>[])
   const present = new Map((await votersOf(target)).map((pod) => [pod.metadata.name, podView(pod, 'NotKnown')]));
   for (const { metadata } of replaced) {
     const pod = present.get(metadata.name);
-    if (pod === undefined || pod.uid === metadata.uid || !pod.isReady) return `${metadata.name} is not back`;
+    if (pod === undefined || pod.uid === metadata.uid || !pod.isReady) return `${metadata.name} has not recovered`;
   }
   return whyNotSteady(await readTarget(target));
 }
@@ -112,7 +112,7 @@ async function leaderFirst(target: Target): Promise<readonly Stored<Pod>[]> {
 
 async function readTarget({ api, namespace, name }: Target): Promise<RaftCluster> {
   const found = await api.get(raftClusterKind, { namespace, name });
-  if (found === null) throw new UserError(`RaftCluster ${name} is gone`);
+  if (found === null) throw new UserError(`RaftCluster ${name} no longer exists`);
   return readCluster(found);
 }
 

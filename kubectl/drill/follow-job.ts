@@ -25,9 +25,9 @@ export async function startedPod(
     const scope = { namespace: job.namespace, labelSelector: `job-name=${job.name}` };
     const pod = (await api.list(podKind, scope).catch(ignoreTransient))?.items[0];
     if (pod !== undefined && (commandState(pod)?.running !== undefined || hasEnded(pod))) return pod;
-    const trouble = pod === undefined ? `Kubernetes makes no pod for Job ${job.name}` : problemOf(pod);
+    const trouble = pod === undefined ? `Kubernetes has not created a pod for Job ${job.name}` : problemOf(pod);
     if (trouble !== null && performance.now() - beganMs > TIMEOUT_MS)
-      throw new UserError(`the writers do not start: ${trouble}`);
+      throw new UserError(`the workload cannot start: ${trouble}`);
     await sleep(lookEveryMs, undefined, { signal });
   }
 }
@@ -89,7 +89,7 @@ function commandState({ status }: Stored<Pod>) {
 
 function problemOf({ status }: Stored<Pod>): string | null {
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
-  if (scheduled?.status === 'False') return scheduled.message ?? 'no node takes the pod';
+  if (scheduled?.status === 'False') return scheduled.message ?? 'no node is available for the pod';
   const waiting = [...(status?.initContainerStatuses ?? []), ...(status?.containerStatuses ?? [])]
     .map(({ state }) => state?.waiting)
     .find((state) => state?.reason !== undefined && !ON_ITS_WAY.has(state.reason));

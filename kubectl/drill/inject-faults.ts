@@ -25,9 +25,9 @@ export type FaultRun = {
   readonly workload: WorkloadProgress;
   /** How long the writers go on. */
   readonly forMs: number;
-  readonly onFaultResult: (results: FaultResult) => void;
+  readonly onFaultResult: (result: FaultResult) => void;
   /** How long a fault may take for each pod. */
-  readonly lostTimeoutMs?: number;
+  readonly timeoutPerPodMs?: number;
 };
 
 /** @throws UserError when a fault does not heal */
@@ -51,24 +51,24 @@ export async function injectFaults(run: FaultRun): Promise<void> {
 }
 
 async function endure(fault: Fault, run: FaultRun): Promise<void> {
-  const { target, voters, workload, lostTimeoutMs = 300_000 } = run;
+  const { target, voters, workload, timeoutPerPodMs = 300_000 } = run;
   const { lookEveryMs } = target;
-  const patience = AbortSignal.timeout(lostTimeoutMs * voters);
-  const signal = AbortSignal.any([target.signal, patience]);
-  let trouble: string | null = 'it is refused or not answered again and again';
+  const deadline = AbortSignal.timeout(timeoutPerPodMs * voters);
+  const signal = AbortSignal.any([target.signal, deadline]);
+  let trouble: string | null = 'the request keeps being rejected or timing out';
   try {
     const replaced = await fault.inflict({ ...target, signal });
     while (trouble !== null && !workload.isOver) {
       await sleep(lookEveryMs, undefined, { signal });
       trouble = await troubleNow(target, replaced);
     }
-    trouble = 'nothing is written';
+    trouble = 'no writes succeed';
     // What is told after this belongs to the next fault.
     for (const { writes } = workload; !workload.isOver && workload.writes === writes; )
       await sleep(lookEveryMs, undefined, { signal });
   } catch (error) {
-    if (!patience.aborted || target.signal.aborted) throw error;
-    throw new UserError(`${fault.name}: given up after ${(lostTimeoutMs * voters) / 60_000} minutes, since ${trouble}`);
+    if (!deadline.aborted || target.signal.aborted) throw error;
+    throw new UserError(`${fault.name}: timed out after ${(timeoutPerPodMs * voters) / 60_000} minutes: ${trouble}`);
   }
 }
 

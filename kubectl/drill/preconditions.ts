@@ -9,9 +9,9 @@ export function permanentBlockers({ spec }: RaftCluster): readonly string[] {
   const { replicas, paused } = spec;
   return [
     ...(replicas < FEWEST_VOTERS
-      ? [`a fault would be an outage: it has ${replicas} of the ${FEWEST_VOTERS} voters that this takes`]
+      ? [`a fault would cause an outage: a drill requires ${FEWEST_VOTERS} voters, and the cluster has ${replicas}`]
       : []),
-    ...(paused ? ['it is paused, so nothing that breaks would be mended'] : []),
+    ...(paused ? ['the cluster is paused, so the operator would not repair a fault'] : []),
   ];
 }
 
@@ -19,13 +19,13 @@ export function permanentBlockers({ spec }: RaftCluster): readonly string[] {
 export function whyNotSteady(cluster: RaftCluster): string | null {
   const { status, metadata } = cluster;
   if ((status.observedGeneration ?? 0) < metadata.generation)
-    return 'the operator has yet to see the last change of the spec';
+    return 'the operator has not observed the latest spec change yet';
   const ready = conditionOf(cluster, 'Ready');
   if (ready?.status !== 'True')
-    return ready === null ? 'no operator has looked at it yet' : `not ready: ${ready.message}`;
+    return ready === null ? 'no operator has reconciled the cluster yet' : `not ready: ${ready.message}`;
   const { plan } = status;
   if (plan === undefined || plan.action === 'Steady' || waitsForWindow(cluster)) return null;
-  return `the operator is at work: ${plan.reason}`;
+  return `the operator is busy: ${plan.reason}`;
 }
 
 /** Whether nothing but a maintenance window is waited for, which may be days away. */

@@ -11,7 +11,7 @@ export class WorkloadProgress {
   /** Null until the writers have come to their end. */
   report: Report | null = null;
   /** The last line that was no news: why the program has ended, where it has not come to a report. */
-  lastMessage = 'their pod was ended from outside, or is gone';
+  lastMessage = 'its pod was terminated or deleted';
   #longestGap: Gap | null = null;
 
   hear(line: string): void {

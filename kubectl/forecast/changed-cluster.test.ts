@@ -21,6 +21,6 @@ test('a manifest is found however it was saved, and beside other objects', async
   const list = JSON.stringify({ kind: 'List', items: [{ kind: 'Secret' }, raft] });
   for (const content of [text, `\ufeff${text}`, Buffer.from(`\ufeff${text}`, 'utf16le'), list])
     assert.deepEqual(await read(content), wanted);
-  await assert.rejects(read('kind: Secret'), /db\.yaml has 0 objects of the kind RaftCluster, and one is needed/);
+  await assert.rejects(read('kind: Secret'), /db\.yaml must contain exactly one RaftCluster, but contains 0/);
   await assert.rejects(read('kind: [RaftCluster'), /db\.yaml: /);
 });

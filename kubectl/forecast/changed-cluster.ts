@@ -31,7 +31,7 @@ export async function readManifest(file: string): Promise<Manifest> {
   const objects = documents.flatMap((document) => itemsOf(document.toJS() as Fields | null));
   const found = objects.filter((object) => object?.['kind'] === kind);
   if (found.length !== 1)
-    throw new UserError(`${file} has ${found.length} objects of the kind RaftCluster, and one is needed`);
+    throw new UserError(`${file} must contain exactly one RaftCluster, but contains ${found.length}`);
   const {
     apiVersion: _,
     kind: __,
@@ -72,7 +72,7 @@ export async function tryChange(
   const content = JSON.stringify({ ...rest, spec: mergePatch((current.spec ?? {}) as Fields, spec) });
   const path = `${objectPath(raftClusterKind, { namespace, name })}?${TRY}`;
   const body = { type: 'application/merge-patch+json', content };
-  const about = { verb: 'try to patch', kind, object: `${namespace}/${name}` };
+  const about = { verb: 'dry-run patch', kind, object: `${namespace}/${name}` };
   const generation = (current.metadata.generation ?? 1) + 1;
   const local = { ...current, spec, metadata: { ...current.metadata, generation } };
   return orLocally(requests.json({ ...about, method: 'PATCH', path, body }, {}), local);
@@ -86,7 +86,7 @@ export async function tryCreation(
   const object = { ...rest, apiVersion, kind, metadata: { name, namespace }, spec };
   const path = `${collectionPath(raftClusterKind, namespace)}?${TRY}`;
   const body = { type: 'application/json', content: JSON.stringify(object) };
-  const about = { verb: 'try to create', kind, object: `${namespace}/${name}` };
+  const about = { verb: 'dry-run create', kind, object: `${namespace}/${name}` };
   const metadata = { ...object.metadata, uid: 'new', resourceVersion: '1', generation: 1 };
   const created = await orLocally(requests.json({ ...about, method: 'POST', path, body }, {}), { ...object, metadata });
   return { ...created, metadata: { ...metadata, ...created.metadata } };

@@ -6,51 +6,54 @@ import type { Action } from '../../operator/decide/types.ts';
 export function describeAction(action: Action, cluster: string): string {
   switch (action.kind) {
     case 'Record':
-      return `write into the status: ${action.event.message}`;
+      return `record in the status: ${action.event.message}`;
     case 'AddFinalizer':
-      return 'hold on to the RaftCluster';
+      return 'add the finalizer';
     case 'StopCascade':
-      return 'keep Kubernetes from deleting what belongs to the RaftCluster';
+      return "stop the cascading deletion of the cluster's resources";
     case 'RemoveFinalizer':
-      return 'let the RaftCluster go';
+      return 'remove the finalizer';
     case 'Bootstrap':
-      return `form the cluster with ${action.slots.join(', ')}`;
+      return `bootstrap the cluster with ${action.slots.join(', ')}`;
     case 'AddLearner':
-      return `add ${action.slot} as a member without a vote`;
+      return `add ${action.slot} as a learner`;
     case 'Join':
-      return `tell ${action.slot} which cluster it belongs to`;
+      return `tell ${action.slot} to join the cluster`;
     case 'Promote':
-      return `give ${action.name} a vote`;
+      return `promote ${action.name} to voter`;
     case 'SetVoters':
-      return `make ${action.voters.length} voters in one change`;
+      return `change to ${action.voters.length} voters in one joint change`;
     case 'TransferLeader':
-      return `hand leadership over to ${action.toName}`;
+      return `transfer leadership to ${action.toName}`;
     case 'SetAuthentication':
-      return `switch authentication ${action.isEnabled ? 'on' : 'off'}`;
+      return `${action.isEnabled ? 'enable' : 'disable'} authentication`;
     case 'RemoveMember':
-      return `remove ${action.name} from the members`;
+      return `remove member ${action.name}`;
     case 'MarkVolume':
-      return `mark volume ${action.volume.name} with whose data it holds`;
+      return `mark volume ${action.volume.name} with its member's identity`;
     case 'DeleteVolume':
     case 'DisposeVolume':
       return `delete volume ${action.volume.name}`;
     case 'ShieldVolumes':
-      return `tell Argo CD to leave ${action.volumes.map(({ name }) => name).join(', ')} alone`;
+      return `protect ${action.volumes.map(({ name }) => name).join(', ')} from pruning by Argo CD`;
     case 'ReleaseVolume':
-      return `leave volume ${action.volume.name} to you`;
+      return `release and retain volume ${action.volume.name}`;
     case 'GrowVolume':
-      return `grow volume ${action.volume.name} to ${action.size}`;
+      return `expand volume ${action.volume.name} to ${action.size}`;
     case 'ScaleSet':
-      return `let StatefulSet ${setName(cluster, action.set)} run ${action.replicas} ${action.replicas === 1 ? 'pod' : 'pods'}`;
+      return (
+        `scale StatefulSet ${setName(cluster, action.set)} to ${action.replicas} ` +
+        `${action.replicas === 1 ? 'pod' : 'pods'}`
+      );
     case 'EvictPod':
-      return `restart ${action.pod.name}, if its disruption budget allows it`;
+      return `restart ${action.pod.name}, if the PodDisruptionBudget allows it`;
     case 'DeletePod':
       return `restart ${action.pod.name}`;
     case 'RecoverQuorum':
-      return `go on from ${action.slot} alone`;
+      return `recover quorum from ${action.slot} alone`;
     case 'LeaveServices':
-      return `take ${action.slot} out of the Services`;
+      return `remove ${action.slot} from the Services`;
     case 'LetStop':
-      return `tell ${action.slots.join(', ')} that all stop together`;
+      return `tell ${action.slots.join(', ')} to stop without waiting for quorum`;
   }
 }

@@ -8,15 +8,17 @@ export function forecastLines(cluster: string, { steps, end, plan }: Forecast): 
   const lines = steps.map((step, index) => `${String(index + 1).padStart(width)}. ${stepText(step, cluster)}`);
   switch (end) {
     case 'Done':
-      return steps.length === 0 ? ['Nothing to do: the cluster is as it shall be.'] : [...lines, 'Then it is done.'];
+      return steps.length === 0
+        ? ['Nothing to do: the cluster matches its spec.']
+        : [...lines, 'The cluster then matches its spec.'];
     case 'Waits':
       return [
         ...lines,
-        `${steps.length === 0 ? 'It waits' : 'Then it waits'}: ${plan.reason}.`,
+        `${steps.length === 0 ? 'The operator waits' : 'The operator then waits'}: ${plan.reason}.`,
         ...plan.blockers.filter((blocker) => blocker !== plan.reason).map((blocker) => `  ${blocker}`),
       ];
     case 'Open':
-      return [...lines, 'What comes then depends on how this goes.'];
+      return [...lines, 'Further steps depend on the outcome of the last one.'];
   }
 }
 

@@ -165,7 +165,7 @@ test("the operator's new image is not before a cluster outside its maintenance w
   const maintenance = { windows: [{ start: '0 2 * * 6', durationMinutes: 60 }] };
   const waiting = of({ maintenance }, {}, { operatorImage: 'quorate:2' });
   assert.deepEqual(forecastLines('db', waiting), [
-    "It waits: the upgrade to the operator's image quorate:2 is waiting for a maintenance window, which opens at 2026-01-03T02:00:00.000Z.",
+    "The operator waits: the upgrade to the operator's image quorate:2 is waiting for a maintenance window, which opens at 2026-01-03T02:00:00.000Z.",
   ]);
   const restarted = of({ maintenance, restartedAt: '2026-01-02T03:00:00Z' }, {}, { operatorImage: 'quorate:2' });
   assert.ok(told(restarted).some((step) => step.startsWith('EvictPod')));

@@ -32,7 +32,7 @@ export async function observeNow(
   const { namespace = '', name } = wanted.metadata;
   const { pods } = await findOperatorPods(api, namespace);
   const cluster = readCluster(wanted);
-  const operatorImage = imageOf(pods[0]) ?? cluster.status.image ?? cluster.spec.image ?? 'the image of the operator';
+  const operatorImage = imageOf(pods[0]) ?? cluster.status.image ?? cluster.spec.image ?? "the operator's image";
   const ownHashes: TemplateHashes = (of) => {
     const image = of.status.image ?? of.spec.image ?? operatorImage;
     return { Voters: templateHash(of, { image }, 'Voters'), Readers: templateHash(of, { image }, 'Readers') };
@@ -54,7 +54,7 @@ export async function observeNow(
     refused: () => [],
     warningsOf: new Warnings(api, { wallMs: Date.now }).of,
   });
-  if (observed === null) throw new Error('the RaftCluster to be looked at is always there');
+  if (observed === null) throw new Error('observe() found no RaftCluster, although the source always returns one');
   const templateHashes = hashesLikeOperators(ownHashes, current === null ? null : readCluster(current), observed);
   return { observed: { ...observed, templateHashes: templateHashes(observed.cluster) }, templateHashes };
 }

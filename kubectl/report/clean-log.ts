@@ -22,6 +22,6 @@ function foreignText(text: string): string {
   if (/^\s+at [\w.<>[\]# ]+\(?(?:file:\/\/|node:|\/)[\w./@:+-]+\)?$/.test(text)) return text;
   const error = /^(?:Uncaught )?(\w*Error)\b/.exec(text)?.[1];
   return error === undefined
-    ? `(${text.length} characters that are no line of Quorate)`
-    : `${error} (its words are left out)`;
+    ? `(${text.length} characters of unstructured output omitted)`
+    : `${error} (message omitted)`;
 }

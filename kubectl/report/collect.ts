@@ -158,7 +158,7 @@ function wordsOf({ kubernetes, cluster, access }: Collecting, scrub: Scrub): Par
       path: 'plan.txt',
       read: async () => {
         const current = await kubernetes.api.get(raftClusterKind, { namespace, name });
-        if (current === null) throw new Error('the RaftCluster is gone');
+        if (current === null) throw new Error('the RaftCluster no longer exists');
         const { observed, templateHashes } = await observeNow(kubernetes, current, current, access.members);
         return scrub(text(forecastLines(name, forecast(observed, templateHashes))));
       },

@@ -72,8 +72,8 @@ test('of a log, lines of Quorate stay without what a member quotes; of others, w
   const line = '{"level":"warn","event":"x","error":"no key \'abc\'"}';
   assert.equal(clean(line), `T {"level":"warn","event":"x","error":"no key '…'"}`);
   assert.equal(clean(line, 'Operator'), `T ${line}`);
-  assert.equal(clean('TypeError: cannot read abc'), 'T TypeError (its words are left out)');
+  assert.equal(clean('TypeError: cannot read abc'), 'T TypeError (message omitted)');
   const frame = '    at Store.apply (file:///app/node/store/apply.js:10:5)';
   assert.equal(clean(frame), `T ${frame}`);
-  assert.equal(clean('abc'), 'T (3 characters that are no line of Quorate)');
+  assert.equal(clean('abc'), 'T (3 characters of unstructured output omitted)');
 });

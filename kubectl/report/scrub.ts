@@ -1,6 +1,6 @@
 /**
  * Takes out of free text whatever may be a secret: everything that is known to be one, and what looks like one. This is
- * the second line of defence: `kept-fields.ts` leaves out the fields that may hold any. Pure.
+ * the second line of defence: `allowed-fields.ts` leaves out the fields that may hold any. Pure.
  */
 
 /** The text that stands where a secret was taken out. */

@@ -16,7 +16,7 @@ export async function saveToFile(
   received: () => Promise<Received>,
   onProgress: OnProgress,
 ): Promise<SnapshotSummary> {
-  if (existsSync(file)) throw new UserError(`${file} exists already; a backup does not overwrite another`);
+  if (existsSync(file)) throw new UserError(`${file} already exists; choose another name for the snapshot`);
   return makeWhole(file, async (unfinished) => {
     const output = await open(unfinished, 'wx', 0o600);
     try {

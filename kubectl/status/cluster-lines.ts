@@ -38,7 +38,10 @@ export function clusterLines(cluster: RaftCluster, nowMs: number): string[] {
     return [`${label.padEnd(LABEL_WIDTH)}${text}`];
   };
   const ready = conditionOf(cluster, 'Ready');
-  if (ready === null) return [`${metadata.name}: no operator has looked at it yet. Is one installed, and running?`];
+  if (ready === null)
+    return [
+      `${metadata.name}: no operator has reconciled this cluster yet. Check that the operator is installed and running.`,
+    ];
   const { plan } = status;
   // If the cluster is not ready, the reason is what the operator waits for; work that it is busy with is no reason.
   const waitsFor = ready.status !== 'True' && plan?.action === 'Wait' ? plan : null;
@@ -51,7 +54,7 @@ export function clusterLines(cluster: RaftCluster, nowMs: number): string[] {
   told.add(waitsFor?.reason ?? message);
   if ((status.observedGeneration ?? 0) < metadata.generation) {
     lines.push(
-      ...tell('old', 'The operator has not seen the last change of the spec yet. What follows was true before.'),
+      ...tell('old', 'The operator has not observed the latest spec change yet. The following may be out of date.'),
     );
   }
   if (plan !== undefined && plan.action !== 'Steady') {
@@ -88,7 +91,7 @@ export function linesWithoutOperator(
       : `${states.filter((state) => state === 'ready').length} of ${states.length} members are ready, but `;
   const [headline = '', ...others] = clusterLines(cluster, nowMs);
   return [
-    `${cluster.metadata.name}: ${present}no operator runs: ${why}`,
+    `${cluster.metadata.name}: ${present}no operator is running: ${why}`,
     `${'before'.padEnd(LABEL_WIDTH)}${headline.slice(cluster.metadata.name.length + 2)}`,
     ...others,
   ];

@@ -21,7 +21,7 @@ export function clusterOverview(cluster: RaftCluster, operator: OperatorPresence
   const { leader = null, currentVersion = null, voters = null } = cluster.status;
   const ready = conditionOf(cluster, 'Ready');
   const isOld = operator?.kind === 'Absent';
-  const before = ready?.message ?? 'No operator has looked at it yet.';
+  const before = ready?.message ?? 'No operator has reconciled this cluster yet.';
   return {
     namespace,
     name,
@@ -29,7 +29,7 @@ export function clusterOverview(cluster: RaftCluster, operator: OperatorPresence
     voters,
     leader,
     version: currentVersion,
-    cause: isOld ? `No operator runs: ${operator.why}. Before: ${before}` : before,
+    cause: isOld ? `No operator is running: ${operator.why}. Last status: ${before}` : before,
   };
 }
 

@@ -67,8 +67,11 @@ test('the cause comes first, as the documentation shows', () => {
 test('a status that is older than the spec says so; without one, the operator is asked for', () => {
   const { cluster } = seen(true);
   const changed = { ...cluster, metadata: { ...cluster.metadata, generation: 2 } };
-  assert.match(clusterLines(changed, startMs)[1]!, /has not seen the last change/);
-  assert.match(clusterLines({ ...clusterOf(), status: {} }, startMs)[0]!, /no operator has looked at it yet/);
+  assert.match(clusterLines(changed, startMs)[1]!, /has not observed the latest spec change/);
+  assert.match(
+    clusterLines({ ...clusterOf(), status: {} }, startMs)[0]!,
+    /no operator has reconciled this cluster yet/,
+  );
 });
 
 test('members tell role, term and lag; of a silent one the operator knows the rest', () => {

@@ -145,7 +145,7 @@ function describe(action: Action, { subject, reason: why }: Why): Description {
         task: 'add the finalizer',
         done:
           'Added the finalizer: deletion waits until the volumes are retained or deleted according to ' +
-          'spec.storage.reclaimPolicy',
+          'the reclaim policy',
       };
     case 'StopCascade': {
       const task = "the cascading deletion of the cluster's resources";

@@ -47,5 +47,7 @@ function problemOf({ state, lastState, restartCount }: ContainerStatus): string 
   if (ended === undefined || restartCount === 0) return null;
   if (ended.reason === 'OOMKilled')
     return 'the restore needs more memory than spec.resources.limits allows, or spec.auxiliaryResources.restore if set';
-  return ended.message ? errorMessageIn(ended.message) : (ended.reason ?? `the restore exited with code ${ended.exitCode}`);
+  return ended.message
+    ? errorMessageIn(ended.message)
+    : (ended.reason ?? `the restore exited with code ${ended.exitCode}`);
 }

@@ -57,5 +57,5 @@ test('a drill passes, tells each fault with its gap, and leaves nothing behind',
   );
 
   await kubectl.patch('raftcluster', 'db', { spec: { paused: true } });
-  await assert.rejects(command(process.execPath, [MAIN, ...args]), /no drill on db now: it is paused/);
+  await assert.rejects(command(process.execPath, [MAIN, ...args]), /cannot start a drill on db: the cluster is paused/);
 });

@@ -50,7 +50,10 @@ test('kubectl quorate does what it says, and its report holds no secret', async 
 
   await outputOf('plan', (output) => output === 'Nothing to do: the cluster matches its spec.\n');
   const growth = await quorate('plan', '--replicas=5');
-  assert.match(growth, /add db-3 as a member without a vote[\s\S]*give db-4 a vote[\s\S]*Then it is done\.\n$/);
+  assert.match(
+    growth,
+    /add db-3 as a learner[\s\S]*promote db-4 to voter[\s\S]*The cluster then matches its spec\.\n$/,
+  );
   await assert.rejects(quorate('plan', '--replicas=99'), /spec\.replicas/);
 
   const leaders = status.match(/^db-\d(?= +Leader)/m);

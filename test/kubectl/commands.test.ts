@@ -41,7 +41,7 @@ test('status without the right to reach pods says so, and tells what the operato
   const { code, stdout, stderr } = await kubectl('status', 'db');
   assert.equal(code, 0);
   assert.match(stdout, /^db-0 +Leader +- +- +- +node-1 +ready/m);
-  assert.match(stderr, /^kubectl quorate: no member can be asked: .*cannot get resource "pods\/portforward"/);
+  assert.match(stderr, /^kubectl quorate: cannot query the members: .*cannot get resource "pods\/portforward"/);
 });
 
 test('without an operator, status says so first, and what members say now counts', async () => {
@@ -52,11 +52,11 @@ test('without an operator, status says so first, and what members say now counts
     const [headline, before] = stdout.split('\n');
     assert.match(
       headline!,
-      /^db: 1 of 1 members are ready, but no operator runs: the Lease quorate-system\/quorate-operator /,
+      /^db: 1 of 1 members are ready, but no operator is running: the Lease quorate-system\/quorate-operator /,
     );
     assert.match(before!, /^before +ready\. 1 of 1 voters are ready\.$/);
-    assert.match((await kubectl('status', '-A')).stdout, /^apps +db +no .* No operator runs: /m);
-    assert.match((await kubectl('plan')).stdout, /^No operator runs: .*\nNothing to do/);
+    assert.match((await kubectl('status', '-A')).stdout, /^apps +db +no .* No operator is running: /m);
+    assert.match((await kubectl('plan')).stdout, /^No operator is running: .*\nNothing to do/);
   } finally {
     one.lease.holderIdentity = 'quorate-operator-2';
   }
@@ -114,7 +114,7 @@ test('snapshot save: whole in a file or on standard output, and never over anoth
   const { rowCount } = await verifySnapshot(file);
   assert.ok(rowCount > 0);
   const again = await kubectl('snapshot', 'save', file);
-  assert.deepEqual([again.code, again.stderr.includes('exists already')], [1, true]);
+  assert.deepEqual([again.code, again.stderr.includes('already exists')], [1, true]);
   const streamed = await kubectl('snapshot', 'save', '-');
   assert.equal(streamed.code, 0, streamed.stderr);
   assert.ok(streamed.stdout.startsWith('QSNP'));
@@ -143,7 +143,7 @@ test('drill: refused where a fault would be an outage, and nothing is done', asy
   assert.deepEqual([code, stdout], [1, '']);
   assert.equal(
     stderr,
-    'kubectl quorate: no drill on db now: a fault would be an outage: it has 1 of the 3 voters that this takes\n',
+    'kubectl quorate: cannot start a drill on db: a fault would cause an outage: a drill requires 3 voters, and the cluster has 1\n',
   );
 });
 
@@ -152,7 +152,7 @@ test('report: one file with all but secrets, whatever cannot be read', async () 
   const file = join(one.directory, 'report.tar.gz');
   const { code, stderr } = await kubectl('report', '--file', file);
   assert.equal(code, 0, stderr);
-  assert.match(stderr, /not in it: objects\/events.json: .*cannot list resource "events"/);
+  assert.match(stderr, /not included: objects\/events.json: .*cannot list resource "events"/);
   const content = gunzipSync(await readFile(file)).toString('latin1');
   for (const part of ['about.txt', 'plan.txt', 'objects/raftcluster.json', 'members/db-0/metrics.txt', 'role_changed'])
     assert.ok(content.includes(part), `no ${part}`);
@@ -166,7 +166,7 @@ test('a mistake is told in one line', async () => {
   const unknown = await kubectl('status', 'none');
   assert.deepEqual(
     [unknown.code, unknown.stderr],
-    [1, 'kubectl quorate: there is no RaftCluster none in namespace apps\n'],
+    [1, 'kubectl quorate: RaftCluster none not found in namespace apps\n'],
   );
   assert.equal((await kubectl('plan', '--replicas=many')).code, 2);
 });

@@ -34,7 +34,7 @@ test('the single file runs where no program is on PATH, not even Node, and is th
   const status = promisify(execFile)(programs[0]!, ['status', `--kubeconfig=${server.kubeconfig}`], {
     env: server.env,
   });
-  await assert.rejects(status, /there is no RaftCluster in namespace default/);
+  await assert.rejects(status, /no RaftCluster found in namespace default/);
 });
 
 test('packages are told from the files that were bundled, scoped and nested ones too', () => {

@@ -14,7 +14,7 @@ test("a server with a certificate of the company's own authority is trusted wher
     .ended;
   assert.match(version.stdout, /^member +1\.2\.3$/m);
   const status = await new Program(bin('kubectl-quorate.cjs'), ['status', `--kubeconfig=${kubeconfig}`], { env }).ended;
-  assert.match(status.stderr, /there is no RaftCluster in namespace default/);
+  assert.match(status.stderr, /no RaftCluster found in namespace default/);
   const refused = await new Program(bin('quorate.cjs'), ['version', `--endpoints=${url}`], {
     env: { ...env, NODE_USE_SYSTEM_CA: '0' },
   }).ended;
