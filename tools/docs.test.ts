@@ -13,14 +13,18 @@ const pages = globSync(['*.md', 'docs/**/*.md', 'client/README.md'], { cwd: root
 
 type Schema = { readonly properties?: Readonly<Record<string, Schema>>; readonly items?: Schema };
 
-test('every RaftCluster field that a page names exists', () => {
-  const crd = parse(readFileSync(path.join(root, 'crds/quorate.dev_raftclusters.yaml'), 'utf8'));
-  const schema: Schema = crd.spec.versions[0].schema.openAPIV3Schema;
+test('every CRD field that a page names exists', () => {
+  const schemas: Schema[] = globSync('crds/*.yaml', { cwd: root }).map(
+    (file) => parse(readFileSync(path.join(root, file), 'utf8')).spec.versions[0].schema.openAPIV3Schema,
+  );
   const named = pages.flatMap(({ file, text }) =>
     [...text.matchAll(/`((?:spec|status)(?:\.[a-z]\w*)+)/g)].map((match) => ({ file, field: match[1]! })),
   );
   assert.ok(named.length > 20);
-  for (const { file, field } of named) assert.ok(isIn(schema, field.split('.')), `${file}: there is no ${field}`);
+  assert.deepEqual(
+    named.filter(({ field }) => !schemas.some((schema) => isIn(schema, field.split('.')))),
+    [],
+  );
 });
 
 function isIn(schema: Schema, [first, ...rest]: readonly string[]): boolean {
