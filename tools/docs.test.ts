@@ -65,16 +65,19 @@ test('every `file: function` that a page names exists', () => {
     [...text.matchAll(/`([\w./-]+\.ts): (\w+)`/g)].map((match) => ({ file, source: match[1]!, name: match[2]! })),
   );
   assert.ok(named.length > 10, 'the architecture page names the functions of the write path');
-  for (const { file, source, name } of named) {
-    const definition = new RegExp(
-      `^(?:export )?(?:async )?function ${name}\\b|^ {2}(?:async )?#?${name}(?:<.*>)?\\(`,
-      'm',
-    );
-    const isThere =
-      existsSync(path.join(root, source)) && definition.test(readFileSync(path.join(root, source), 'utf8'));
-    assert.ok(isThere, `${file} names ${name} in ${source}, which does not exist`);
-  }
+  assert.deepEqual(
+    named.filter(({ source, name }) => !definesFunction(source, name)),
+    [],
+  );
 });
+
+function definesFunction(source: string, name: string): boolean {
+  const definition = new RegExp(
+    `^(?:export )?(?:async )?function ${name}\\b|^ {2}(?:async )?#?${name}(?:<.*>)?\\(`,
+    'm',
+  );
+  return existsSync(path.join(root, source)) && definition.test(readFileSync(path.join(root, source), 'utf8'));
+}
 
 test('every source path that a page names exists', () => {
   const modules =
