@@ -1,10 +1,10 @@
-/** Writes files that are made from the code, or, with `--check` on the command line, only compares them. */
+/** Writes generated files. With `--check` on the command line, only verifies them. */
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 
 export const isCheck: boolean = process.argv.includes('--check');
 
-/** @param complaint follows the file's name in the message when the file holds something else */
+/** @param complaint the error text after the file name, if the file is out of date */
 export function makeFile(file: string, content: string, complaint: string): void {
   if (!isCheck) {
     mkdirSync(path.dirname(file), { recursive: true });
@@ -14,7 +14,7 @@ export function makeFile(file: string, content: string, complaint: string): void
   }
 }
 
-/** Reports a failure. The process goes on, and its exit code says that it has failed. */
+/** Reports a failure and sets the exit code, without ending the process. */
 export function fail(message: string): void {
   console.error(message);
   process.exitCode = 1;

@@ -1,11 +1,11 @@
-/** `npm run docs`: writes the pages that are made from code. With `--check` only tells whether they are up to date. */
+/** `npm run docs`: generates the configuration and metrics references. `--check` only verifies them. */
 import { makeFile } from './made-file.ts';
 import { metricsPage } from './metrics-page.ts';
 import { settingsPage } from './settings-page.ts';
 
-makeFile('docs/reference/configuration.md', settingsPage(), 'is not what the schema in node/config/settings.ts says');
+makeFile('docs/reference/configuration.md', settingsPage(), 'does not match the schema in node/config/settings.ts');
 makeFile(
   'docs/reference/metrics.md',
   await metricsPage(),
-  'is not what the code declares: node/metrics/, operator/, monitoring/',
+  'does not match the declarations in node/metrics/, operator/ and monitoring/',
 );

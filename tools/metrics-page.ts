@@ -1,4 +1,4 @@
-/** Makes the page of metrics and alerts, from what the programs declare. */
+/** Generates the metrics and alerts reference from their declarations. */
 import type { Registry } from 'prom-client';
 import { memberAlerts } from '../monitoring/alerts/member-alerts.ts';
 import { operatorAlerts } from '../monitoring/alerts/operator-alerts.ts';

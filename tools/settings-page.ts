@@ -1,4 +1,4 @@
-/** Makes the table of settings for the docs, from the schema that the member validates with. */
+/** Generates the configuration reference from the members' settings schema. */
 import { type About, aboutSetting, configFile, settingNames, variableOf } from '../node/config/settings.ts';
 
 export function settingsPage(): string {

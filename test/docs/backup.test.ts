@@ -1,4 +1,4 @@
-/** Types commands of docs/guides/backup-restore.md: a backup, what there is of it, and the way back, for all keys or some. */
+/** Runs the commands of docs/guides/backup-restore.md. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
@@ -10,7 +10,7 @@ import { linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 import { Terminal } from './terminal.ts';
 
-test('a backup is taken and restored as the page says', { timeout: 180_000 }, async () => {
+test('a backup is taken and restored as documented', { timeout: 180_000 }, async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start();
   await cluster.client.put('a', '1');
@@ -32,7 +32,7 @@ test('a backup is taken and restored as the page says', { timeout: 180_000 }, as
   }
 });
 
-test('some keys come back out of a backup', { timeout: 180_000 }, async () => {
+test('individual keys are restored from a backup', { timeout: 180_000 }, async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start(1);
   await using restored = await UpCluster.start(1);
@@ -47,7 +47,7 @@ test('some keys come back out of a backup', { timeout: 180_000 }, async () => {
   assert.equal(await cluster.client.get('other'), null);
 });
 
-test('who has written a key is told by the cluster, and by the archive', { timeout: 180_000 }, async () => {
+test("blame reports a key's changes from the cluster and from the archive", { timeout: 180_000 }, async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start(1);
   await using follower = start(['backup', 'follow', '--to', `${directory.path}/backups`], { env: cluster.env });
@@ -65,7 +65,7 @@ test('who has written a key is told by the cluster, and by the archive', { timeo
       .replace(' --user ann', '')
       .replace('/backups', 'backups')
       .replace(/ --since \S+/, ' --since 2026-01-01');
-    // The log is archived some seconds later.
+    // The log is archived a few seconds later.
     const output = await until(`${text} to tell all`, async () => {
       const told = await shell.run(typed);
       return told.trimEnd().split('\n').length === shown.length ? told : null;
@@ -75,7 +75,7 @@ test('who has written a key is told by the cluster, and by the archive', { timeo
   }
 });
 
-/** A text with `#` for whatever has a digit, and for units: sizes, times and revisions are those of each backup. */
+/** Replaces numbers and units with `#`, because sizes, times and revisions differ between runs. */
 function withoutValues(text: string): string {
   return text.replace(/\S*\d\S*|\b(?:[KMG]i)?B\b/g, '#').replace(/[\s#,:]+/g, ' ');
 }

@@ -1,18 +1,17 @@
-/** Reads from a page what its users type, so that a test can type it too. */
+/** Extracts the commands from a page of the manual, so that tests can run them. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 
 export const root: string = path.join(import.meta.dirname, '../..');
 
-/** A command, with the lines that the page says it prints. */
+/** A command and its documented output. */
 export type Line = { readonly text: string; readonly shown: readonly string[] };
 
 /**
- * The commands of a page, or of one section of it.
- *
- * @param page path from the root of the tree
- * @param heading the section's own, without `##`
+ * Returns the commands of a page, or of one section.
+ * @param page path relative to the repository root
+ * @param heading the text of the section's `##` heading
  */
 export function linesOf(page: string, heading?: string): readonly Line[] {
   const text = readFileSync(path.join(root, page), 'utf8');
@@ -37,12 +36,12 @@ function sectionOf(text: string, heading: string): string {
   return after.split('\n## ')[0]!;
 }
 
-/** Whether a quote has begun that the next line goes on with. */
+/** Returns true if the command has an unclosed quote, and therefore continues on the next line. */
 function isOpen(text: string): boolean {
   return text.split("'").length % 2 === 0;
 }
 
-/** Each line that is shown must be printed. What the page leaves out (…) and ids that are drawn may be anything. */
+/** Asserts that every documented line was printed. An ellipsis or a cluster ID matches anything. */
 export function assertPrints({ text, shown }: Line, output: string): void {
   const printed = output.split('\n');
   for (const line of shown) {

@@ -1,11 +1,11 @@
-/** Types the drill of docs/guides/failure-drills.md on members of this machine. */
+/** Runs the drill of docs/guides/failure-drills.md against a local cluster. */
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { assertPrints, linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 
-test('a drill passes as the page says', { timeout: 180_000 }, async () => {
+test('a drill passes as documented', { timeout: 180_000 }, async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start();
   const shell = shellIn(directory.path);

@@ -1,4 +1,4 @@
-/** Types the commands of docs/migration/from-etcd.md: an etcd moves in by its snapshot, or while it runs. */
+/** Runs the offline and live migrations of docs/migration/from-etcd.md against a real etcd. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -18,7 +18,7 @@ import { shellIn } from './loopback.ts';
 
 const PAGE = 'docs/migration/from-etcd.md';
 
-test('an etcd moves in by its snapshot', {
+test('an offline migration preserves revisions, and so does the rollback to etcd', {
   timeout: 180_000,
 }, async (t) => {
   await using directory = await temporaryDirectory();
@@ -37,13 +37,13 @@ test('an etcd moves in by its snapshot', {
   const back = linesOf(PAGE, 'Roll back to etcd').map(({ text }) => text);
   assert.equal(back.pop(), 'etcd --data-dir back');
   for (const text of back) await shell.run(text);
-  // The same, on ports of its own.
+  // The documented command, on free ports.
   const again = await RealEtcd.start(['--name=default', `--data-dir=${directory.path}/back`]);
   t.after(() => again.remove());
   assert.match(await etcdctl(again.url, 'get', 'kept', '--write-out=fields'), /"ModRevision" : 2\n/);
 });
 
-test('a member takes the place of the etcd of kubeadm by settings that there are', () => {
+test('the kubeadm manifest uses only valid settings', () => {
   const text = readFileSync(path.join(root, 'examples/machines/kubeadm.yaml'), 'utf8').replaceAll(
     'ADDRESS',
     '10.0.0.1',
@@ -61,7 +61,7 @@ test('a member takes the place of the etcd of kubeadm by settings that there are
   assert.equal(parseConfig(Object.fromEntries(flags), {}, () => '').name, 'NAME');
 });
 
-test('a cluster takes over from a running etcd', {
+test('a live migration replicates from etcd and then fences it', {
   timeout: 180_000,
 }, async (t) => {
   await using directory = await temporaryDirectory();

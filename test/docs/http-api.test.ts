@@ -1,4 +1,4 @@
-/** Types the examples of docs/reference/http-api.md, in order: the revisions that the page shows are those of a new cluster. */
+/** Runs the examples of docs/reference/http-api.md in order. Their revisions assume a new cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
@@ -6,13 +6,13 @@ import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { assertPrints, linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 
-/** What others have written before an example, by its beginning. */
+/** Keys to write before the example that starts with the given text. */
 const before: readonly (readonly [example: string, puts: readonly string[]])[] = [
   ["curl 'http://127.0.0.1:2379/v1/kv?prefix=app/&limit=2'", ['app/a', 'app/b', 'app/c', 'app/d', 'app/e']],
   ['curl -X POST http://127.0.0.1:2379/v1/leases ', ['app/a']],
 ];
 
-test('the examples of the HTTP API', { timeout: 180_000 }, async () => {
+test('the HTTP API examples print the documented output', { timeout: 180_000 }, async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start();
   const first = Number(new URL(cluster.endpoints[0]!).port);
@@ -23,7 +23,7 @@ test('the examples of the HTTP API', { timeout: 180_000 }, async () => {
   for (const { text, shown } of linesOf('docs/reference/http-api.md')) {
     for (const key of before.find(([example]) => text.startsWith(example))?.[1] ?? [])
       await cluster.client.put(key, '1');
-    // A stream has no end, and some examples leave out what each reader has to put in.
+    // Skip endless streams, and examples with placeholders.
     if (/ -N |…|Bearer/.test(text)) continue;
     const output = await shell.run(exchange(text.replace('curl ', 'curl --silent --show-error ')));
     assertPrints({ text, shown: shown.map(exchange) }, output);

@@ -1,4 +1,4 @@
-/** Looks at the examples for Kubernetes without any: test/e2e/tour.test.ts and test/crd/cert-manager.test.ts apply them. */
+/** Checks the Kubernetes examples offline. test/e2e/tour.test.ts and test/crd/cert-manager.test.ts apply them. */
 import assert from 'node:assert/strict';
 import { globSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -29,7 +29,7 @@ function raftClusterIn(file: string): RaftCluster {
   return { ...clusterOf(), metadata: { ...common, name: metadata.name }, spec: raftClusterSpec.parse(spec) };
 }
 
-test('each example has a RaftCluster, and no field that the kind does not know', () => {
+test('each example has one RaftCluster, with no unknown fields', () => {
   const files = globSync('examples/kubernetes/*.yaml', { cwd: root });
   assert.ok(files.length >= 5);
   for (const file of files) {
@@ -39,7 +39,7 @@ test('each example has a RaftCluster, and no field that the kind does not know',
   }
 });
 
-test('a cluster works in a namespace that closes all calls, in and out', () => {
+test('a cluster works in a namespace that denies all ingress and egress', () => {
   const file = 'examples/kubernetes/closed-namespace.yaml';
   const cluster = raftClusterIn(file);
   const { name, namespace } = cluster.metadata;

@@ -2,14 +2,18 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
+import { UpCluster } from '../cli/testing/cluster.ts';
 import { start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';
+import { shellIn } from './loopback.ts';
 import { Terminal } from './terminal.ts';
 
-/** Where each block of ports that the README names begins here. */
+const PAGE = 'docs/getting-started/local-cluster.md';
+
+/** Maps each port range of the tutorial to an offset in the test's free ports. */
 const BLOCKS: readonly (readonly [first: number, offset: number])[] = [
   [2379, 0],
   [2479, 6],
@@ -36,16 +40,16 @@ test('the walkthrough of the local tutorial works', {
   const endpoints = [2379, 2381, 2383].map((port) => exchange(`http://127.0.0.1:${port}`)).join(',');
   const env = { QUORATE_ENDPOINTS: endpoints, PATH: `${root}/bin:${process.env['PATH']}` };
   await using terminal = await Terminal.open(directory.path, env);
-  for (const line of linesOf('docs/getting-started/local-cluster.md', 'Walkthrough')) {
+  for (const line of linesOf(PAGE, 'Walkthrough')) {
     const text = exchange(line.text);
     if (text.startsWith('pkill ')) {
-      // The same, for the member of this cluster alone.
+      // Kill only this cluster's member; pkill could match other processes.
       process.kill(processWith(`--data-dir=${data}/m1`), 'SIGKILL');
     } else if (text.startsWith('quorate watch')) {
-      // The revisions that follow count what was written in the background.
+      // The later revisions include the background writes.
       await terminal.type('wait');
       await terminal.type(text);
-      // It tells what happens from its connection on, and whoever types has that behind him when he begins with the put.
+      // The watch misses a put that is sent before it has connected.
       await until('the watch to be connected', () => isWatched(endpoints.split(',')));
     } else if (text.startsWith('quorate put config/')) {
       await terminal.type(text);
@@ -60,6 +64,18 @@ test('the walkthrough of the local tutorial works', {
     } else {
       assertPrints(line, await terminal.type(text));
     }
+  }
+});
+
+test('the etcdctl commands of the local tutorial work', { timeout: 180_000 }, async () => {
+  await using directory = await temporaryDirectory();
+  await using cluster = await UpCluster.start();
+  const firstPort = Number(new URL(cluster.endpoints[0]!).port);
+  const shell = shellIn(directory.path);
+  await shell.run('export ETCDCTL_COMMAND_TIMEOUT=60s ETCDCTL_DIAL_TIMEOUT=60s');
+  for (const line of linesOf(PAGE, 'Use etcdctl')) {
+    const text = line.text.replace(/127\.0\.0\.1:(\d+)/g, (_, port) => `127.0.0.1:${firstPort + Number(port) - 2379}`);
+    assertPrints(line, await shell.run(text));
   }
 });
 

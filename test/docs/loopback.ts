@@ -1,4 +1,4 @@
-/** Exchanges machines, and their containers, for ports of this machine, so that a test can type what a page says of them. */
+/** Maps the manual's machine and container addresses to loopback ports, so that tests can run its commands. */
 import path from 'node:path';
 import { freePorts } from '../harness/free-ports.ts';
 import { root } from './console-lines.ts';
@@ -18,7 +18,7 @@ export class Loopback {
     this.#first = first;
   }
 
-  /** @param machine the one that the text is meant for, where it says "this machine", from 1 on */
+  /** @param machine the machine that address templates in the text refer to, counted from 1 */
   exchange(text: string, machine = 1): string {
     return text
       .replace(/(?:10\.[01]\.0\.|\bm)(\d):(23\d\d)/g, (_, n, port) => this.#at(Number(n), port))
@@ -31,7 +31,7 @@ export class Loopback {
   }
 }
 
-/** A shell in this folder, which finds `quorate`. */
+/** Returns a shell in this directory, with `quorate` on its PATH. */
 export function shellIn(directory: string): Shell {
   const env = { ...process.env, PATH: `${root}/bin:${process.env['PATH']}` };
   return new Shell({ cwd: directory, env, timeoutMs: 90_000, variables: path.join(directory, 'variables') });

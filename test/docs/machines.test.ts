@@ -1,6 +1,6 @@
 /**
- * Types the commands of docs/guides/deploy-on-machines.md, and starts members from the files in examples/machines/, with the three
- * machines exchanged for ports of this one. What needs root or Docker is left out.
+ * Runs the commands of docs/guides/deploy-on-machines.md and the files in examples/machines/, with loopback ports in
+ * place of the three machines. Steps that need root or Docker are omitted.
  */
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -34,7 +34,7 @@ test('the three commands form a cluster', limits, async () => {
   }
 });
 
-test('with the certificates that the page makes, the unit starts members that speak TLS alone', {
+test('with the documented certificates, the systemd unit starts members that require TLS', {
   ...limits,
 }, async () => {
   await using directory = await temporaryDirectory();
@@ -49,7 +49,7 @@ test('with the certificates that the page makes, the unit starts members that sp
   };
   await using members = new AsyncDisposableStack();
   for (const line of linesOf(PAGE, 'TLS')) {
-    // Whoever has made certificates starts the members, and then is a client.
+    // Start the members after the certificates exist and before the first client command.
     if (line.text.startsWith('export QUORATE_ENDPOINTS')) for (const n of numbers) members.use(startMember(n));
     assertPrints(line, await shell.run(loopback.exchange(line.text)));
   }

@@ -1,4 +1,4 @@
-/** Types the commands of docs/guides/monitoring.md beside one member, and asks the Prometheus that they start. */
+/** Runs the commands of docs/guides/monitoring.md against one member, and queries the resulting Prometheus. */
 import assert from 'node:assert/strict';
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -11,7 +11,7 @@ import { Prometheus } from '../monitoring/prometheus.ts';
 import { assertPrints, linesOf, root } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';
 
-test('Prometheus takes the example, knows members by their labels, and has their alerts', {
+test('Prometheus accepts the example configuration, labels the members and loads their alerts', {
   timeout: 180_000,
 }, async () => {
   await using directory = await temporaryDirectory();

@@ -1,4 +1,4 @@
-/** Types the commands of docs/guides/multi-tenancy.md. */
+/** Runs the quota commands of docs/guides/multi-tenancy.md. */
 import { test } from 'node:test';
 import { UpCluster } from '../cli/testing/cluster.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
@@ -6,7 +6,7 @@ import { until } from '../harness/until.ts';
 import { assertPrints, linesOf } from './console-lines.ts';
 import { shellIn } from './loopback.ts';
 
-test('a team is limited, and told so', { timeout: 180_000 }, async () => {
+test('a write above a quota fails with the documented message', { timeout: 180_000 }, async () => {
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start();
   const shell = shellIn(directory.path);

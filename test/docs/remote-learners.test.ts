@@ -1,4 +1,4 @@
-/** Types the commands of docs/guides/remote-learners.md. One voter stands for the first region, and ports for the machines. */
+/** Runs the commands of docs/guides/remote-learners.md, with a single voter as the first region. */
 import { test } from 'node:test';
 import { type Client, createClient } from '../../client/client.ts';
 import { type Program, start } from '../cli/testing/program.ts';
@@ -22,7 +22,7 @@ class Regions implements AsyncDisposable {
     this.shell = shellIn(directory);
   }
 
-  /** Starts what a line of the page starts, and waits until it answers. */
+  /** Starts a member with a command from the page, and waits until it responds. */
   async start(line: string): Promise<{ readonly program: Program; readonly client: Client }> {
     const args = this.#loopback.exchange(line).split(/ +/).slice(1);
     const name = args[args.indexOf('--name') + 1];
@@ -35,14 +35,14 @@ class Regions implements AsyncDisposable {
     return { program, client };
   }
 
-  /** Types a section. */
+  /** Runs the commands of a section. */
   async type(heading: string): Promise<void> {
     for (const line of linesOf(PAGE, heading))
       assertPrints(line, await this.shell.run(this.#loopback.exchange(line.text)));
   }
 
-  /** Brings a learner in as the page says, for m4 or one after it. */
-  async bringIn(number: number): Promise<Client> {
+  /** Adds the learner with this number, using the page's commands for m4. */
+  async addLearner(number: number): Promise<Client> {
     const [starts, adds] = linesOf(PAGE, 'Add a learner').map(({ text }) =>
       text.replaceAll('m4', `m${number}`).replaceAll('10.1.0.4', `10.1.0.${number}`),
     );
@@ -51,7 +51,7 @@ class Regions implements AsyncDisposable {
     return client;
   }
 
-  /** The region in which the voters are, with a key. */
+  /** Starts the first region's voter, and writes a key. */
   async startFirst(): Promise<Program> {
     const address = '10.0.0.1:2379';
     const { program } = await this.start(
@@ -67,11 +67,11 @@ class Regions implements AsyncDisposable {
   }
 }
 
-test('a learner in another region joins, and goes on when the voters are lost', limits, async () => {
+test('a remote learner joins, and recovers the cluster after the voters are lost', limits, async () => {
   await using directory = await temporaryDirectory();
   await using regions = new Regions(await Loopback.reserve(4), directory.path);
   const first = await regions.startFirst();
-  const learner = await regions.bringIn(4);
+  const learner = await regions.addLearner(4);
   first.child.kill('SIGKILL');
   await first.ended;
   while ((await learner.status()).leader !== 0) await new Promise((resolve) => setTimeout(resolve, 20));
@@ -82,6 +82,6 @@ test('three learners in another region become the voters in one change', limits,
   await using directory = await temporaryDirectory();
   await using regions = new Regions(await Loopback.reserve(6), directory.path);
   await regions.startFirst();
-  for (const number of [4, 5, 6]) await regions.bringIn(number);
+  for (const number of [4, 5, 6]) await regions.addLearner(number);
   await regions.type('Move a cluster to another region');
 });

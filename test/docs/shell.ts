@@ -1,11 +1,11 @@
-/** One user's shell: each line is a process of its own, and variables and functions stay from line to line. */
+/** Runs each command in its own Bash process, and preserves variables and functions between commands. */
 import { execFile } from 'node:child_process';
 
 export type ShellOptions = {
   readonly cwd: string;
   readonly env: NodeJS.ProcessEnv;
   readonly timeoutMs: number;
-  /** A file that keeps them between two lines. */
+  /** The file that stores variables and functions between commands. */
   readonly variables: string;
 };
 

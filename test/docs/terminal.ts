@@ -1,11 +1,11 @@
-/** A shell at a terminal, as a person has one: with jobs, Ctrl-C, and programs that ask. */
+/** An interactive shell on a pseudoterminal, with job control, Ctrl-C and prompts. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { until } from '../harness/until.ts';
 
 const PROMPT = '<your turn>';
-/** A line may start thirty programs one after the other, on a busy machine. */
-const PATIENCE_MS = 240_000;
+/** One command can start 30 programs in sequence, on a busy machine. */
+const TIMEOUT_MS = 240_000;
 
 export class Terminal implements AsyncDisposable {
   readonly #child: ChildProcess;
@@ -14,7 +14,7 @@ export class Terminal implements AsyncDisposable {
   static async open(cwd: string, env: Readonly<Record<string, string>>): Promise<Terminal> {
     const terminal = new Terminal(cwd, env);
     await terminal.#shows(PROMPT, 0);
-    // Otherwise what is typed would be found in what is printed.
+    // Without this, the echoed input would match the expected output.
     await terminal.type('stty -echo');
     return terminal;
   }
@@ -31,7 +31,7 @@ export class Terminal implements AsyncDisposable {
     });
   }
 
-  /** Types a line, waits until the shell asks for the next one, and returns what was printed meanwhile. */
+  /** Types a command, waits for the next prompt, and returns the output. */
   async type(line: string): Promise<string> {
     const begin = this.#output.length;
     this.#child.stdin!.write(`${line}\n`);
@@ -39,7 +39,7 @@ export class Terminal implements AsyncDisposable {
     return this.#output.slice(begin);
   }
 
-  /** Types a line whose program goes on, waits until it has printed this, and types the answer. */
+  /** Types a command, waits until it prints `question`, and types `answer`. */
   async answer(line: string, question: string, answer: string): Promise<string> {
     const begin = this.#output.length;
     this.#child.stdin!.write(`${line}\n`);
@@ -49,21 +49,21 @@ export class Terminal implements AsyncDisposable {
     return this.#output.slice(begin);
   }
 
-  /** Waits for what a program in the background prints, or has printed. */
+  /** Waits until the text appears anywhere in the output, including that of background jobs. */
   async prints(text: string): Promise<void> {
     await this.#shows(text, 0);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     const ended = once(this.#child, 'close');
-    // Jobs are told, as when a window is closed.
+    // Terminate the background jobs, as closing a terminal window does.
     this.#child.stdin!.write('\x03\ntrap "" TERM; kill $(jobs -p); wait; exit\n');
     await ended;
   }
 
   async #shows(text: string, from: number): Promise<void> {
     const isShown = async (): Promise<true | null> => (this.#output.includes(text, from) ? true : null);
-    await until(text, isShown, { timeoutMs: PATIENCE_MS }).catch((error: Error) => {
+    await until(text, isShown, { timeoutMs: TIMEOUT_MS }).catch((error: Error) => {
       throw new Error(`${error.message}; the terminal shows\n${this.#output.slice(from)}`);
     });
   }

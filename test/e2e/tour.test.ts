@@ -34,9 +34,9 @@ test('the Kubernetes tutorial works', async (t) => {
   }
 });
 
-test('the examples are what the API server takes', async (t) => {
+test('the API server accepts the examples', async (t) => {
   const cluster = await useNamespace(t);
-  // The kinds of cert-manager are not there: test/crd/cert-manager.test.ts applies that example.
+  // The cert-manager CRDs are not installed here. test/crd/cert-manager.test.ts applies that example.
   const files = globSync('examples/kubernetes/*.yaml', { cwd: root }).filter((file) => !file.includes('cert-manager'));
   assert.ok(files.length >= 2);
   for (const file of files) {
@@ -56,7 +56,7 @@ function valuesOf(image: string): string {
   return `--set-string image.repository=${image.slice(0, separator)},image.tag=${image.slice(separator + 1)}`;
 }
 
-/** A shell whose kubeconfig is a copy, which may be changed. */
+/** Opens a shell with a copy of the kubeconfig, because the tutorial modifies it. */
 async function openShell(t: TestContext, { context, image }: Environment): Promise<Shell> {
   const directory = mkdtempSync(path.join(tmpdir(), 'quorate-tour-'));
   const kubeconfig = path.join(directory, 'kubeconfig');
@@ -65,13 +65,13 @@ async function openShell(t: TestContext, { context, image }: Environment): Promi
   const shell = new Shell({ cwd: root, env, timeoutMs: LINE_TIMEOUT_MS, variables: path.join(directory, 'variables') });
   const clear = `kubectl --context ${context} delete namespace ${NAMESPACE} --ignore-not-found`;
   await shell.run(clear);
-  // Writers that other tests have left over are removed: a drain refuses where a pod has no controller.
+  // Wait until other tests' writer pods are gone, because a drain refuses to evict a pod without a controller.
   await shell.run(
     'for it in $(kubectl get namespaces -o name | grep /quorate-e2e-); do kubectl wait "$it" --for=delete --timeout=3m; done',
   );
   t.after(async () => {
     await shell.run('for node in $(kubectl get nodes --output name); do kubectl uncordon "$node"; done');
-    // The operator is installed again, because the tour takes it away.
+    // Reinstall the operator, which the tutorial uninstalls.
     await installOperator(context, image);
     await shell.run(clear);
     rmSync(directory, { recursive: true });

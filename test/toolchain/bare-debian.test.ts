@@ -1,4 +1,4 @@
-/** Tests the README's commands, typed by an ordinary user on a Debian that has only the README's prerequisites. */
+/** Runs the README's commands as an ordinary user, on a Debian system that has only the README's prerequisites. */
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -22,14 +22,14 @@ before(
 
 after(() => root?.remove());
 
-/** Types a script in the copied work tree, as the ordinary user, without a network but loopback unless asked for. */
+/** Runs a script in the copied work tree as the ordinary user. By default, only loopback is reachable. */
 function type(script: string, network: 'host' | 'loopback' = 'loopback', timeoutMs = 4 * minutes): string {
   const { status, output } = root.run(`cd ~/quorate; ${script}`, network, timeoutMs);
   assert.equal(status, 0, output);
   return output;
 }
 
-test('these are the commands and the prerequisites that the README names', () => {
+test('the README names the commands and prerequisites that are tested here', () => {
   const readme = readFileSync(path.join(workTree, 'README.md'), 'utf8');
   for (const words of [
     'npm ci && npm start',
@@ -42,7 +42,7 @@ test('these are the commands and the prerequisites that the README names', () =>
   }
 });
 
-test('without libatomic1, npm ci installs everything, with nothing to worry about on the screen, and npm start says in one line what is missing', () => {
+test('without libatomic1, npm ci succeeds without warnings, and npm start names the missing library in one line', () => {
   root.change('mkdir "$1/hidden" && mv "$1"/usr/lib/*/libatomic.so.1* "$1/hidden"');
   try {
     assert.match(type('test "$(id -u)" != 0; node --version'), /^v18\./);
@@ -60,15 +60,15 @@ test('without libatomic1, npm ci installs everything, with nothing to worry abou
   }
 });
 
-test('the checks and the tests run there, under the pinned Node', () => {
-  // The compiler still reads every file there, but does not check once more what it has just found right in this tree.
+test('the checks and the tests run under the pinned Node', () => {
+  // Reuse the incremental type check cache. The compiler still reads every file.
   const checked = path.join(workTree, TYPES_CACHE);
   if (existsSync(checked)) root.copyFile(checked, `quorate/${TYPES_CACHE}`);
   type('npm run check');
   assert.match(type('npm test -- test/toolchain/launcher.test.ts'), /^\d+ passed, 0 failed, 0 skipped$/m);
 });
 
-test('npm start gives a cluster to write to, Ctrl-C ends it cleanly, and it goes on with the same data', () => {
+test('npm start runs a writable cluster, stops cleanly on Ctrl-C, and restarts with the same data', () => {
   const output = type(`
     set -m  # jobs are process groups, so that the signal reaches all of one as from a terminal
     start() {
@@ -96,7 +96,7 @@ test('npm start gives a cluster to write to, Ctrl-C ends it cleanly, and it goes
     stop`);
   assert.match(output, /m1 .*127\.0\.0\.1:2379[\s\S]*127\.0\.0\.1:2381[\s\S]*127\.0\.0\.1:2383/, 'the table');
   assert.match(output, /^read: hello$/m);
-  // 130 is what a shell says of a command that Ctrl-C ended.
+  // A shell reports exit code 130 for a command that Ctrl-C ended.
   assert.equal(output.match(/^npm start ended with (?:0|130)$/gm)?.length, 2, output);
   assert.equal(output.match(/^no process is left$/gm)?.length, 2, output);
 });
