@@ -8,6 +8,7 @@ import { createClient } from '../client/index.ts';
 import { startTestApi } from '../node/api/testing/start-test-api.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
 import { RequestError } from '../node/server/request-error.ts';
+import { until } from '../test/harness/until.ts';
 import { type FollowOptions, follow } from './follow.ts';
 import { byFollowing } from './freezers.ts';
 import { Source } from './source.ts';
@@ -51,7 +52,7 @@ type Client = ReturnType<typeof createClient>;
 async function followUntilSame({ there, here, run }: Awaited<ReturnType<typeof setUp>>): Promise<void> {
   const ending = new AbortController();
   const following = run({ takeOver: null, signal: ending.signal });
-  while (here.store.revision < there.store.revision) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until('the follower to catch up', () => here.store.revision >= there.store.revision);
   ending.abort();
   assert.equal(await following, null);
 }
@@ -88,7 +89,7 @@ test('who follows while another has the cluster take over is told that there is 
   const { there, here, theirs, ours, run } = await setUp(t);
   await theirs.put('a', '1');
   const following = assert.rejects(run({ takeOver: null }), /does not follow this source any more/);
-  while (here.store.revision < there.store.revision) await new Promise((resolve) => setTimeout(resolve, 5));
+  await until('the follower to catch up', () => here.store.revision >= there.store.revision);
   await ours.followCluster({ source: null, revision: here.store.revision });
   await theirs.put('a', '2');
   await following;

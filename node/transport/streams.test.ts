@@ -95,6 +95,8 @@ test('a cut connection is heard as a crash by both sides and made anew', async (
 test('a stream on which nothing comes any more is given up by both sides and made anew', async (t) => {
   const clock = new ManualClock();
   const options = { keepAliveMs: 1000, clock };
+  // The relay closes first: with the clock stopped, a member would wait forever for its goodbye to get through.
+  t.after(() => relay.close());
   const [one, two] = [await startMember(t, 1, { options }), await startMember(t, 2, { options })];
   const relay = await startRelay(t, two);
   two.network.setPeers([{ ...one.peer(), address: '127.0.0.1:1' }], 2);
@@ -111,12 +113,13 @@ test('a stream on which nothing comes any more is given up by both sides and mad
   await until(() => one.connected.length === 2);
   one.network.send(2, call(1));
   await until(() => two.frames.length === 1);
-  await relay.close();
 });
 
 test('a stream on which one large frame takes long is not given up', async (t) => {
   const clock = new ManualClock();
   const options = { keepAliveMs: 1000, clock };
+  // The relay closes first: with the clock stopped, a member would wait forever for its goodbye to get through.
+  t.after(() => relay.close());
   const [one, two] = [await startMember(t, 1, { options }), await startMember(t, 2, { options })];
   const relayClock = new ManualClock();
   const relay = await startRelay(t, two, { clock: relayClock });

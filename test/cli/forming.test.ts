@@ -5,6 +5,7 @@ import { formCluster, foundingRecord } from '../../client/bootstrap.ts';
 import { type Client, createClient } from '../../client/client.ts';
 import type { ApiStatus } from '../../client/types.ts';
 import { freePorts } from '../harness/free-ports.ts';
+import { until } from '../harness/until.ts';
 import { type Program, run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
@@ -130,7 +131,7 @@ test('members join a cluster of one by --join, and leave it by member remove', l
     [two, three].map((machine) => machine.status(({ role }) => role === 'Follower' || role === 'Leader')),
   );
   const isVoter = async () => (await one.client.cluster()).members.filter(({ role }) => role === 'Voter').length === 3;
-  while (!(await isVoter())) await new Promise((resolve) => setTimeout(resolve, 20));
+  await until('the member to become a voter', isVoter);
   assert.equal(await three.client.count({ prefix: 'key/', consistency: 'serializable' }), 50);
 
   const env = { QUORATE_ENDPOINTS: one.endpoint };

@@ -6,6 +6,7 @@ import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { assertPrints, linesOf } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';
 import type { Shell } from './shell.ts';
+import { until } from '../harness/until.ts';
 
 const PAGE = 'docs/guides/remote-learners.md';
 const limits = { timeout: 180_000 };
@@ -74,7 +75,7 @@ test('a remote learner joins, and recovers the cluster after the voters are lost
   const learner = await regions.addLearner(4);
   first.child.kill('SIGKILL');
   await first.ended;
-  while ((await learner.status()).leader !== 0) await new Promise((resolve) => setTimeout(resolve, 20));
+  await until('the learner to lose its leader', async () => (await learner.status()).leader === 0);
   await regions.type('Recover after losing the voters');
 });
 

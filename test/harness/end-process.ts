@@ -1,7 +1,7 @@
 /** Ends a child process, and waits until it is gone. */
 import type { ChildProcess } from 'node:child_process';
 
-/** Ends a process; does nothing to one that has ended, by itself or by a signal. */
+/** Sends the signal and waits for the exit. Does nothing if the process has already exited. */
 export async function endProcess(child: ChildProcess, signal: 'SIGKILL' | 'SIGTERM' = 'SIGKILL'): Promise<void> {
   if (child.exitCode !== null || child.signalCode !== null) return;
   const exited = new Promise((resolve) => child.once('exit', resolve));

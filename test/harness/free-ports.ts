@@ -1,7 +1,6 @@
 /**
- * Finds free ports for members and other programs that are told where to listen. They lie below the system's ephemeral
- * ones, which outgoing connections take at any moment, and are reserved until this process ends: tests that run beside
- * each other would otherwise be given the same port between looking and listening.
+ * Allocates ports for programs that take a listen address. The ports are below the ephemeral range, which outgoing
+ * connections use, and stay reserved until this process exits, so parallel tests never get the same port.
  */
 import { createSocket, type Socket } from 'node:dgram';
 import { createServer } from 'node:net';
@@ -21,10 +20,7 @@ export async function freePorts(count: number): Promise<number> {
   }
 }
 
-/**
- * Reserves a port, by the UDP port of the same number, which nobody uses: the system gives it back with the process,
- * however that ends.
- */
+/** Binds the UDP port of the same number as a lock. The kernel releases it however the process exits. */
 function reserve(port: number): Promise<Socket | null> {
   return new Promise((resolve) => {
     const socket = createSocket('udp4');
