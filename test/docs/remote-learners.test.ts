@@ -3,10 +3,10 @@ import { test } from 'node:test';
 import { type Client, createClient } from '../../client/client.ts';
 import { type Program, start } from '../cli/testing/program.ts';
 import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
+import { until } from '../harness/until.ts';
 import { assertPrints, linesOf } from './console-lines.ts';
 import { Loopback, shellIn } from './loopback.ts';
 import type { Shell } from './shell.ts';
-import { until } from '../harness/until.ts';
 
 const PAGE = 'docs/guides/remote-learners.md';
 const limits = { timeout: 180_000 };
