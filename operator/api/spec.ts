@@ -107,7 +107,10 @@ export const raftClusterSpec = z
       ),
     backup: backupSpec.optional().describe('Backups that are proved; none when not given.'),
     quorumRecovery: quorumRecovery.prefault({}).describe('What happens when a quorum is lost for good.'),
-    paused: z.boolean().default(false).describe('Whether the operator only looks, and changes nothing.'),
+    paused: z
+      .boolean()
+      .default(false)
+      .describe('Stops the operator from changing the cluster. It still updates the status and revokes credentials.'),
     deletionProtection: z
       .boolean()
       .default(false)

@@ -1553,7 +1553,7 @@ spec:
                       maxLength: 63
                       type: string
                 paused:
-                  description: Whether the operator only looks, and changes nothing.
+                  description: Stops the operator from changing the cluster. It still updates the status and revokes credentials.
                   default: false
                   type: boolean
                 deletionProtection:
