@@ -51,3 +51,9 @@ test('a file that is gone, and a server that is gone, are told', async (t) => {
   close();
   await assert.rejects(fetchHandedOut(url, 'the token', join(directory, 'b')), /cannot fetch .*ECONNREFUSED/);
 });
+
+test('a readiness probe succeeds without a transfer of the snapshot', async (t) => {
+  const { url } = await handOut(t, Buffer.from('everything'));
+  const response = await fetch(`${url}readyz`);
+  assert.deepEqual([response.status, await response.text()], [200, '']);
+});

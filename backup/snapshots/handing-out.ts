@@ -16,13 +16,14 @@ import { BackupError } from '../error.ts';
 const ABOUT = 'quorate-restored';
 
 /**
- * Resolves once the file can be fetched, under any path.
+ * Resolves once the file can be fetched, under any path except `/readyz`, which serves readiness probes.
  *
  * @param about what it was restored from, as JSON
  */
 export async function handOutSnapshot(file: string, token: string, port: number, about = '{}'): Promise<Server> {
   const keys = keysOf(token);
-  const server = createServer((_request, response) => {
+  const server = createServer((request, response) => {
+    if (request.url === '/readyz') return void response.end();
     response.setHeader(ABOUT, about);
     // Whoever does not get all of it comes again: the end of an encrypted object cannot be missed.
     pipeline(pack(createReadStream(file), keys), response).catch(() => response.destroy());

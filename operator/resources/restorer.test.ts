@@ -63,3 +63,9 @@ test('other clusters have none', () => {
   assert.equal(restorer(clusterOf(), desired), null);
   assert.equal(restorer(clusterOf({ bootstrap: { restore: { url: 'https://example.com/s' } } }), desired), null);
 });
+
+test('readiness needs an HTTP response, because the proxy of a service mesh accepts TCP connections on any port', () => {
+  const made = restorer(clusterOf({ bootstrap: { restore: { archive: { destination } } } }), desired);
+  const { httpGet, tcpSocket } = made?.spec?.template.spec?.containers[0]?.readinessProbe ?? {};
+  assert.deepEqual([httpGet, tcpSocket], [{ path: '/readyz', port: 2380 }, undefined]);
+});

@@ -42,8 +42,9 @@ export function restorer(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
     labels: { ...clusterLabels(cluster), [labels.task]: 'restore' },
     annotations: { [annotations.snapshot]: archiveText(archive) },
     spec: serviceAccountName === undefined ? spec : { ...spec, serviceAccountName },
-    // It listens once there is something to fetch.
-    probes: { readinessProbe: { tcpSocket: { port: ports.peer }, periodSeconds: 1 } },
+    // The pod listens once the snapshot is ready. A TCP probe would pass earlier, because Linkerd's proxy accepts on every
+    // port. Older images respond to this path with the snapshot, which passes the probe too.
+    probes: { readinessProbe: { httpGet: { path: '/readyz', port: ports.peer }, periodSeconds: 1, timeoutSeconds: 5 } },
   });
 }
 
