@@ -74,3 +74,9 @@ export function commandPod(cluster: RaftCluster, image: string, command: Quorate
     volumes: [...command.volumes, ...(volumes as NonNullable<PodSpec['volumes']>)],
   };
 }
+
+/** Runs a pod under the members' service account. On OpenShift, that account has the SCC that allows user 65532. */
+export function withMemberAccount({ spec: { podTemplate } }: RaftCluster, pod: PodSpec): PodSpec {
+  const { serviceAccountName } = podTemplate;
+  return serviceAccountName === undefined ? pod : { ...pod, serviceAccountName };
+}

@@ -10,7 +10,7 @@ import type { Job, Pod } from '../kube/kinds.ts';
 import { destinationParts } from './backup-destination.ts';
 import { besideArchiver } from './backup-job.ts';
 import { backupAccountOf, memberParts, scratch } from './backup-pod.ts';
-import { commandPod, commandPodMeta } from './command-pod.ts';
+import { commandPod, commandPodMeta, withMemberAccount } from './command-pod.ts';
 import type { Container } from './quorate-container.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;
@@ -61,7 +61,7 @@ export function drillJob(cluster: RaftCluster, image: string, { name, forMs, use
       ttlSecondsAfterFinished: KEPT_SECONDS,
       template: {
         metadata: commandPodMeta(cluster, { [labels.name]: 'quorate-drill', [labels.instance]: metadata.name }),
-        spec: { restartPolicy: 'Never', ...withRestore(cluster, pod) },
+        spec: { restartPolicy: 'Never', ...withRestore(cluster, withMemberAccount(cluster, pod)) },
       },
     },
   };

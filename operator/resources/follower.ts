@@ -5,7 +5,7 @@ import type { RaftCluster } from '../api/types.ts';
 import type { DesiredState } from '../decide/types.ts';
 import type { Deployment } from '../kube/kinds.ts';
 import { memberParts, scratch, scratchVolume } from './backup-pod.ts';
-import { commandPod } from './command-pod.ts';
+import { commandPod, withMemberAccount } from './command-pod.ts';
 import { paths } from './member-arguments.ts';
 import { singlePodDeployment } from './single-pod-deployment.ts';
 
@@ -47,7 +47,7 @@ export function follower(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
     // It lacks the label `cluster`, by which Services find members.
     labels: { [labels.name]: 'quorate-follower', [labels.instance]: cluster.metadata.name, [labels.task]: 'follow' },
     scratchVolumeName: scratch.name,
-    spec,
+    spec: withMemberAccount(cluster, spec),
     probes: {},
   });
 }
