@@ -1,4 +1,5 @@
 /** `kubectl quorate drill` */
+
 import { type Command, Option } from 'commander';
 import { gapLength } from '../../cli/drill/gaps.ts';
 import { linesOfReport } from '../../cli/drill/news.ts';
@@ -10,11 +11,12 @@ import { isPassing } from '../../client/retry.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { withClient } from '../access/client.ts';
 import { type Kubernetes, openKubernetes } from '../access/kubernetes.ts';
+import { openMembers } from '../access/members.ts';
 import { operatorPresence } from '../access/operator-presence.ts';
 import { chooseCluster } from '../clusters.ts';
 import type { CommonOptions } from '../common-options.ts';
 import { type ClusterReport, drillCluster } from '../drill/cluster-report.ts';
-import { permanentBlockers, whyNotSteady } from '../drill/preconditions.ts';
+import { loginBlocker, permanentBlockers, whyNotSteady } from '../drill/preconditions.ts';
 import { parseDurationMs } from '../duration.ts';
 import { untilInterrupted } from '../interrupt.ts';
 
@@ -54,7 +56,7 @@ async function drill(name: string, options: Options): Promise<void> {
   const kubernetes = await openKubernetes(options);
   try {
     const cluster = await chooseCluster(kubernetes, name);
-    await refuseUnlessWell(kubernetes, cluster);
+    await refuseUnlessWell(kubernetes, cluster, options);
     const report = await untilInterrupted((signal) => carryOut(kubernetes, cluster, options, signal));
     if (report === null) return;
     if (report.verdict === 'FAILED') process.exitCode = 1;
@@ -64,12 +66,28 @@ async function drill(name: string, options: Options): Promise<void> {
   }
 }
 
-async function refuseUnlessWell({ api }: Kubernetes, cluster: RaftCluster): Promise<void> {
+async function refuseUnlessWell(kubernetes: Kubernetes, cluster: RaftCluster, { userSecret }: Options): Promise<void> {
   const { namespace, name } = cluster.metadata;
-  const operator = await operatorPresence(api, namespace);
+  const operator = await operatorPresence(kubernetes.api, namespace);
   const trouble = operator.kind === 'Absent' ? `no operator is running: ${operator.why}` : whyNotSteady(cluster);
-  const obstacles = [...permanentBlockers(cluster), ...(trouble === null ? [] : [trouble])];
+  const login = loginBlocker(cluster, await isAuthEnabled(kubernetes, cluster), userSecret);
+  const obstacles = [...permanentBlockers(cluster), trouble, login].filter((obstacle) => obstacle !== null);
   if (obstacles.length > 0) throw new UserError(`cannot start a drill on ${name}: ${obstacles.join('; ')}`);
+}
+
+/** Asks the leader whether authentication is on; undefined if it does not respond. */
+async function isAuthEnabled(kubernetes: Kubernetes, cluster: RaftCluster): Promise<boolean | undefined> {
+  const { leader } = cluster.status;
+  if (leader === undefined) return undefined;
+  const access = await openMembers(kubernetes, cluster);
+  try {
+    return (await access.members.status(leader)).auth_enabled;
+  } catch (error) {
+    if (error instanceof QuorateError) return undefined;
+    throw error;
+  } finally {
+    await access.close();
+  }
 }
 
 function carryOut(

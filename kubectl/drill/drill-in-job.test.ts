@@ -107,3 +107,10 @@ test('a fault that does not heal ends it, and the pod is named', async (t) => {
   clearInterval(writing);
   assert.deepEqual(model.actions, ['transfer', 'evict db-2']);
 });
+
+test('a pod that a quota refuses ends the drill at once, with the message of the quota', async () => {
+  const podRefusal = 'Error creating: pods "db-drill" is forbidden: exceeded quota: team, requested: limits.memory=1Gi';
+  const { model, drilling } = begin({ endAt: 9, podRefusal });
+  await assert.rejects(drilling, (error: Error) => error.name === 'UserError' && error.message.endsWith(podRefusal));
+  assert.equal(model.jobs, 0);
+});

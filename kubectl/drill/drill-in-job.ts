@@ -47,7 +47,7 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
   const end = new AbortController();
   const signal = AbortSignal.any([options.signal, end.signal]);
   try {
-    const pod = await startedPod(api, { namespace, name: job.name }, lookEveryMs, signal);
+    const pod = await startedPod(api, { namespace, name: job.name, uid: job.uid }, lookEveryMs, signal);
     await tellRestored(options, pod);
     const workload = new WorkloadProgress();
     const listening = async (): Promise<void> => {

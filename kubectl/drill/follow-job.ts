@@ -1,9 +1,11 @@
 /** Waits for the pod of a Job, and reads what its containers write. */
+
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UserError } from '../../cli/user-error.ts';
 import { commandContainer } from '../../operator/api/names.ts';
 import { type Pod, podKind } from '../../operator/kube/kinds.ts';
 import type { KubeApi, ObjectName, Stored } from '../../operator/kube/types.ts';
+import { Warnings } from '../../operator/observe/warning-events.ts';
 import type { Kubernetes } from '../access/kubernetes.ts';
 import { podLog } from '../access/pod-logs.ts';
 import { parseLogLine } from '../logs/log-line.ts';
@@ -16,7 +18,7 @@ const ON_ITS_WAY: ReadonlySet<string> = new Set(['PodInitializing', 'ContainerCr
 /** Resolves once the command of the pod has begun, or never will. @throws UserError when its pod does not start */
 export async function startedPod(
   api: KubeApi,
-  job: ObjectName,
+  job: ObjectName & { readonly uid: string },
   lookEveryMs: number,
   signal: AbortSignal,
 ): Promise<Stored<Pod>> {
@@ -25,11 +27,22 @@ export async function startedPod(
     const scope = { namespace: job.namespace, labelSelector: `job-name=${job.name}` };
     const pod = (await api.list(podKind, scope).catch(ignoreTransient))?.items[0];
     if (pod !== undefined && (commandState(pod)?.running !== undefined || hasEnded(pod))) return pod;
+    if (pod === undefined) await throwIfRefused(api, job);
     const trouble = pod === undefined ? `Kubernetes has not created a pod for Job ${job.name}` : problemOf(pod);
     if (trouble !== null && performance.now() - beganMs > TIMEOUT_MS)
       throw new UserError(`the workload cannot start: ${trouble}`);
     await sleep(lookEveryMs, undefined, { signal });
   }
+}
+
+/** Only the Job's events show that a quota, a LimitRange or an admission policy has refused its pod. */
+async function throwIfRefused(
+  api: KubeApi,
+  { namespace, name, uid }: ObjectName & { readonly uid: string },
+): Promise<void> {
+  const warnings = await new Warnings(api, { wallMs: Date.now }).of({ namespace, by: { uid } });
+  const refusal = warnings.find((warning) => /is forbidden|is invalid|denied/.test(warning));
+  if (refusal !== undefined) throw new UserError(`Kubernetes refuses the pod of Job ${name}: ${refusal}`);
 }
 
 /**

@@ -5,7 +5,7 @@ import { decide } from '../../operator/decide/decide.ts';
 import type { Observed } from '../../operator/observe/types.ts';
 import { statusOf } from '../../operator/status/status-of.ts';
 import { settledOf } from '../../operator/status/testing/healthy.ts';
-import { whyNotSteady } from './preconditions.ts';
+import { loginBlocker, whyNotSteady } from './preconditions.ts';
 
 function unrestIn(change: Partial<Observed>): string | null {
   const maintenance = { windows: [{ start: '0 2 * * 6', durationMinutes: 60 }] };
@@ -18,4 +18,13 @@ test('a drill may begin while an upgrade waits for its maintenance window, and n
   assert.equal(unrestIn({ operatorImage: 'quorate:2' }), null);
   const templateHashes = { Voters: 'next', Readers: 'next' };
   assert.match(unrestIn({ operatorImage: 'quorate:2', templateHashes }) ?? '', /^not ready/);
+});
+
+test('a cluster with authentication needs --user-secret, whether the spec or only the leader says so', () => {
+  const [enabled, unset] = [settledOf({ authentication: 'Enabled' }, {}).cluster, settledOf({}, {}).cluster];
+  assert.match(loginBlocker(enabled, undefined, undefined) ?? '', /--user-secret/);
+  assert.match(loginBlocker(unset, true, undefined) ?? '', /--user-secret/);
+  assert.equal(loginBlocker(enabled, true, 'root-login'), null);
+  assert.equal(loginBlocker(unset, false, undefined), null);
+  assert.equal(loginBlocker(unset, undefined, undefined), null);
 });

@@ -15,6 +15,20 @@ export function permanentBlockers({ spec }: RaftCluster): readonly string[] {
   ];
 }
 
+/**
+ * Why the drill's clients could not log in; null if they can, or need not.
+ *
+ * @param isAuthEnabled as the leader reports it, since `quorate auth enable` bypasses the spec; undefined if unknown
+ */
+export function loginBlocker(
+  { spec }: RaftCluster,
+  isAuthEnabled: boolean | undefined,
+  userSecret: string | undefined,
+): string | null {
+  if (userSecret !== undefined || !(isAuthEnabled ?? spec.authentication === 'Enabled')) return null;
+  return 'authentication is enabled: pass --user-secret with a Secret that holds the username and password of a user with the root role';
+}
+
 /** What keeps it from being whole and at rest; null when it is. */
 export function whyNotSteady(cluster: RaftCluster): string | null {
   const { status, metadata } = cluster;

@@ -20,6 +20,8 @@ export type Script = {
   readonly heals?: boolean;
   /** The last line of the container that restores a backup, if it fails. */
   readonly restoreFailure?: string;
+  /** The warning event of the Job, if the API server refuses its pod. */
+  readonly podRefusal?: string;
   /** How the first attempts to evict a pod fail. */
   readonly evictionFailures?: readonly KubeErrorCode[];
 };
@@ -97,7 +99,10 @@ export class FakeKubernetes {
     return Promise.resolve(this.jobs > 0 ? this.#jobPod() : null);
   }
 
-  list(_kind: unknown, { labelSelector }: { readonly labelSelector: string }): Promise<object> {
+  list({ kind }: { readonly kind: string }, { labelSelector }: { readonly labelSelector: string }): Promise<object> {
+    const { podRefusal: note } = this.#script;
+    const event = { metadata: { creationTimestamp: new Date().toISOString() }, note };
+    if (note !== undefined) return Promise.resolve({ items: kind === 'Event' ? [event] : [] });
     if (labelSelector.startsWith('job-name=')) return Promise.resolve({ items: [this.#jobPod()] });
     const items = [...this.#pods].flatMap(([name, pod]) => {
       if (pod.away > 0 && this.#script.heals !== false) pod.away--;
