@@ -1635,7 +1635,7 @@ spec:
                   maxLength: 20
                   type: string
                 requestedSize:
-                  description: "The most that a volume was asked for: a storage.size that was asked of none can be taken back to it."
+                  description: "The size that spec.storage.size can be set back to after a refused expansion: the smallest size that a claim requests, or the largest request that is not yet fulfilled."
                   maxLength: 20
                   type: string
                 volumeGrowth:
@@ -2101,7 +2101,7 @@ spec:
                     type: object
                     properties:
                       type:
-                        description: Ready (serves, whole, as the spec says), Available (a quorum serves), Progressing, Degraded, MembersUpToDate, StorageReady, DrainBlocked, ClusterIDConsistent, DataConsistent, DisruptionBudget, SurvivesNodeLoss, EvenVoters, BackedUp (only with spec.backup), SoleOperator (only while there is another), Paused or Stalled (waits for you).
+                        description: Ready (serves, whole, as the spec says), Available (a quorum serves), Progressing, Degraded, MembersUpToDate, StorageReady, MemorySufficient (only while False), DrainBlocked, ClusterIDConsistent, DataConsistent, DisruptionBudget, SurvivesNodeLoss, EvenVoters, BackedUp (only with spec.backup), SoleOperator (only while there is another), Paused or Stalled (waits for you).
                         type: string
                       status:
                         description: Whether the condition holds.

@@ -106,7 +106,9 @@ export const rooms: Readonly<Record<string, Room>> = {
       'operator/decide/types.ts',
       // Users read of the same things that the operator acts on: who leads, who is lost, which version is refused.
       'operator/decide/cluster-view.ts',
+      'operator/decide/authentication.ts',
       'operator/decide/begin-upgrade.ts',
+      'operator/decide/blocked-actions.ts',
       'operator/decide/lost-members.ts',
       'operator/decide/moved-cluster.ts',
       'operator/decide/restore-conflict.ts',

@@ -52,6 +52,7 @@ export async function observeNow(
       chartBringsAlerts: false,
     }),
     refused: () => [],
+    blocked: () => [],
     warningsOf: new Warnings(api, { wallMs: Date.now }).of,
   });
   if (observed === null) throw new Error('observe() found no RaftCluster, although the source always returns one');

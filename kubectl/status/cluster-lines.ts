@@ -17,6 +17,7 @@ const expected: Readonly<Record<Exclude<ConditionType, 'Ready'>, Condition['stat
   Degraded: 'False',
   MembersUpToDate: 'True',
   StorageReady: 'True',
+  MemorySufficient: 'True',
   DrainBlocked: 'False',
   ClusterIDConsistent: 'True',
   DataConsistent: 'True',

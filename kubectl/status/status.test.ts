@@ -61,7 +61,7 @@ test('the cause comes first, as the documentation shows', () => {
   const printed = [...clusterLines(cluster, nowMs), '', ...table].map((line) => `${line}\n`).join('');
   const page = readFileSync(new URL('../../docs/kubernetes/kubectl-plugin.md', import.meta.url), 'utf8');
   assert.equal(/^\$ kubectl quorate status\n([\s\S]*?)^```/m.exec(page)?.[1], printed);
-  assert.match(printed, /^db: not ready, pod db-2 cannot start \(check spec\.image\): ImagePullBackOff\n/);
+  assert.match(printed, /^db: not ready, pod db-2 cannot pull image quorate:1\.0\.0: ImagePullBackOff\n/);
 });
 
 test('a status that is older than the spec says so; without one, the operator is asked for', () => {

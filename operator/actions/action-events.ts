@@ -25,6 +25,11 @@ export function failedEvent(action: Action, plan: Why, why: string): ActionEvent
   return { type: 'Warning', reason: 'ActFailed', message: `${said} The operator will retry.` };
 }
 
+/** The action as a phrase that follows "could not". */
+export function taskOf(action: Action, plan: Why): string {
+  return describe(action, plan).task;
+}
+
 type Description = {
   readonly type?: ActionEvent['type'];
   readonly reason: string;

@@ -23,7 +23,8 @@ export function isRefusal(error: unknown): boolean {
   return adviceOn(error) !== null;
 }
 
-function adviceOn(error: unknown): string | null {
+/** What the user can do about a refusal; null if the error is not a refusal. */
+export function adviceOn(error: unknown): string | null {
   if (error instanceof NameTaken) return 'The operator retries automatically.';
   if (!isKubeError(error)) return null;
   if (error.code === 'ServerError' && !/webhook/i.test(error.message))

@@ -38,6 +38,8 @@ export const operatorNamespaceLabel = 'kubernetes.io/metadata.name';
 export const annotations = {
   /** On pods: the hash of the template that they were made from. */
   templateHash: 'quorate.dev/template-hash',
+  /** On pods: the image that the operator requested. An admission webhook may rewrite the one in the container. */
+  image: 'quorate.dev/image',
   /** On child objects: the hash of what the operator has applied. */
   appliedHash: 'quorate.dev/applied-hash',
   /** On volumes: the incarnation of the member whose data is in them. */

@@ -14,6 +14,7 @@ export const conditionTypes = [
   'Degraded',
   'MembersUpToDate',
   'StorageReady',
+  'MemorySufficient',
   'DrainBlocked',
   'ClusterIDConsistent',
   'DataConsistent',
@@ -30,7 +31,7 @@ const condition = z.object({
   type: z
     .string()
     .describe(
-      'Ready (serves, whole, as the spec says), Available (a quorum serves), Progressing, Degraded, MembersUpToDate, StorageReady, DrainBlocked, ClusterIDConsistent, DataConsistent, DisruptionBudget, SurvivesNodeLoss, EvenVoters, BackedUp (only with spec.backup), SoleOperator (only while there is another), Paused or Stalled (waits for you).',
+      'Ready (serves, whole, as the spec says), Available (a quorum serves), Progressing, Degraded, MembersUpToDate, StorageReady, MemorySufficient (only while False), DrainBlocked, ClusterIDConsistent, DataConsistent, DisruptionBudget, SurvivesNodeLoss, EvenVoters, BackedUp (only with spec.backup), SoleOperator (only while there is another), Paused or Stalled (waits for you).',
     ),
   status: z.enum(['True', 'False', 'Unknown']).describe('Whether the condition holds.'),
   observedGeneration: generation
@@ -158,7 +159,9 @@ export const raftClusterStatus = z.object({
     .string()
     .max(20)
     .optional()
-    .describe('The most that a volume was asked for: a storage.size that was asked of none can be taken back to it.'),
+    .describe(
+      'The size that spec.storage.size can be set back to after a refused expansion: the smallest size that a claim requests, or the largest request that is not yet fulfilled.',
+    ),
   volumeGrowth: z
     .object({
       size: z.string().max(20).describe('The size that all volumes shall have since then.'),

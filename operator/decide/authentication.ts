@@ -2,25 +2,46 @@
  * Has the members refuse whoever shows no user, or let everybody in again, as the spec says. The members are asked what
  * holds now, since data may come from elsewhere: from volumes that were kept, from a backup, from `quorate auth enable`.
  */
-import type { ConfiguredView } from './cluster-view.ts';
+import type { ClusterView, ConfiguredView, Instance } from './cluster-view.ts';
 import { action, externalBlocker, type Rule, skip } from './rule.ts';
 
-export const authentication: Rule<ConfiguredView> = ({ spec, instances, leader, cluster }) => {
+export const authentication: Rule<ConfiguredView> = (view) => {
+  const { spec, leader, cluster } = view;
   if (spec.authentication === undefined || leader?.status?.role !== 'Leader') return skip;
   // Users are those of the cluster that is followed, and so is whether they are needed.
   if (leader.status.following !== undefined) return skip;
-  // A member of an older version does not take the operator's token once there are users, and could not be told to
-  // let everybody in again.
-  const old = instances.filter(({ isMember, status }) => isMember && status?.auth_enabled === undefined);
-  if (old.length > 0)
-    return externalBlocker(
-      `spec.authentication is ${spec.authentication}: waiting for ${old.map(({ name }) => name).join(', ')} to ` +
-        'report the authentication state',
-    );
   const isEnabled = spec.authentication === 'Enabled';
   if (leader.status.auth_enabled === isEnabled) return skip;
+  const delay = authenticationDelay(view);
+  if (delay !== null) return externalBlocker(delay);
   const reason = isEnabled
     ? 'spec.authentication is Enabled, so unauthenticated clients will be rejected'
     : 'spec.authentication is Disabled, so any client that can reach the members will have full access';
   return action({ kind: 'SetAuthentication', isEnabled }, cluster.metadata.name, reason);
 };
+
+/**
+ * Why `spec.authentication` cannot be applied yet; null if it can. A member of an older version rejects the operator's token
+ * once authentication is on, so the operator could not turn it off again. A member that is down causes no delay if it will
+ * start with an image that is known to support authentication.
+ */
+export function authenticationDelay(view: ClusterView): string | null {
+  const members = view.instances.filter(({ isMember }) => isMember);
+  const supporting = members.flatMap(({ status, pod }) =>
+    status?.auth_enabled === undefined ? [] : (pod?.image ?? []),
+  );
+  const unknown = members.filter((instance) =>
+    instance.status?.state === 'Member'
+      ? instance.status.auth_enabled === undefined
+      : !supporting.some((image) => image === nextImage(view, instance)),
+  );
+  if (unknown.length === 0) return null;
+  const names = unknown.map(({ name }) => name).join(', ');
+  return `spec.authentication is ${view.spec.authentication}: waiting for ${names} to report the authentication state`;
+}
+
+/** The image that the member starts with next; null if it is unknown. */
+function nextImage({ status, sets, observed }: ClusterView, { pod, set }: Instance): string | null {
+  if (pod !== null) return pod.image;
+  return sets[set]?.templateHash === observed.templateHashes[set] ? (status.image ?? null) : null;
+}

@@ -31,12 +31,16 @@ function latched(
 ): Observed {
   const target = { replicas: 3, readReplicas: 0, generation: 1 };
   const cluster = clusterOf(spec, { image: latchedImage, target });
+  const templateHash = latchedImage === image ? 'now' : 'before';
   return observedOf({
     cluster: { ...cluster, metadata: { ...cluster.metadata, finalizers: [finalizer] } },
     operatorImage,
     slots: [
-      slotOf(0, { report: { kind: 'Answered', status: answerOf(0, { peers: [keepsUp(2), keepsUp(3)] }) } }),
-      slotOf(1),
+      slotOf(0, {
+        pod: podOf(0, { templateHash }),
+        report: { kind: 'Answered', status: answerOf(0, { peers: [keepsUp(2), keepsUp(3)] }) },
+      }),
+      slotOf(1, { pod: podOf(1, { templateHash }) }),
       slotOf(2, {
         pod: podOf(2, { image: latchedImage, ...last }),
         report: last.isReady === false ? null : { kind: 'Answered', status: answerOf(2) },

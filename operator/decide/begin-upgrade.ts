@@ -77,11 +77,8 @@ function adviceMeanwhile(view: ClusterView): string {
  * image and some are well with it, the trouble of the others is another one.
  */
 function needsAnotherImage(view: ClusterView): boolean {
-  const { status, instances } = view;
-  const wanted = instances.filter(({ isWanted }) => isWanted);
-  const isProven =
-    wanted.some(isReadyAndHealthy) &&
-    wanted.every(({ pod }) => pod === null || pod.image === null || pod.image === status.image);
+  const wanted = view.instances.filter(({ isWanted }) => isWanted);
+  const isProven = wanted.some(isReadyAndHealthy) && !wanted.some((instance) => runsOtherImage(view, instance));
   return !isProven && wanted.some((instance) => !isReadyAndHealthy(instance) && isBrokenByCurrentImage(view, instance));
 }
 
@@ -93,6 +90,8 @@ function firstToWaitFor(view: ClusterView): Instance | undefined {
   const { spec, status, instances } = view;
   const isAsleep = spec.replicas === 0 && status.hibernation !== undefined;
   if (status.hasFormed !== true || isAsleep) return undefined;
+  // Without a quorum no member is healthy. If the current image has cost the quorum, only another one restores it.
+  if (view.configuration === null && needsAnotherImage(view)) return undefined;
   return instances.find(
     (instance) => instance.isWanted && !isReadyAndHealthy(instance) && !isBrokenByCurrentImage(view, instance),
   );
@@ -106,11 +105,19 @@ function isReadyAndHealthy({ isHealthy, pod }: Instance): boolean {
  * Whether a pod with the latched image does not start, or takes no part while others still run another image. The
  * latched image may then be what is broken, and the operator's the way out of it.
  */
-function isBrokenByCurrentImage({ status, instances }: ClusterView, { pod }: Instance): boolean {
-  if (pod === null || pod.image !== status.image) return false;
-  return (
-    pod.waitingReason !== null || instances.some((other) => other.pod !== null && other.pod.image !== status.image)
-  );
+function isBrokenByCurrentImage(view: ClusterView, instance: Instance): boolean {
+  const { pod } = instance;
+  if (pod === null || runsOtherImage(view, instance)) return false;
+  return pod.waitingReason !== null || view.instances.some((other) => runsOtherImage(view, other));
+}
+
+/**
+ * Whether the pod was created with another image than `status.image`. Pods of earlier operator versions do not record the
+ * requested image, and a webhook may have rewritten theirs. Their template hash still identifies it.
+ */
+function runsOtherImage({ status, observed }: ClusterView, { pod, set }: Instance): boolean {
+  if (pod === null || pod.image === null || pod.image === status.image) return false;
+  return pod.templateHash !== observed.templateHashes[set];
 }
 
 function choose({ cluster }: ClusterView, image: string, reason: string): Outcome {

@@ -7,7 +7,7 @@ import { desiredStateOf } from './desired-state.ts';
 import { refusedWrites } from './refused-writes.ts';
 import { type Outcome, sooner } from './rule.ts';
 import { rules, rulesWithConfiguration, rulesWithoutConfiguration } from './rules.ts';
-import type { Decision, Plan } from './types.ts';
+import type { Decision, Plan, PlannedAction } from './types.ts';
 
 /** How often a quiet cluster is looked at, since members fail without telling Kubernetes. */
 const QUIET_MS = 30_000;
@@ -16,6 +16,7 @@ export function decide(view: ClusterView): Decision {
   const causes = new Set<string>();
   const consequences: string[] = [];
   const withoutDeadline: string[] = [];
+  const skipped: PlannedAction[] = [];
   let requeueAfterMs: number | null = null;
   for (const outcome of outcomesOf(view)) {
     switch (outcome.kind) {
@@ -26,16 +27,24 @@ export function decide(view: ClusterView): Decision {
           if (outcome.isConsequence) consequences.push(blocker);
           else causes.add(blocker);
         }
+        skipped.push(...(outcome.skipped ?? []));
         if (outcome.mayTakeAnyTime) withoutDeadline.push(...outcome.blockers);
         requeueAfterMs = sooner(requeueAfterMs, outcome.requeueAfterMs);
         continue;
       case 'Action': {
         const { action, subject, reason } = outcome;
         const plan = { action: action.kind, subject, reason, blockers: [] };
-        return { action, plan, withoutDeadline: [], desired: desiredStateOf(view, true), requeueAfterMs: null };
+        return {
+          action,
+          skipped,
+          plan,
+          withoutDeadline: [],
+          desired: desiredStateOf(view, true),
+          requeueAfterMs: null,
+        };
       }
       case 'Wait':
-        return waiting(view, outcome, [...causes, ...consequences], requeueAfterMs);
+        return { ...waiting(view, outcome, [...causes, ...consequences], requeueAfterMs), skipped };
     }
   }
   const blockers = [...causes, ...consequences, ...refusedWrites(view)];
@@ -45,6 +54,7 @@ export function decide(view: ClusterView): Decision {
       : { action: 'Steady', subject: '', reason: 'the cluster matches its spec', blockers };
   return {
     action: null,
+    skipped,
     plan,
     withoutDeadline,
     desired: desiredStateOf(view, true),
@@ -64,7 +74,7 @@ function waiting(
   outcome: Extract<Outcome, { kind: 'Wait' }>,
   remarks: readonly string[],
   requeueAfterMs: number | null,
-): Decision {
+): Omit<Decision, 'skipped'> {
   const plan: Plan = {
     action: 'Wait',
     subject: '',

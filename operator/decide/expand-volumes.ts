@@ -2,11 +2,11 @@
  * Lets volumes grow that are smaller than they shall be, where their class can; a failed growth is taken back. With
  * `storage.growTo` it also chooses a larger size before a volume is full.
  */
-import { quantityValue } from '../api/quantity.ts';
+import { bytesText, quantityValue } from '../api/quantity.ts';
 import type { VolumeView } from '../observe/types.ts';
 import { isoTime, ref } from './cluster-view.ts';
 import { action, externalBlocker, firstOf, note, type Rule, record, skip } from './rule.ts';
-import { growthOf, wantedSizeIn } from './volume-size.ts';
+import { growthOf, smallestOfMembers, wantedSizeIn } from './volume-size.ts';
 
 /** Writes the size down before any volume is asked to grow, so that all get it, and those of later members too. */
 export const chooseLargerSize: Rule = (view) => {
@@ -44,7 +44,15 @@ export const growVolumes: Rule = (view) =>
         size === view.spec.storage.size
           ? `spec.storage.size is ${size}`
           : `the size of the members' volumes is ${size}`;
-      return action({ kind: 'GrowVolume', volume: ref(volume), size }, volume.name, why);
+      const growTo = (to: string, reason: string) =>
+        action({ kind: 'GrowVolume', volume: ref(volume), size: to }, volume.name, reason);
+      const leastBytes = instance.isMember ? 0 : smallestOfMembers(view);
+      if (leastBytes <= volume.requestedBytes || leastBytes >= bytes) return growTo(size, why);
+      // If a quota refuses the full size, a new member can still join with as much as the others have.
+      return firstOf([
+        growTo(size, why),
+        growTo(bytesText(leastBytes), 'a new member needs as much space as the others'),
+      ]);
     }),
   );
 

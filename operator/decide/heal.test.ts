@@ -89,7 +89,7 @@ test('what a new volume would not cure is left, with the reason', () => {
     ],
     [
       { pod: podOf(2, { isReady: false, createdMs: 0, waitingReason: 'ImagePullBackOff' }) },
-      /^pod db-2 cannot start \(check spec\.image\): ImagePullBackOff/,
+      /^pod db-2 cannot pull image quorate:1\.0\.0: ImagePullBackOff/,
     ],
     [
       { pod: podOf(2, { isReady: false, createdMs: 0, node: null, unschedulable: '0/3 nodes have memory' }) },

@@ -20,6 +20,8 @@ import { firstOf, note, type Outcome, type Rule, record, skip } from './rule.ts'
 import { nodeFencingAdvice } from './stuck-pods.ts';
 
 const HOUR_MS = 3_600_000;
+/** A container in a crash loop terminates at least this often: the kubelet backs off for up to five minutes. */
+const OOM_LOOP_MS = 600_000;
 
 export const heal: Rule<ConfiguredView> = (view) => {
   if (view.status.replacing !== undefined) return skip;
@@ -134,6 +136,9 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
   if (instance.isOpening && lostMs < lostTimeoutMs(view, instance)) {
     return { kind: 'Leave', why: `${away}, but it is running and still opening its data` };
   }
+  // A new volume does not give the member more memory.
+  if (pod.oomKilledMs !== undefined && view.nowMs - pod.oomKilledMs < OOM_LOOP_MS)
+    return { kind: 'Await', why: whyUnresponsive(instance) };
   if (isImageTrouble(pod.waitingReason) || lacksObject(instance))
     return { kind: 'Await', why: whyUnresponsive(instance) };
   const worksElsewhere = view.instances.some(

@@ -1,19 +1,24 @@
 /** Writes down what has to come before everything else: the finalizer, then the image and the size. */
+
 import { finalizer } from '../api/types.ts';
+import { unlessBlocked } from './blocked-actions.ts';
 import { action, type Rule, record, skip } from './rule.ts';
 import { sizeText } from './size-text.ts';
 
 export const initialize: Rule = (view) => {
   const { cluster, spec, status, instances, observed } = view;
   const { name, finalizers, generation, deletionTimestamp } = cluster.metadata;
+  const isInitialized = status.image !== undefined && status.target !== undefined;
   if (finalizers?.includes(finalizer) !== true && deletionTimestamp === undefined) {
-    return action(
+    const adding = action(
       { kind: 'AddFinalizer' },
       name,
       'the operator must handle the volumes when the RaftCluster is deleted',
     );
+    // A cluster that already runs must still be healed if its finalizer cannot be restored.
+    return isInitialized ? unlessBlocked(view, adding) : adding;
   }
-  if (status.image !== undefined && status.target !== undefined) return skip;
+  if (isInitialized) return skip;
   // The image of a running pod is taken: a status that was lost must not roll a cluster that runs.
   const running = instances.find(({ pod, set }) => set === 'Voters' && pod !== null)?.pod?.image ?? undefined;
   const image = status.image ?? spec.image ?? running ?? observed.operatorImage;

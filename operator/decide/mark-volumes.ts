@@ -2,35 +2,34 @@
  * Marks each volume with the data that is in it, as its member says. A volume is marked before its member counts
  * anywhere: without a mark nothing is ever deleted, and a volume that is found later could not be told from another.
  */
-import { type Instance, ref } from './cluster-view.ts';
+import { type ClusterView, type Instance, ref } from './cluster-view.ts';
 import { homeOf } from './moved-cluster.ts';
 import { originIn } from './restore-conflict.ts';
-import { action, type Rule, skip } from './rule.ts';
+import { action, firstOf, type Outcome, type Rule, skip } from './rule.ts';
 
-export const markVolumes: Rule = (view) => {
-  for (const instance of view.instances) {
-    const { volume, status } = instance;
-    if (volume === null || volume.isTerminating || volume.isReleased) continue;
-    if (status === null || status.incarnation === '') continue;
-    const clusterId = status.cluster_id ?? (instance.isMember ? (view.configuration?.cluster_id ?? null) : null);
-    const memberId = status.member_id ?? idOf(instance) ?? (clusterId === null ? null : volume.memberId);
-    const restoredFrom = clusterId === null ? null : originIn(view, clusterId);
-    const isMarked =
-      volume.incarnation === status.incarnation &&
-      volume.clusterId === clusterId &&
-      volume.memberId === memberId &&
-      volume.restoredFrom === restoredFrom &&
-      volume.home === homeOf(view.cluster) &&
-      volume.ownerUid === view.cluster.metadata.uid;
-    if (isMarked) continue;
-    return action(
-      { kind: 'MarkVolume', volume: ref(volume), incarnation: status.incarnation, clusterId, memberId, restoredFrom },
-      volume.name,
-      `it holds incarnation ${status.incarnation}${memberId === null ? '' : `, member ${memberId}`}`,
-    );
-  }
-  return skip;
-};
+export const markVolumes: Rule = (view) => firstOf(view.instances.map((instance) => mark(view, instance)));
+
+function mark(view: ClusterView, instance: Instance): Outcome {
+  const { volume, status } = instance;
+  if (volume === null || volume.isTerminating || volume.isReleased) return skip;
+  if (status === null || status.incarnation === '') return skip;
+  const clusterId = status.cluster_id ?? (instance.isMember ? (view.configuration?.cluster_id ?? null) : null);
+  const memberId = status.member_id ?? idOf(instance) ?? (clusterId === null ? null : volume.memberId);
+  const restoredFrom = clusterId === null ? null : originIn(view, clusterId);
+  const isMarked =
+    volume.incarnation === status.incarnation &&
+    volume.clusterId === clusterId &&
+    volume.memberId === memberId &&
+    volume.restoredFrom === restoredFrom &&
+    volume.home === homeOf(view.cluster) &&
+    volume.ownerUid === view.cluster.metadata.uid;
+  if (isMarked) return skip;
+  return action(
+    { kind: 'MarkVolume', volume: ref(volume), incarnation: status.incarnation, clusterId, memberId, restoredFrom },
+    volume.name,
+    `it holds incarnation ${status.incarnation}${memberId === null ? '' : `, member ${memberId}`}`,
+  );
+}
 
 function idOf({ member, isMember }: Instance): number | null {
   return isMember && member !== null ? member.id : null;

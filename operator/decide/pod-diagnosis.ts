@@ -2,6 +2,8 @@
  * Tells why the member in a place does not answer, as far as its pod shows it, or Kubernetes warns of it (a quota, a limit, a missing
  * Secret). Where the operator may not read events, it says which ones to look at.
  */
+
+import { isImagePullFailure } from '../api/image-pull.ts';
 import { listed } from '../api/listed.ts';
 import type { PodView } from '../observe/types.ts';
 import type { ClusterView, Instance } from './cluster-view.ts';
@@ -26,10 +28,19 @@ export function lacksObject({ warning }: Pick<Instance, 'warning'>): boolean {
 }
 
 /** What keeps a pod from running, in Kubernetes' words, and the fields of the spec that decide it; null when nothing is said. */
-export function problemOf({ name, unschedulable, waitingReason }: PodView): string | null {
+export function problemOf(pod: PodView): string | null {
+  const { name, unschedulable, waitingReason } = pod;
   if (unschedulable !== null) return `pod ${name} cannot be scheduled${fieldsIn(unschedulable)}: ${unschedulable}`;
-  if (waitingReason !== null) return `pod ${name} cannot start${fieldsIn(waitingReason)}: ${waitingReason}`;
-  return null;
+  if (waitingReason === null) return null;
+  if (isImagePullFailure(waitingReason)) return `pod ${name} cannot pull ${imageText(pod)}: ${waitingReason}`;
+  if (waitingReason === 'CrashLoopBackOff' && pod.oomKilledMs !== undefined)
+    return `pod ${name} keeps exceeding its memory limit (OOMKilled): raise spec.resources.limits.memory`;
+  return `pod ${name} cannot start: ${waitingReason}`;
+}
+
+function imageText({ image, rewrittenImage }: PodView): string {
+  if (rewrittenImage === undefined) return `image ${image}`;
+  return `image ${rewrittenImage} (rewritten from ${image} by an admission webhook)`;
 }
 
 /** What keeps the pods of these members from running, for those of which it is known. */
@@ -46,7 +57,6 @@ const deciding: readonly (readonly [words: RegExp, field: string])[] = [
   [/Insufficient (cpu|memory|ephemeral-storage)/, 'spec.resources'],
   [/Pod's node affinity|anti-affinity|topology spread/, 'spec.scheduling'],
   [/PersistentVolumeClaim|persistent volumes to bind/, 'spec.storage'],
-  [/^(ErrImage|ImagePull|InvalidImageName)/, 'spec.image'],
 ];
 
 function fieldsIn(words: string): string {

@@ -49,12 +49,12 @@ test('where pods that do not start have cost the quorum, the plan and the condit
   );
   const { plan, conditions } = statusOf(view, decide(view), view.status);
   assert.ok(
-    plan?.blockers.includes('pod db-0 cannot start (check spec.image): ImagePullBackOff'),
+    plan?.blockers.includes('pod db-0 cannot pull image quorate:1.0.0: ImagePullBackOff'),
     JSON.stringify(plan),
   );
   assert.equal(
     conditions?.find(({ type }) => type === 'Ready')?.message,
-    'Quorum requires 1 of 1 voters, but db-0 is not ready. Pod db-0 cannot start (check spec.image): ImagePullBackOff.',
+    'Quorum requires 1 of 1 voters, but db-0 is not ready. Pod db-0 cannot pull image quorate:1.0.0: ImagePullBackOff.',
   );
 });
 

@@ -3,23 +3,20 @@
  * This heals a rollout of an image that does not start, once the spec is put back.
  */
 import { type ClusterView, type Instance, isEmpty, ref } from './cluster-view.ts';
-import { action, type Rule, skip } from './rule.ts';
+import { action, firstOf, type Outcome, type Rule, skip } from './rule.ts';
 
 export const replaceBrokenPods: Rule = (view) => {
   if (view.spec.updateStrategy.type === 'Manual') return skip;
-  for (const instance of view.instances) {
-    const { pod, status } = instance;
-    if (pod === null || pod.deletionDueMs !== null || pod.isReady || !canBeUpdated(view, instance)) continue;
-    if (status !== null && status.state !== 'Parked') continue;
-    if (isLateFounder(view, instance)) continue;
-    return action(
-      { kind: 'DeletePod', pod: ref(pod) },
-      pod.name,
-      'the pod is outdated and its member is not participating',
-    );
-  }
-  return skip;
+  return firstOf(view.instances.map((instance) => replaceIfBroken(view, instance)));
 };
+
+function replaceIfBroken(view: ClusterView, instance: Instance): Outcome {
+  const { pod, status } = instance;
+  if (pod === null || pod.deletionDueMs !== null || pod.isReady || !canBeUpdated(view, instance)) return skip;
+  if (status !== null && status.state !== 'Parked') return skip;
+  if (isLateFounder(view, instance)) return skip;
+  return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'the pod is outdated and its member is not participating');
+}
 
 /**
  * Whether a pod is outdated and a new one would not be, because the StatefulSet's controller has seen the present

@@ -41,11 +41,13 @@ export const continueReplacement: Rule<ConfiguredView> = (view) => {
 /** Deletes the volume and the pod of an incarnation; null when nothing is left of it. */
 function wipe(view: ConfiguredView, name: string, incarnation: string): Outcome | null {
   const { configuration, status, cluster } = view;
-  const { volume = null, pod = null } = instanceNamed(view, name) ?? {};
+  const { volume = null, pod = null, status: reported = null } = instanceNamed(view, name) ?? {};
   if (volume === null || volume.incarnation !== incarnation || volume.isReleased) return null;
   if (!volume.isTerminating) {
     if (volume.ownerUid !== cluster.metadata.uid || status.clusterID === undefined) return null;
     if (holds(configuration, incarnation)) return null;
+    // The annotation is outdated if marking the volume is blocked. The member knows best what the volume holds.
+    if (reported !== null && reported.incarnation !== '' && reported.incarnation !== incarnation) return null;
     return action(
       { kind: 'DeleteVolume', volume: ref(volume), incarnation, clusterId: status.clusterID },
       volume.name,

@@ -4,8 +4,15 @@
  * handed over. Healthy voters go through the Eviction API, so that the API server arbitrates between this and a drain.
  */
 import type { PodView, VolumeView } from '../observe/types.ts';
-import { type ClusterView, type ConfiguredView, type Instance, objectionToRestart, ref } from './cluster-view.ts';
-import { problemOf } from './pod-diagnosis.ts';
+import {
+  type ClusterView,
+  type ConfiguredView,
+  endOfMembers,
+  type Instance,
+  objectionToRestart,
+  ref,
+} from './cluster-view.ts';
+import { problemOf, whyUnresponsive } from './pod-diagnosis.ts';
 import { objectionToRestartUnprotected } from './refused-writes.ts';
 import { canBeUpdated } from './replace-broken-pods.ts';
 import { action, externalBlocker, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
@@ -54,6 +61,8 @@ function isResizeStuck({ nowMs }: ClusterView, { resizePendingSinceMs }: VolumeV
 function settled(view: ClusterView, instance: Instance): Outcome {
   const { pod, name, isHealthy, member, status } = instance;
   const { minReadySeconds } = view.spec.updateStrategy;
+  if (pod === null && instance.warning !== null)
+    return isRefusedNewVolume(view, instance) ? skip : note(whyUnresponsive(instance));
   if (pod === null || pod.deletionDueMs !== null) return note(`the rollout is waiting for pod ${name}`, SOON_MS);
   const trouble = problemOf(pod);
   if (trouble !== null) return note(trouble);
@@ -71,6 +80,14 @@ function settled(view: ClusterView, instance: Instance): Outcome {
   }
   const mismatch = otherVersion(view, instance);
   return mismatch === null ? skip : externalBlocker(`the rollout is stopped: ${mismatch}`);
+}
+
+/**
+ * Whether the StatefulSet cannot create the claim of a new member. Restarted pods are still recreated then: they have their
+ * claims, and the controller handles lower ordinals first. A refused pod is different: the next one may be refused too.
+ */
+function isRefusedNewVolume(view: ClusterView, { set, ordinal, volume }: Instance): boolean {
+  return volume === null && ordinal >= endOfMembers(view, set);
 }
 
 function rank({ leader }: ClusterView, { member, name }: Instance): number {

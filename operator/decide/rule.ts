@@ -4,10 +4,11 @@
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import type { ClusterView } from './cluster-view.ts';
-import type { Action, ActionEvent } from './types.ts';
+import type { Action, ActionEvent, PlannedAction } from './types.ts';
 
 export type Outcome =
-  | { readonly kind: 'Action'; readonly action: Action; readonly subject: string; readonly reason: string }
+  /** `alternatives` are the rule's other outcomes, which apply if this action is blocked. */
+  | ({ readonly kind: 'Action'; readonly alternatives?: readonly Outcome[] } & PlannedAction)
   /**
    * Stops the pass: nothing further down the list may be done at present. With `mayApply: false` child objects may not
    * be written either. With `mayTakeAnyTime: true` the cluster is not stuck, however long it waits.
@@ -29,6 +30,8 @@ export type Outcome =
       readonly blockers: readonly string[];
       readonly requeueAfterMs: number | null;
       readonly isConsequence?: true;
+      /** The blocked actions that this note reports. */
+      readonly skipped?: readonly PlannedAction[];
       readonly mayTakeAnyTime: boolean;
     }
   | { readonly kind: 'Skip' };
@@ -86,18 +89,24 @@ export function consequence(blocker: string): Outcome {
 }
 
 /** The first outcome that acts or waits; if none does, all remarks together. */
-export function firstOf(outcomes: Iterable<Outcome>): Outcome {
+export function firstOf(outcomes: readonly Outcome[]): Outcome {
+  const skipped: PlannedAction[] = [];
   const blockers: string[] = [];
   let requeueAfterMs: number | null = null;
   let mayTakeAnyTime = true;
   for (const outcome of outcomes) {
-    if (outcome.kind === 'Action' || outcome.kind === 'Wait') return outcome;
+    if (outcome.kind === 'Wait') return outcome;
+    if (outcome.kind === 'Action') {
+      const others = outcomes.filter((other) => other !== outcome);
+      return { ...outcome, alternatives: [...(outcome.alternatives ?? []), ...others] };
+    }
     if (outcome.kind === 'Skip') continue;
     blockers.push(...outcome.blockers);
+    skipped.push(...(outcome.skipped ?? []));
     requeueAfterMs = sooner(requeueAfterMs, outcome.requeueAfterMs);
     mayTakeAnyTime &&= outcome.mayTakeAnyTime;
   }
-  return blockers.length === 0 ? skip : { kind: 'Note', blockers, requeueAfterMs, mayTakeAnyTime };
+  return blockers.length === 0 ? skip : { kind: 'Note', blockers, requeueAfterMs, mayTakeAnyTime, skipped };
 }
 
 export function sooner(a: number | null, b: number | null): number | null {

@@ -1,9 +1,15 @@
-/** All rules, in the order in which they are asked. The first that acts or waits decides the pass. */
+/**
+ * All rules, in the order of evaluation. The first one that returns an action or waits decides the reconciliation. A blocked
+ * action of a `skippable` rule does not stop the rules after it. The other rules guard what later ones rely on, such as
+ * the cluster's identity or that its members are meant to run.
+ */
+
 import { addMembers } from './add-members.ts';
 import { adopt } from './adopt.ts';
 import { shieldVolumes } from './argocd-protection.ts';
 import { authentication } from './authentication.ts';
 import { beginUpgrade } from './begin-upgrade.ts';
+import { skippable } from './blocked-actions.ts';
 import { bootstrapCluster, finishBootstrap } from './bootstrap.ts';
 import { checkClusterId } from './cluster-id.ts';
 import type { ConfiguredView } from './cluster-view.ts';
@@ -48,45 +54,45 @@ export const rules: readonly Rule[] = [
   restoreConflict,
   moved,
   adopt,
-  beginUpgrade,
-  markVolumes,
-  stuckPods,
+  skippable(beginUpgrade),
+  skippable(markVolumes),
+  skippable(stuckPods),
   quorumRecovery,
   hibernate,
   // A pod that takes no part may be replaced whatever else is wrong: a broken rollout is healed by putting the spec back.
-  replaceBrokenPods,
+  skippable(replaceBrokenPods),
   restoreArchive,
   bootstrapCluster,
-  finishBootstrap,
+  skippable(finishBootstrap),
 ];
 
 /**
  * The rules that are asked after those where no quorum says who the members are. A full disk may have stopped them, and
  * a larger one bring them back.
  */
-export const rulesWithoutConfiguration: readonly Rule[] = [growVolumes, quorumLoss];
+export const rulesWithoutConfiguration: readonly Rule[] = [skippable(growVolumes), quorumLoss];
 
 /** The rules that are asked instead, for a RaftCluster whose members are known for certain. */
 export const rulesWithConfiguration: readonly Rule<ConfiguredView>[] = [
   quorumBack,
   jointConsensus,
   handleDataMismatch,
-  updateTargetSize,
-  continueReplacement,
-  finishJoins,
-  heal,
-  wipeStaleVolumes,
-  unblockTerminatingVolumes,
-  addMembers,
-  chooseLargerSize,
-  growVolumes,
-  rollingUpdate,
-  scaleDown,
-  disposeVolumes,
-  sizeSets,
-  spreadVoters,
-  shieldVolumes,
-  takeBackGrowth,
+  skippable(updateTargetSize),
+  skippable(continueReplacement),
+  skippable(finishJoins),
+  skippable(heal),
+  skippable(wipeStaleVolumes),
+  skippable(unblockTerminatingVolumes),
+  skippable(addMembers),
+  skippable(chooseLargerSize),
+  skippable(growVolumes),
+  skippable(rollingUpdate),
+  skippable(scaleDown),
+  skippable(disposeVolumes),
+  skippable(sizeSets),
+  skippable(spreadVoters),
+  skippable(shieldVolumes),
+  skippable(takeBackGrowth),
   follow,
-  authentication,
+  skippable(authentication),
 ];

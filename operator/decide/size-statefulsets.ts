@@ -4,7 +4,7 @@
  */
 import type { SetName } from '../api/names.ts';
 import { type ClusterView, type ConfiguredView, endOfMembers, instancesOf, setNames } from './cluster-view.ts';
-import { action, firstOf, note, type Outcome, type Rule, SOON_MS, skip, wait } from './rule.ts';
+import { action, firstOf, note, type Outcome, type Rule, SOON_MS, skip } from './rule.ts';
 
 export const sizeSets: Rule<ConfiguredView> = (view) => firstOf(setNames.map((set) => size(view, set)));
 
@@ -12,7 +12,7 @@ function size(view: ClusterView, set: SetName): Outcome {
   const live = view.sets[set];
   const wanted = Math.max(view.target[set], endOfMembers(view, set));
   if (live === null) {
-    return wanted === 0 ? skip : wait('a StatefulSet is being created', [], { requeueAfterMs: SOON_MS });
+    return wanted === 0 ? skip : note('a StatefulSet is being created', SOON_MS);
   }
   const obstacle = firstObstacle(view, set, live.start + live.replicas, wanted);
   const replicas = obstacle?.ordinal ?? wanted;

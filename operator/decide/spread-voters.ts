@@ -21,6 +21,8 @@ const DAY_MS = 86_400_000;
 export const spreadVoters: Rule<ConfiguredView> = (view) => {
   const { criticalNode } = view.observed;
   if (criticalNode === null || view.spec.updateStrategy.type === 'Manual' || !isCalm(view)) return skip;
+  // Without the StatefulSet, an evicted pod would not be recreated.
+  if (view.sets.Voters === null) return skip;
   const { lastMove } = view.status;
   const moving = lastMove === undefined ? null : instanceNamed(view, lastMove.name);
   const canMove = moving !== null && (criticalNode.ways[moving.name] ?? []).length > 0;

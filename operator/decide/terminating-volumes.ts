@@ -3,7 +3,7 @@
  * in that place. The user may have deleted it, or the operator for a replacement that a lost status told of.
  */
 import { type ConfiguredView, type Instance, ref } from './cluster-view.ts';
-import { action, type Outcome, type Rule, skip } from './rule.ts';
+import { action, firstOf, type Outcome, type Rule, skip } from './rule.ts';
 
 /** A member of the configuration keeps its pod: it serves from the deleted volume until it restarts. */
 export const unblockTerminatingVolumes: Rule<ConfiguredView> = ({ instances }) =>
@@ -11,9 +11,10 @@ export const unblockTerminatingVolumes: Rule<ConfiguredView> = ({ instances }) =
 
 /** Deletes the first of these places' pods that holds a deleted volume. */
 export function deletePodOfTerminatingVolume(instances: readonly Instance[]): Outcome {
-  for (const { pod, volume } of instances) {
-    if (volume?.isTerminating !== true || pod === null || pod.deletionDueMs !== null) continue;
-    return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'the pod blocks the deletion of its volume');
-  }
-  return skip;
+  return firstOf(
+    instances.map(({ pod, volume }) => {
+      if (volume?.isTerminating !== true || pod === null || pod.deletionDueMs !== null) return skip;
+      return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'the pod blocks the deletion of its volume');
+    }),
+  );
 }

@@ -6,6 +6,8 @@ import type { RaftClusterStatus } from '../api/types.ts';
 export type Decision = {
   /** The one thing to do in this pass; null when there is nothing to do but to wait, or nothing at all. */
   readonly action: Action | null;
+  /** The actions that rules ask for, but that are blocked. The reconciler retries them when it has no other action. */
+  readonly skipped: readonly PlannedAction[];
   readonly plan: Plan;
   /** Those of the plan's texts that may stand there for any time: a cluster that waits for nothing else is not stuck. */
   readonly withoutDeadline: readonly string[];
@@ -13,6 +15,8 @@ export type Decision = {
   /** When to look again though nothing has changed; null when a change in Kubernetes will tell. */
   readonly requeueAfterMs: number | null;
 };
+
+export type PlannedAction = { readonly action: Action } & Pick<Plan, 'subject' | 'reason'>;
 
 /** The plan that users see as `status.plan`. */
 export type Plan = {

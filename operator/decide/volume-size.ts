@@ -50,10 +50,11 @@ export function growthOf(view: ClusterView): Growth {
   const instances = view.instances.filter(
     ({ isWanted, volume }) => isWanted && volume !== null && !volume.isTerminating,
   );
-  if (
-    bytesOf(status.volumeGrowth?.size ?? '0') > mostBytes &&
-    instances.some((instance) => hasFailed(instance, mostBytes))
-  )
+  const chosenBytes = bytesOf(status.volumeGrowth?.size ?? '0');
+  // A claim that still requests less than the chosen size may have been refused, by a quota for example.
+  const isUnfinished = (instance: Instance): boolean =>
+    instance.volume!.requestedBytes < chosenBytes || hasFailed(instance, mostBytes);
+  if (chosenBytes > mostBytes && instances.some(isUnfinished))
     return { kind: 'Due', size: growTo, why: 'the storage cannot provide more, and storage.growTo was lowered' };
   const hasBytes = Math.max(bytesOf(wantedSize(view)), smallestOfMembers(view));
   const fullest = instances.find((instance) => isFillingUp(view, instance));
@@ -106,7 +107,7 @@ function hasFailed({ volume }: Instance, bytes: number): boolean {
 }
 
 /** The bytes of the smallest volume that has a member's data; 0 when there is none. */
-function smallestOfMembers({ instances }: ClusterView): number {
+export function smallestOfMembers({ instances }: ClusterView): number {
   const sizes = instances.flatMap(({ isMember, volume }) => (isMember ? (volume?.capacityBytes ?? []) : []));
   return sizes.length === 0 ? 0 : Math.min(...sizes);
 }

@@ -81,6 +81,7 @@ function parts(members: Partial<Members>): ObserverParts {
     templateHashes: () => ({ Voters: 'v', Readers: 'r' }),
     membersOf: async () => members as Members,
     refused: () => [],
+    blocked: () => [],
     warningsOf: async () => [],
     monitoring: () => ({
       hasPodMonitors: false,

@@ -21,6 +21,7 @@ import { restorerPod, restorerView } from './restorer-view.ts';
 import { slotsOf } from './slots.ts';
 import type { Source } from './source.ts';
 import type {
+  BlockedAction,
   CriticalNode,
   Disk,
   MonitoringContext,
@@ -43,6 +44,7 @@ export type ObserverParts = {
   membersOf(cluster: RaftCluster): Promise<Members>;
   monitoring(): MonitoringContext;
   refused(cluster: ObjectName): readonly RefusedWrite[];
+  blocked(cluster: ObjectName): readonly BlockedAction[];
   readonly warningsOf: WarningsOf;
 };
 
@@ -105,9 +107,10 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
             disruptionsAllowed: budget.status?.disruptionsAllowed ?? 0,
           },
     refused: parts.refused(name),
+    blocked: parts.blocked(name),
     isNamespaceTerminating:
       namespace !== 'Absent' && namespace !== 'NotKnown' && namespace.metadata.deletionTimestamp !== undefined,
-    rollingElsewhere: rollingElsewhere(name, clusters, parts.operatorImage),
+    rollingElsewhere: rollingElsewhere(name, clusters, parts.operatorImage, nowMs),
     ...parts.monitoring(),
   });
 }
@@ -123,7 +126,7 @@ async function warningOf(
     if (set === null || set.isTerminating || ordinal < set.start || ordinal >= set.start + set.replicas)
       return undefined;
     const warnings = await warningsOf({ namespace, by: { uid: set.uid } });
-    return warnings.find((warning) => warning.split(/[\s"]/).includes(name));
+    return warnings.findLast((warning) => warning.split(/[\s"]/).includes(name));
   }
   const isExplained = pod.unschedulable !== null || pod.waitingReason !== null || pod.deletionDueMs !== null;
   if (pod.phase !== 'Pending' || isExplained || nowMs - pod.createdMs < STARTS_WITHIN_MS) return undefined;

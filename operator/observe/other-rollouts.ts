@@ -1,30 +1,62 @@
 /**
- * Finds another cluster that is taking a new image of the operator. After the operator's upgrade, clusters without an
- * image of their own take it in turn: an image that does not work must not reach a second cluster.
+ * Finds the cluster that others wait for before they upgrade. After an operator upgrade, clusters without `spec.image`
+ * roll out the new image one at a time, so that a broken image reaches only one of them. A cluster keeps the others
+ * waiting only while its rollout advances, or while the image may be at fault.
  */
 import { isLeaving } from '../api/deletion.ts';
-import type { Condition, ConditionType } from '../api/types.ts';
+import { isImagePullFailure } from '../api/image-pull.ts';
+import type { Condition, ConditionType, RaftClusterStatus } from '../api/types.ts';
 import type { ObjectName, Stored } from '../kube/types.ts';
 import type { RaftClusterObject } from './cluster-kind.ts';
 
-/**
- * The name of another cluster that is taking the operator's image now, or is not well after that; null when there is
- * none.
- */
+type Cluster = Stored<RaftClusterObject>;
+
+/** A rollout whose plan has not changed for this long, beyond `minReadySeconds`, is stuck. */
+const STUCK_AFTER_MS = 300_000;
+
+/** Reasons for a member not to be ready that a broken image can cause. Others point to the node, the namespace or the spec. */
+const startupFailures: ReadonlySet<string> = new Set([
+  'CrashLoopBackOff',
+  'CreateContainerError',
+  'RunContainerError',
+  'Unreachable',
+  'NotReady',
+  'NewerFormat',
+  'Damaged',
+  'DataDiffers',
+]);
+
+/** Returns NAMESPACE/NAME of a cluster that `self` must wait for; null if there is none. */
 export function rollingElsewhere(
   self: ObjectName,
-  clusters: readonly Stored<RaftClusterObject>[],
+  clusters: readonly Cluster[],
   operatorImage: string,
+  nowMs: number,
 ): string | null {
-  const rolling = clusters.find(
+  const upgraded = clusters.filter(({ status }) => status?.image === operatorImage && status.hasFormed === true);
+  const isPullable = upgraded.some(({ status }) => status?.lastGoodImage === operatorImage);
+  const rolling = upgraded.find(
     (other) =>
       !(other.metadata.name === self.name && other.metadata.namespace === self.namespace) &&
       followsOperator(other) &&
-      other.status?.image === operatorImage &&
-      other.status.hasFormed === true &&
-      (conditionOf(other, 'MembersUpToDate')?.status !== 'True' || conditionOf(other, 'Ready')?.status !== 'True'),
+      holdsOthers(other, isPullable, nowMs),
   );
   return rolling === undefined ? null : `${rolling.metadata.namespace}/${rolling.metadata.name}`;
+}
+
+/** @param isPullable whether some cluster has run the image. Then a failed pull is a problem of the namespace or the node. */
+function holdsOthers(cluster: Cluster, isPullable: boolean, nowMs: number): boolean {
+  const { image, lastGoodImage, members = [], plan }: RaftClusterStatus = cluster.status ?? {};
+  const isUpToDate = conditionOf(cluster, 'MembersUpToDate')?.status === 'True';
+  if (isUpToDate && conditionOf(cluster, 'Ready')?.status === 'True') return false;
+  const reasons = members.flatMap(({ reason }) => reason ?? []);
+  if (lastGoodImage === image) {
+    // All members have been ready with the image. Only crashes that no later change or memory limit explains are suspect.
+    return isUpToDate && reasons.includes('CrashLoopBackOff') && conditionOf(cluster, 'MemorySufficient') === undefined;
+  }
+  if (reasons.some((reason) => startupFailures.has(reason) || (!isPullable && isImagePullFailure(reason)))) return true;
+  const { minReadySeconds = 0 } = specOf(cluster).updateStrategy ?? {};
+  return plan === undefined || nowMs - Date.parse(plan.since) < STUCK_AFTER_MS + minReadySeconds * 1000;
 }
 
 type SpecPart = {
@@ -32,25 +64,26 @@ type SpecPart = {
   readonly paused?: boolean;
   readonly replicas?: number;
   readonly deletionProtection?: boolean;
+  readonly updateStrategy?: { readonly type?: string; readonly minReadySeconds?: number };
 };
 
-/**
- * Whether others wait for this cluster. One that its user has stopped, paused or deleted would hold them up, and so
- * would one that waits for its user, who must have another version than the operator's.
- */
-function followsOperator(cluster: Stored<RaftClusterObject>): boolean {
-  const { metadata } = cluster;
-  const spec = (cluster.spec ?? {}) as SpecPart;
-  const { image, paused, replicas } = spec;
+/** Whether the operator drives the cluster's rollout. One that waits for its owner could block the others indefinitely. */
+function followsOperator(cluster: Cluster): boolean {
+  const spec = specOf(cluster);
   return (
-    image === undefined &&
-    paused !== true &&
-    replicas !== 0 &&
-    !isLeaving({ metadata, spec }) &&
+    spec.image === undefined &&
+    spec.paused !== true &&
+    spec.replicas !== 0 &&
+    spec.updateStrategy?.type !== 'Manual' &&
+    !isLeaving({ metadata: cluster.metadata, spec }) &&
     conditionOf(cluster, 'MembersUpToDate')?.reason !== 'OtherVersion'
   );
 }
 
-function conditionOf({ status }: Stored<RaftClusterObject>, type: ConditionType): Condition | undefined {
+function specOf({ spec }: Cluster): SpecPart {
+  return spec ?? {};
+}
+
+function conditionOf({ status }: Cluster, type: ConditionType): Condition | undefined {
   return status?.conditions?.find((condition) => condition.type === type);
 }

@@ -29,6 +29,9 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
   const waiting = [...(status?.initContainerStatuses ?? []), ...(containerStatus ? [containerStatus] : [])]
     .map(({ state }) => state?.waiting?.reason)
     .find((reason) => reason !== undefined && reason !== 'PodInitializing' && reason !== 'ContainerCreating');
+  const image = metadata.annotations?.[annotations.image] ?? container?.image ?? null;
+  const terminated = containerStatus?.state?.terminated ?? containerStatus?.lastState?.terminated;
+  const oomKilledMs = terminated?.reason === 'OOMKilled' ? timeOf(terminated.finishedAt) : null;
   return {
     name: metadata.name,
     uid: metadata.uid,
@@ -36,7 +39,9 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     setUid: controllerOf(metadata)?.uid ?? null,
     templateHash: metadata.annotations?.[annotations.templateHash] ?? null,
     restartedAt: metadata.annotations?.[annotations.kubectlRestartedAt] ?? null,
-    image: container?.image ?? null,
+    image,
+    ...(container?.image === undefined || container.image === image ? {} : { rewrittenImage: container.image }),
+    ...(oomKilledMs === null ? {} : { oomKilledMs }),
     phase: phaseOf(status?.phase),
     isReady: ready?.status === 'True',
     readyChangedMs: timeOf(ready?.lastTransitionTime),

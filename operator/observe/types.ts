@@ -46,11 +46,36 @@ export type Observed = {
   readonly pdb: { readonly minAvailable: number; readonly disruptionsAllowed: number } | null;
   /** The objects that the API server refuses to write, as far as is known. */
   readonly refused: readonly RefusedWrite[];
+  /** The actions whose last attempt did not succeed. */
+  readonly blocked: readonly BlockedAction[];
   /** Whether the namespace is being deleted: then nothing is created, and nothing waits for a quorum. */
   readonly isNamespaceTerminating: boolean;
   /** Another cluster that is taking the operator's image now, or is not well after that: this one waits its turn. */
   readonly rollingElsewhere: string | null;
 } & MonitoringContext;
+
+export type BlockedAction = {
+  /** Identifies the action: see `actionKey`. */
+  readonly key: string;
+  readonly kind: string;
+  /** The member, pod or volume that the action affects. */
+  readonly subject: string;
+  /** The action as a phrase that follows "could not". */
+  readonly task: string;
+  /**
+   * - `Refused`: the API server rejects it, for example because of a quota or an admission policy.
+   * - `Ineffective`: the API server accepts it again and again, but nothing changes.
+   * - `Deferred`: a member or a PodDisruptionBudget does not allow it yet, which is normal.
+   * - `Failed`: any other error.
+   */
+  readonly cause: 'Refused' | 'Ineffective' | 'Deferred' | 'Failed';
+  /** The error message, without the parts that differ between attempts. */
+  readonly problem: string;
+  /** A sentence that tells the user what to do; null if there is no advice. */
+  readonly advice: string | null;
+  /** The number of consecutive attempts that ended with this cause. */
+  readonly attempts: number;
+};
 
 /**
  * The result of the members' comparison. After a compaction the leader compares the hashes of all keys. A member that
@@ -141,7 +166,12 @@ export type PodView = {
   readonly templateHash: string | null;
   /** The last `kubectl rollout restart` that it has had; null for none. */
   readonly restartedAt: string | null;
+  /** The image that the operator requested for the member. */
   readonly image: string | null;
+  /** The image that the pod really uses, if an admission webhook has replaced the requested one. */
+  readonly rewrittenImage?: string;
+  /** When the member's container was killed for exceeding its memory limit, if that is how it last terminated. */
+  readonly oomKilledMs?: number;
   readonly phase: 'Pending' | 'Running' | 'Succeeded' | 'Failed' | 'Unknown';
   readonly isReady: boolean;
   readonly readyChangedMs: number | null;

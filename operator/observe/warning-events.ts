@@ -18,8 +18,8 @@ export type WarningsOf = (object: Warned) => Promise<readonly string[]>;
 
 /** How long an answer is good: passes come faster while something is missed. */
 const GOOD_FOR_MS = 10_000;
-/** Kubernetes tries again, and warns again, at least this often. */
-const GIVEN_WITHIN_MS = 10 * 60_000;
+/** Kubernetes retries, and repeats its warning, at least this often: the StatefulSet controller backs off for up to 1,000 s. */
+const GIVEN_WITHIN_MS = 20 * 60_000;
 
 export class Warnings {
   readonly #api: Pick<KubeApi, 'list'>;

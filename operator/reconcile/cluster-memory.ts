@@ -5,7 +5,7 @@
 import type { RaftClusterStatus } from '../api/types.ts';
 import type { Random } from '../kube/types.ts';
 import type { MemberTls } from '../members/connections.ts';
-import { BlockedAction } from './blocked-action.ts';
+import { BlockedActions } from './blocked-actions.ts';
 import { Refusals } from './refusals.ts';
 import { RequeueBackoff } from './requeue-backoff.ts';
 import { SoleOperator } from './sole-operator.ts';
@@ -15,7 +15,7 @@ export class ClusterMemory {
   readonly requeueBackoff = new RequeueBackoff();
   readonly refusals: Refusals;
   readonly mutations = new WebhookMutations();
-  readonly blockedAction = new BlockedAction();
+  readonly blockedActions: BlockedActions;
   readonly soleOperator = new SoleOperator();
   /** The Secrets that were found good, and until when that holds: reading a certificate costs time. */
   goodSecrets: {
@@ -30,6 +30,7 @@ export class ClusterMemory {
 
   constructor(random: Random) {
     this.refusals = new Refusals(random);
+    this.blockedActions = new BlockedActions(random);
   }
 }
 

@@ -26,7 +26,7 @@ export type EvaluationParts = {
   readonly clusterDomain: string;
   /** The namespace in which the operator runs. */
   readonly operatorNamespace: string;
-  readonly observer: Omit<ObserverParts, 'refused'>;
+  readonly observer: Omit<ObserverParts, 'refused' | 'blocked'>;
   readonly decide: (view: ClusterView) => Decision;
 };
 
@@ -47,21 +47,39 @@ export async function evaluate(
     return sets;
   };
   const refused = () => memory.refusals.all;
-  const observed = await observe(name, { ...source, statefulSets }, { ...parts.observer, refused });
+  const blocked = () => memory.blockedActions.all;
+  const observed = await observe(name, { ...source, statefulSets }, { ...parts.observer, refused, blocked });
   if (observed === null) return null;
   const decidedView = decideOn(observed, parts);
   const due = pendingWrites(observed, decidedView.decision, sets, memory, parts);
   const writes = due.filter((one) => !memory.refusals.isHeldBack(one, parts.clock.nowMs()));
-  return { ...(memory.refusals.keepOnly(due) ? decideAgain(observed, memory, parts) : decidedView), writes };
+  const hasForgotten = [memory.refusals.keepOnly(due), memory.blockedActions.keepOnly(decidedView.decision)].includes(
+    true,
+  );
+  return { ...(hasForgotten ? decideAgain(observed, memory, parts) : withRetry(decidedView, memory, parts)), writes };
 }
 
 /** Judges the same observation once more, with the refusals that are known by now. */
 export function decideAgain(
   observed: Observed,
   memory: ClusterMemory,
-  parts: Pick<EvaluationParts, 'decide'>,
+  parts: Pick<EvaluationParts, 'decide' | 'clock'>,
 ): DecidedView {
-  return decideOn({ ...observed, refused: memory.refusals.all }, parts);
+  const current = { ...observed, refused: memory.refusals.all, blocked: memory.blockedActions.all };
+  return withRetry(decideOn(current, parts), memory, parts);
+}
+
+/**
+ * Uses an idle reconciliation to retry a skipped action whose backoff has expired. The plan stays as it is: otherwise every
+ * retry would rewrite the status and reset the progress deadline.
+ */
+function withRetry(
+  { view, decision }: DecidedView,
+  memory: ClusterMemory,
+  { clock }: Pick<EvaluationParts, 'clock'>,
+): DecidedView {
+  const retry = decision.action === null ? memory.blockedActions.nextRetry(decision, clock.nowMs()) : null;
+  return { view, decision: retry === null || retry.inMs > 0 ? decision : { ...decision, action: retry.action } };
 }
 
 function decideOn(observed: Observed, { decide }: Pick<EvaluationParts, 'decide'>): DecidedView {

@@ -34,7 +34,7 @@ export type ReconcilerParts = Omit<EvaluationParts, 'observer'> &
     readonly random: Random;
     readonly log: Log;
     readonly metrics: OperatorMetrics;
-    readonly observer: Omit<ObserverParts, 'refused' | 'warningsOf'>;
+    readonly observer: Omit<ObserverParts, 'refused' | 'blocked' | 'warningsOf'>;
     readonly memories: Pick<ClusterMemories, 'of'>;
     /** The name of this operator in the status of its clusters, which all its processes have. */
     readonly operatorName: string;
@@ -142,8 +142,7 @@ export class Reconciler {
       // Children are not written before a `Record`, because that decides what they are. One that cannot be written down
       // decides nothing, and certificates must not expire over it.
       const comesFirst =
-        action?.kind === 'AddFinalizer' ||
-        (action?.kind === 'Record' && memory.blockedAction.problemOf(action) === null);
+        (action?.kind === 'AddFinalizer' || action?.kind === 'Record') && memory.blockedActions.find(action) === null;
       if (!comesFirst) {
         const tell = (note: ActionEvent): void => reporter.tell(cluster, 'Write', note);
         const change = await syncResources(cluster, writes, { ...this.#parts, ...context, tell });
@@ -165,7 +164,6 @@ export class Reconciler {
       return runAction(decidedView.decision.action, decidedView, cluster, { ...this.#parts, ...context });
     }
     memory.requeueBackoff.idle();
-    memory.blockedAction.clear();
     return this.#requeue(context, decidedView.decision);
   }
 
@@ -188,11 +186,12 @@ export class Reconciler {
     return turn;
   }
 
-  #requeue({ memory }: ReconcileContext, { requeueAfterMs }: Decision): Work {
+  #requeue({ memory }: ReconcileContext, decision: Decision): Work {
     const { random, clock } = this.#parts;
     const resyncMs = RESYNC_MS * (1 + 0.5 * random());
     const refusedMs = memory.refusals.dueInMs(clock.nowMs()) ?? resyncMs;
-    return { againAfterMs: Math.min(requeueAfterMs ?? resyncMs, refusedMs, resyncMs) };
+    const retryMs = Math.max(0, memory.blockedActions.nextRetry(decision, clock.nowMs())?.inMs ?? resyncMs);
+    return { againAfterMs: Math.min(decision.requeueAfterMs ?? resyncMs, refusedMs, retryMs, resyncMs) };
   }
 
   /**

@@ -26,13 +26,13 @@ type EventSubject = Parameters<typeof clusterEventSubject>[0];
 /** The report of one pass. */
 export class Reporter {
   readonly #parts: ReporterParts;
-  readonly #memory: Pick<ClusterMemory, 'blockedAction' | 'goodSecrets'>;
+  readonly #memory: Pick<ClusterMemory, 'blockedActions' | 'goodSecrets'>;
   readonly #fence: Fence;
   readonly #log: Log;
 
   constructor(
     parts: ReporterParts,
-    memory: Pick<ClusterMemory, 'blockedAction' | 'goodSecrets'>,
+    memory: Pick<ClusterMemory, 'blockedActions' | 'goodSecrets'>,
     fence: Fence,
     log: Log,
   ) {
@@ -45,8 +45,11 @@ export class Reporter {
   /** The status of this pass. It holds what a `Record` writes down, and what keeps the next act from being made. */
   statusOf({ view, decision: decided }: DecidedView): RaftClusterStatus {
     const { status } = view.cluster;
-    const problem = decided.action === null ? null : this.#memory.blockedAction.problemOf(decided.action);
-    const decision = problem === null ? decided : { ...decided, plan: blockedPlan(decided.plan, problem) };
+    const { action, plan, skipped } = decided;
+    // The plan already reports a skipped action that is being retried.
+    const isRetry = skipped.some((one) => one.action === action);
+    const blocked = action === null || isRetry ? null : this.#memory.blockedActions.find(action);
+    const decision = blocked === null ? decided : { ...decided, plan: blockedPlan(plan, blocked.problem) };
     const recorded = decision.action?.kind === 'Record' ? definedOf({ ...status, ...decision.action.status }) : status;
     return this.#withCertificates(this.#parts.statusOf(view, decision, recorded));
   }

@@ -25,6 +25,11 @@ export class RequeueBackoff {
     return times === 1 ? 0 : Math.min(MOST_MS, FIRST_MS * 2 ** (times - 2));
   }
 
+  /** How many times in a row the last action was performed on identical objects. */
+  get repetitions(): number {
+    return this.#last?.times ?? 0;
+  }
+
   /**
    * @returns how long to wait before the next pass, in milliseconds; null when so many passes in a row have met an old view
    * that something else must answer so, such as an admission webhook, and the pass has failed

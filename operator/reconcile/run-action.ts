@@ -3,30 +3,42 @@
 import { doneEvent, failedEvent, refusedEvent } from '../actions/action-events.ts';
 import type { Fence } from '../actions/fence.ts';
 import { perform } from '../actions/perform.ts';
+import { adviceOn } from '../actions/refusal.ts';
 import { fieldsNotKept } from '../actions/write-status.ts';
 import { listed } from '../api/listed.ts';
 import { stableMessage } from '../api/stable-message.ts';
 import type { RaftCluster } from '../api/types.ts';
-import type { Action, ActionEvent } from '../decide/types.ts';
+import type { Action } from '../decide/types.ts';
 import { isKubeError } from '../kube/errors.ts';
-import type { KubeApi } from '../kube/types.ts';
+import type { Clock, KubeApi } from '../kube/types.ts';
 import type { Work } from '../kube/work-queue.ts';
 import type { Log } from '../logging.ts';
 import type { OperatorMetrics } from '../metrics.ts';
 import type { ObserverParts } from '../observe/observe.ts';
+import { DEFERRED_MS, type Failure } from './blocked-actions.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
 import type { DecidedView } from './evaluate.ts';
 import type { Reporter } from './reporter.ts';
 import { STALE_VIEW_MS } from './requeue-backoff.ts';
 
-/** How soon an act is tried again that a member or a budget has refused for the moment. */
-const REFUSED_MS = 2000;
+/** An action that is needed again after this many identical attempts has no effect. */
+const MAX_REPETITIONS = 5;
+/** Actions whose effect shows in the next read from the API server, unless a mutating webhook undoes it. */
+const patches: ReadonlySet<Action['kind']> = new Set([
+  'MarkVolume',
+  'ReleaseVolume',
+  'ShieldVolumes',
+  'GrowVolume',
+  'ScaleSet',
+  'AddFinalizer',
+]);
 
 export type RunActionParts = {
   readonly api: KubeApi;
+  readonly clock: Pick<Clock, 'nowMs'>;
   readonly metrics: Pick<OperatorMetrics, 'actions'>;
   readonly observer: Pick<ObserverParts, 'membersOf'>;
-  readonly memory: Pick<ClusterMemory, 'blockedAction' | 'requeueBackoff'>;
+  readonly memory: Pick<ClusterMemory, 'blockedActions' | 'requeueBackoff'>;
   readonly reporter: Reporter;
   readonly fence: Fence;
   readonly log: Log;
@@ -40,14 +52,17 @@ export async function runAction(
   action: Action,
   decidedView: DecidedView,
   cluster: RaftCluster,
-  { api, metrics, observer, memory, reporter, fence, log }: RunActionParts,
+  { api, clock, metrics, observer, memory, reporter, fence, log }: RunActionParts,
 ): Promise<Work> {
   const { view, decision } = decidedView;
-  const { plan } = decision;
-  const holdUp = async (problem: string, note: ActionEvent): Promise<void> => {
-    reporter.tell(cluster, action.kind, note);
-    memory.blockedAction.note(action, problem);
-    await reporter.showProblem(decidedView, cluster, problem);
+  const { blockedActions, requeueBackoff } = memory;
+  const retried = decision.skipped.find((skipped) => skipped.action === action);
+  const { subject, reason } = retried ?? decision.plan;
+  const plan = { subject, reason };
+  const block = async (failure: Failure, eventOf: typeof failedEvent): Promise<void> => {
+    reporter.tell(cluster, action.kind, eventOf(action, plan, failure.problem));
+    blockedActions.note({ action, ...plan }, failure, clock.nowMs());
+    if (retried === undefined) await reporter.showProblem(decidedView, cluster, failure.problem);
   };
   if (action.kind === 'Record') {
     // The act's fields were written with the status, so only its event is left.
@@ -57,13 +72,13 @@ export async function runAction(
       const problem =
         `the CustomResourceDefinition is older than this operator and lacks ${listed(lost)}: apply the CRDs of ` +
         'this version';
-      await holdUp(problem, failedEvent(action, plan, problem));
+      await block({ cause: 'Failed', problem, advice: null }, failedEvent);
       throw new Error(problem);
     }
-    memory.blockedAction.clear();
+    blockedActions.clear(action);
     reporter.tell(cluster, action.kind, doneEvent(action, plan));
     metrics.actions.inc({ kind: action.kind, outcome: 'Done' });
-    return { againAfterMs: memory.requeueBackoff.afterAction(action) };
+    return { againAfterMs: requeueBackoff.afterAction(action) };
   }
   log.write('info', 'act', { kind: action.kind, subject: plan.subject, reason: plan.reason });
   log.write('debug', 'act_in_full', { act: action });
@@ -74,23 +89,33 @@ export async function runAction(
   } catch (error) {
     metrics.actions.inc({ kind: action.kind, outcome: 'Failed' });
     if (!isKubeError(error, 'TooLate')) {
-      const problem = stableMessage(error);
-      await holdUp(problem, failedEvent(action, plan, problem));
+      const advice = adviceOn(error);
+      await block(
+        { cause: advice === null ? 'Failed' : 'Refused', problem: stableMessage(error), advice },
+        failedEvent,
+      );
     }
     throw error;
   }
   metrics.actions.inc({ kind: action.kind, outcome: outcome.kind });
-  memory.blockedAction.clear();
-  if (outcome.kind === 'Done') {
-    reporter.tell(cluster, action.kind, doneEvent(action, plan));
-    return { againAfterMs: memory.requeueBackoff.afterAction(action) };
+  if (outcome.kind === 'Done') reporter.tell(cluster, action.kind, doneEvent(action, plan));
+  else {
+    const event = outcome.kind === 'Refused' ? 'act_refused' : 'act_superseded';
+    log.write('info', event, { kind: action.kind, why: outcome.why });
   }
-  log.write('info', outcome.kind === 'Refused' ? 'act_refused' : 'act_superseded', {
-    kind: action.kind,
-    why: outcome.why,
-  });
-  if (outcome.kind === 'Superseded') return { againAfterMs: memory.requeueBackoff.afterAction(action) + STALE_VIEW_MS };
-  const problem = stableMessage(outcome.why);
-  await holdUp(problem, refusedEvent(action, plan, problem));
-  return { againAfterMs: REFUSED_MS };
+  if (outcome.kind === 'Refused') {
+    await block({ cause: 'Deferred', problem: stableMessage(outcome.why), advice: null }, refusedEvent);
+    return { againAfterMs: DEFERRED_MS };
+  }
+  const againAfterMs = requeueBackoff.afterAction(action) + (outcome.kind === 'Superseded' ? STALE_VIEW_MS : 0);
+  const isRepeated =
+    requeueBackoff.repetitions >= MAX_REPETITIONS && (patches.has(action.kind) || outcome.kind !== 'Done');
+  // The response does not show whether a retry had an effect. If it had, the rules no longer ask for the action.
+  if (isRepeated || blockedActions.find(action)?.cause === 'Ineffective') {
+    const problem =
+      outcome.kind === 'Done' ? 'the API server accepts the change, but does not keep it' : stableMessage(outcome.why);
+    const advice = 'Look for an admission webhook that reverts or rejects it. The operator keeps retrying.';
+    blockedActions.note({ action, ...plan }, { cause: 'Ineffective', problem, advice }, clock.nowMs());
+  } else blockedActions.clear(action);
+  return { againAfterMs };
 }

@@ -61,6 +61,7 @@ export function podTemplate(
       annotations: {
         ...template.metadata?.annotations,
         ...restore.annotations,
+        [names.annotations.image]: desired.image,
         [names.annotations.templateHash]: hash,
       },
     },

@@ -3,6 +3,7 @@
  * status for the same view. Values that change with every write or second (indexes, lag, uptime) belong
  * in metrics instead, since each write of the status wakes everyone who watches the RaftCluster.
  */
+
 import { podSelector } from '../api/names.ts';
 import { bytesText } from '../api/quantity.ts';
 import { type Condition, type ConditionType, conditionTypes, type RaftClusterStatus } from '../api/types.ts';
@@ -17,6 +18,7 @@ import { degraded } from './conditions/degraded.ts';
 import { disruptionBudget, drainBlocked } from './conditions/disruption.ts';
 import type { Finder } from './conditions/finding.ts';
 import { evenVoters, paused } from './conditions/from-spec.ts';
+import { memorySufficient } from './conditions/memory.ts';
 import { survivesNodeLoss } from './conditions/node-loss.ts';
 import { planSince, progressing } from './conditions/progressing.ts';
 import { ready } from './conditions/ready.ts';
@@ -35,6 +37,7 @@ const finders: Readonly<Record<ConditionType, Finder>> = {
   Degraded: degraded,
   MembersUpToDate: membersUpToDate,
   StorageReady: storageReady,
+  MemorySufficient: memorySufficient,
   DrainBlocked: drainBlocked,
   ClusterIDConsistent: clusterIdConsistent,
   DataConsistent: dataConsistent,
@@ -59,7 +62,7 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
   const version = lowestVersion(members) ?? previous.currentVersion;
   const goodImage = lastGoodImage(facts);
   const volumeSize = smallestVolume(facts);
-  const requestedSize = largestRequest(facts);
+  const requestedSize = revertibleSize(facts);
   const { leader: _, ...kept } = previous;
   return {
     ...kept,
@@ -83,6 +86,7 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
     conditions: conditionTypes
       .filter((type) => type !== 'BackedUp' || cluster.spec.backup !== undefined)
       .filter((type) => type !== 'SoleOperator' || previous.operator?.other !== undefined)
+      .filter((type) => type !== 'MemorySufficient' || memorySufficient(facts).status === 'False')
       .map((type) => conditionOf(type, facts, now)),
   };
 }
@@ -104,10 +108,16 @@ function smallestVolume(facts: Facts): number | null {
   return sizes.length === 0 ? null : Math.min(...sizes);
 }
 
-/** The most bytes that a claim asks for; null when there is none. */
-function largestRequest(facts: Facts): number | null {
-  const sizes = volumesOf(facts).map(({ requestedBytes }) => requestedBytes);
-  return sizes.length === 0 ? null : Math.max(...sizes);
+/**
+ * The size in bytes that `spec.storage.size` can be set back to; null without volumes. A volume that has finished growing
+ * simply stays larger than the spec. One that has not cannot request its former size again, because Kubernetes rejects that.
+ */
+function revertibleSize(facts: Facts): number | null {
+  const volumes = volumesOf(facts);
+  if (volumes.length === 0) return null;
+  const growing = volumes.filter(({ requestedBytes, capacityBytes }) => (capacityBytes ?? 0) < requestedBytes);
+  const smallest = Math.min(...volumes.map(({ requestedBytes }) => requestedBytes));
+  return Math.max(smallest, ...growing.map(({ requestedBytes }) => requestedBytes));
 }
 
 function volumesOf({ cluster, observed, wantedSlots }: Facts): readonly VolumeView[] {

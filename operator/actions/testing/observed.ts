@@ -52,6 +52,7 @@ export function observedCluster(change: Partial<Observed> = {}): Observed {
     restorer: null,
     pdb: null,
     refused: [],
+    blocked: [],
     isNamespaceTerminating: false,
     rollingElsewhere: null,
     hasPodMonitors: false,

@@ -59,6 +59,7 @@ export function observeWorld(world: World): Observed {
     restorer: null,
     pdb: pdbOf(world),
     refused: [],
+    blocked: [],
     isNamespaceTerminating: false,
     rollingElsewhere: null,
     hasPodMonitors: false,

@@ -1,14 +1,15 @@
 /** Degraded: whether something is broken that a user should look at, even if the cluster still serves. */
 
 import { listed } from '../../api/listed.ts';
-import { refusalWithAdvice } from '../../api/refused-write.ts';
 import type { MemberStatus } from '../../api/types.ts';
 import { verb } from '../../api/verb.ts';
 import type { Facts } from '../facts.ts';
 import { available } from './available.ts';
+import { blockedWork } from './blocked-work.ts';
 import { clusterIdConsistent } from './cluster-id.ts';
 import { dataConsistent } from './data-consistent.ts';
 import { becauseOf, type Finder, type Finding, no, yes } from './finding.ts';
+import { oomKills } from './memory.ts';
 import { progressing } from './progressing.ts';
 import { restoreFailed } from './restore.ts';
 import { storageReady } from './storage-ready.ts';
@@ -16,17 +17,35 @@ import { storageReady } from './storage-ready.ts';
 /** A member that just restarts is away for some seconds, which must not raise an alert. */
 const BROKEN_AFTER_MS = 60_000;
 
-export const degraded: Finder = (facts) =>
-  quorumLost(facts) ??
-  becauseOf(clusterIdConsistent(facts), ['SeveralClusters', 'ForeignData', 'MembersMoved', 'RestoreHindered']) ??
-  restoreFailed(facts) ??
-  becauseOf(dataConsistent(facts), ['MembersDiffer', 'NoQuorumAgrees']) ??
-  brokenMembers(facts) ??
-  becauseOf(storageReady(facts), ['VolumeLost', 'NoSpace', 'CannotGrow', 'GrowthFailed']) ??
-  refusedWrites(facts) ??
-  becauseOf(progressing(facts), ['DeadlineExceeded']) ??
-  missingKinds(facts) ??
-  no('AsExpected', 'No problems detected.');
+/** How long an OOM kill counts as degradation. MemorySufficient reports it for longer. */
+const RECENT_OOM_MS = 3_600_000;
+
+/** The reason is that of the most severe finding. The message also lists all blocked work, so no finding hides another. */
+export const degraded: Finder = (facts) => {
+  const blocked = blockedWork(facts);
+  const first = damage(facts) ?? blocked[0] ?? lesserProblem(facts);
+  const messages = new Set([first, ...blocked].map(({ message }) => message));
+  return { ...first, message: [...messages].join(' ') };
+};
+
+function damage(facts: Facts): Finding | null {
+  return (
+    quorumLost(facts) ??
+    becauseOf(clusterIdConsistent(facts), ['SeveralClusters', 'ForeignData', 'MembersMoved', 'RestoreHindered']) ??
+    restoreFailed(facts) ??
+    becauseOf(dataConsistent(facts), ['MembersDiffer', 'NoQuorumAgrees']) ??
+    brokenMembers(facts) ??
+    becauseOf(storageReady(facts), ['VolumeLost', 'NoSpace', 'CannotGrow', 'GrowthFailed'])
+  );
+}
+
+function lesserProblem(facts: Facts): Finding {
+  const killed = oomKills(facts, RECENT_OOM_MS);
+  if (killed !== null) return yes(killed.reason, killed.message);
+  return (
+    becauseOf(progressing(facts), ['DeadlineExceeded']) ?? missingKinds(facts) ?? no('AsExpected', 'No problems detected.')
+  );
+}
 
 /** The finding that the quorum is lost. It holds even while nobody has consented to go on without it. */
 export function quorumLost(facts: Facts): Finding | null {
@@ -75,12 +94,6 @@ const hopeless: ReadonlySet<string> = new Set([
   'CreateContainerConfigError',
   'CreateContainerError',
 ]);
-
-/** The API server refused some objects. The rest of the cluster works, but it is not what the spec asks for. */
-function refusedWrites({ observed: { refused } }: Facts): Finding | null {
-  if (refused.length === 0) return null;
-  return yes('WriteRefused', refused.map(refusalWithAdvice).join(' '));
-}
 
 /** `Enabled` demands a kind, so its absence is reported; with `Auto` the object is simply left out. */
 function missingKinds({ cluster, observed }: Facts): Finding | null {

@@ -24,7 +24,7 @@ export const stalled: Finder = (facts) => {
       restoreFailed(facts) ??
       becauseOf(dataConsistent(facts), ['MembersDiffer', 'NoQuorumAgrees']) ??
       becauseOf(membersUpToDate(facts), versionReasons) ??
-      becauseOf(storageReady(facts), ['NoSpace', 'CannotGrow', 'GrowthFailed']) ??
+      becauseOf(storageReady(facts), ['NoSpace', 'CannotGrow', 'GrowthFailed', 'GrowthRefused']) ??
       becauseOf(progressing(facts), ['DeadlineExceeded']));
   return cause ?? deletionHeldBack(facts) ?? no('NotStalled', 'No manual intervention is needed.');
 };

@@ -2,7 +2,9 @@
 
 import { listed } from '../../api/listed.ts';
 import { quantityValue } from '../../api/quantity.ts';
+import { wholeSentence } from '../../api/sentence.ts';
 import { verb } from '../../api/verb.ts';
+import { blockerText } from '../../decide/blocked-actions.ts';
 import { growthOf, isTooSmallToJoin, wantedSize, wantedSizeIn } from '../../decide/volume-size.ts';
 import type { Slot } from '../../observe/types.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
@@ -71,13 +73,19 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
   }
   const smallerThan = (bytes: number): readonly string[] =>
     volumesWhere(({ requestedBytes, capacityBytes }) => Math.min(requestedBytes, capacityBytes ?? 0) < bytes);
+  const isBelowSpec = smallerThan(quantityValue(cluster.spec.storage.size) ?? 0).length > 0;
+  const refused = observed.blocked.find(
+    ({ kind, cause }) => kind === 'GrowVolume' && (cause === 'Refused' || cause === 'Ineffective'),
+  );
+  if (refused !== undefined) {
+    const message = `${wholeSentence(blockerText(refused))} Allow the expansion, or set ${field} back to its previous value.`;
+    return isBelowSpec ? no('GrowthRefused', message) : yes('GrowthHeldUp', message);
+  }
   const small = smallerThan(wanted);
   if (small.length > 0) {
     const message = `${listed(small)} ${verb(small, 'is', 'are')} expanding to ${size}.`;
     // A cloud may take hours for a growth that the operator has chosen by itself, and nobody has to wait for that.
-    return smallerThan(quantityValue(cluster.spec.storage.size) ?? 0).length > 0
-      ? no('Growing', message)
-      : yes('Growing', message);
+    return isBelowSpec ? no('Growing', message) : yes('Growing', message);
   }
   if (slots.every(({ volume }) => volume === null)) return unknown('NoVolumes', 'There are no volumes yet.');
   const growth = growthOf(view);

@@ -151,6 +151,7 @@ export function observedOf(change: Partial<Observed> = {}): Observed {
     restorer: null,
     pdb: { minAvailable: 2, disruptionsAllowed: 1 },
     refused: [],
+    blocked: [],
     isNamespaceTerminating: false,
     rollingElsewhere: null,
     hasPodMonitors: true,
@@ -217,6 +218,7 @@ export function decisionOf(
 ): Decision {
   return {
     action: null,
+    skipped: [],
     plan: { ...steady, ...plan },
     withoutDeadline,
     desired: {

@@ -1,0 +1,45 @@
+/**
+ * Keeps an action that cannot be carried out from starving the rules after it. The reconciler reports such actions in
+ * `observed.blocked`. The rules then treat them as blockers of the plan, and the reconciler retries them with a backoff.
+ */
+import type { BlockedAction } from '../observe/types.ts';
+import type { ClusterView } from './cluster-view.ts';
+import { firstOf, type Outcome, type Rule } from './rule.ts';
+import type { Action } from './types.ts';
+
+/**
+ * Identifies an action across reconciliations. It omits what changes while the intent stays the same: resourceVersions,
+ * and the timestamps in the fields of a `Record`.
+ */
+export function actionKey(action: Action): string {
+  return JSON.stringify(action.kind === 'Record' ? action.event : action, (name, value: unknown) =>
+    name === 'resourceVersion' ? undefined : value,
+  );
+}
+
+/** Lets later rules run while the action of `rule` is blocked. Use it only if they do not assume that the action is done. */
+export function skippable<View extends ClusterView>(rule: Rule<View>): Rule<View> {
+  return (view) => unlessBlocked(view, rule(view));
+}
+
+/** Replaces a blocked action with the rule's next choice, or with a note if there is none. */
+export function unlessBlocked(view: ClusterView, outcome: Outcome): Outcome {
+  const { blocked } = view.observed;
+  if (outcome.kind !== 'Action' || blocked.length === 0) return outcome;
+  const { action, subject, reason, alternatives = [] } = outcome;
+  const key = actionKey(action);
+  const known = blocked.find((one) => one.key === key);
+  if (known === undefined) return outcome;
+  const skipped: Outcome = {
+    kind: 'Note',
+    blockers: [blockerText(known)],
+    requeueAfterMs: null,
+    mayTakeAnyTime: false,
+    skipped: [{ action, subject, reason }],
+  };
+  return firstOf([skipped, ...alternatives.map((alternative) => unlessBlocked(view, alternative))]);
+}
+
+export function blockerText({ task, problem }: BlockedAction): string {
+  return `could not ${task}: ${problem}`;
+}

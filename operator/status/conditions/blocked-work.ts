@@ -1,0 +1,47 @@
+/** Finds the work that the spec asks for and that cannot proceed, each with the reason that Kubernetes or the members gave. */
+import { refusalWithAdvice } from '../../api/refused-write.ts';
+import { sentence, wholeSentence } from '../../api/sentence.ts';
+import { authenticationDelay } from '../../decide/authentication.ts';
+import { blockerText } from '../../decide/blocked-actions.ts';
+import type { BlockedAction } from '../../observe/types.ts';
+import type { Facts } from '../facts.ts';
+import { type Finding, yes } from './finding.ts';
+
+/** One or two errors are common, for example during a leader election. */
+const PERSISTENT_ATTEMPTS = 3;
+
+/** The findings are reasons for Degraded, the most important one first. */
+export function blockedWork(facts: Facts): readonly Finding[] {
+  const { refused, blocked } = facts.observed;
+  const refusedActions = blocked.filter(({ cause }) => cause === 'Refused' || cause === 'Ineffective');
+  const failing = blocked.filter(({ cause, attempts }) => cause === 'Failed' && attempts >= PERSISTENT_ATTEMPTS);
+  return [
+    ...refused.map((write) => yes('WriteRefused', refusalWithAdvice(write))),
+    ...refusedActions.map((action) => yes('WriteRefused', withAdvice(action))),
+    ...refusedPods(facts),
+    ...failing.map((action) => yes('ActionFailed', withAdvice(action))),
+    ...pendingAuthentication(facts),
+  ];
+}
+
+function withAdvice(action: BlockedAction): string {
+  return `${wholeSentence(blockerText(action))} ${action.advice ?? 'The operator keeps retrying.'}`;
+}
+
+function refusedPods({ view }: Facts): readonly Finding[] {
+  return view.instances.flatMap(({ name, pod, warning }) => {
+    if (pod !== null || warning === null) return [];
+    const advice = 'Change the quota, LimitRange or admission policy that refuses it, or adapt the spec.';
+    return [yes('PodRefused', `${sentence(`Kubernetes cannot create pod ${name}: ${warning}`)} ${advice}`)];
+  });
+}
+
+function pendingAuthentication({ view }: Facts): readonly Finding[] {
+  const leader = view.leader?.status ?? null;
+  if (view.spec.authentication !== 'Enabled' || leader === null) return [];
+  if (leader.auth_enabled === true || leader.following !== undefined) return [];
+  const delay = authenticationDelay(view);
+  return delay === null
+    ? []
+    : [yes('AuthenticationPending', `${sentence(delay)} Anonymous clients still have access.`)];
+}

@@ -1,0 +1,35 @@
+/** MemorySufficient: a warning that members were OOMKilled, or that their memory limit makes that likely. */
+import { listed } from '../../api/listed.ts';
+import { quantityValue } from '../../api/quantity.ts';
+import { verb } from '../../api/verb.ts';
+import type { Facts } from '../facts.ts';
+import { type Finder, type Finding, no, yes } from './finding.ts';
+
+/** An empty member needs about 195 MiB under load. The CRD accepts 128Mi, because released manifests may have it. */
+const RECOMMENDED_MIB = 256;
+const DAY_MS = 86_400_000;
+
+export const memorySufficient: Finder = (facts) =>
+  oomKills(facts, DAY_MS) ?? lowLimit(facts) ?? yes('Sufficient', 'No member was OOMKilled in the last day.');
+
+/** Reports the members that were OOMKilled in the last `withinMs`. Replacing a pod, as a new limit does, clears its record. */
+export function oomKills({ observed: { slots, nowMs } }: Facts, withinMs: number): Finding | null {
+  const names = slots
+    .filter(({ pod }) => pod?.oomKilledMs !== undefined && nowMs - pod.oomKilledMs < withinMs)
+    .map(({ name }) => name);
+  if (names.length === 0) return null;
+  return no(
+    'OOMKilled',
+    `${listed(names)} ran out of memory and ${verb(names, 'was', 'were')} OOMKilled. Raise spec.resources.limits.memory.`,
+  );
+}
+
+function lowLimit({ cluster }: Facts): Finding | null {
+  const limit = String(cluster.spec.resources.limits?.['memory'] ?? '');
+  const bytes = quantityValue(limit);
+  if (bytes === null || bytes >= RECOMMENDED_MIB * 2 ** 20) return null;
+  return no(
+    'LimitTooLow',
+    `With a memory limit of ${limit}, a burst of writes can get several members OOMKilled at once. Set spec.resources.limits.memory to at least ${RECOMMENDED_MIB}Mi.`,
+  );
+}
