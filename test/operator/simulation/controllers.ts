@@ -2,14 +2,16 @@
  * Models what Kubernetes itself does: StatefulSets, kubelets, the disruption controller, the protection of volumes,
  * garbage.
  */
+import { memberContainer } from '../../../operator/api/names.ts';
 import { restoreDirectory } from '../../../operator/api/restore.ts';
 import { orphanFinalizer } from '../../../operator/api/types.ts';
 import type { Eviction } from '../../../operator/kube/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
-import { type DiskGrowth, storageClass } from './disk-growth.ts';
+import { bytesOf, type DiskGrowth, requestedSize, storageClass } from './disk-growth.ts';
 import type { ModelMembers } from './model-members.ts';
 import { type Nodes, nodeOf } from './nodes.ts';
 import { copy, type Fields, type Live, type ObjectStore } from './object-store.ts';
+import type { Policies } from './policies.ts';
 
 /** An image with this name does not start. */
 export const BROKEN = 'broken';
@@ -17,14 +19,26 @@ export const BROKEN = 'broken';
 /** What `quorate snapshot fetch` says of the snapshot that founders begin with. */
 const fetched = JSON.stringify({ cluster_id: 'ff', revision: 7, backup: 'b', as_of: '2029-12-24T00:00:00Z' });
 
+/** How often a warning event is repeated, and a container in a crash loop restarted. */
+const BACKOFF_MS = 300_000;
+
 export class Controllers {
+  readonly #policies: Policies;
   readonly #store: ObjectStore;
   readonly #members: ModelMembers;
   readonly #nowIso: () => string;
   readonly nodes: Nodes;
   readonly #growth: DiskGrowth;
 
-  constructor(store: ObjectStore, members: ModelMembers, nodes: Nodes, growth: DiskGrowth, nowIso: () => string) {
+  constructor(
+    store: ObjectStore,
+    members: ModelMembers,
+    nodes: Nodes,
+    growth: DiskGrowth,
+    policies: Policies,
+    nowIso: () => string,
+  ) {
+    this.#policies = policies;
     this.#growth = growth;
     this.#store = store;
     this.#members = members;
@@ -65,6 +79,7 @@ export class Controllers {
     for (const pod of this.#store.list('Pod')) {
       const status = (pod['status'] ?? {}) as { phase?: string };
       const claim = this.#claimOf(pod);
+      if (this.#policies.isOutOfMemory(pod)) continue;
       if (status.phase !== 'Running' || claim === null || !this.nodes.isUp(nodeOf(pod))) continue;
       if (pod.metadata.annotations?.['volume-uid'] === claim.metadata.uid)
         running.set(pod.metadata.name, claim.metadata.uid);
@@ -96,6 +111,9 @@ export class Controllers {
       const claimName = `${template.metadata.name}-${podName}`;
       let claim = this.#store.get('PersistentVolumeClaim', namespace, claimName);
       if (claim?.metadata.deletionTimestamp !== undefined) continue;
+      const size = bytesOf(requestedSize(template));
+      // Like the real controller, it does not try higher ordinals after a failure.
+      if (claim === null && this.#warn(set, podName, this.#policies.refusalOfClaim(claimName, size))) break;
       claim ??= this.#store.create({
         apiVersion: 'v1',
         kind: 'PersistentVolumeClaim',
@@ -108,6 +126,7 @@ export class Controllers {
         spec: { ...copy(template.spec), storageClassName: storageClass.metadata.name },
         status: { phase: 'Bound' },
       });
+      if (this.#warn(set, podName, this.#policies.refusalOfPod(podName, spec.template.spec))) break;
       this.#store.create({
         apiVersion: 'v1',
         kind: 'Pod',
@@ -120,7 +139,7 @@ export class Controllers {
             { apiVersion: 'apps/v1', kind: 'StatefulSet', name, uid: set.metadata.uid, controller: true },
           ],
         },
-        spec: copy(spec.template.spec),
+        spec: this.#policies.mutatePod(copy(spec.template.spec)),
         status: { phase: 'Pending' },
       });
     }
@@ -130,6 +149,39 @@ export class Controllers {
       if (!isAsked) this.#store.delete('Pod', namespace, pod.metadata.name, {}, true);
     }
     this.#patch(set, { status: { observedGeneration: set.metadata.generation ?? 1 } });
+  }
+
+  /** Records the event of a pod that cannot be created. @returns whether there is a refusal */
+  #warn({ metadata: set }: Live, pod: string, refusal: string | null): boolean {
+    if (refusal === null) return false;
+    const { namespace = '' } = set;
+    const note = `create Pod ${pod} in StatefulSet ${set.name} failed error: ${refusal}`;
+    const metadata = { namespace, name: `${set.uid}.${pod}` };
+    const event =
+      this.#store.get('Event', namespace, metadata.name) ??
+      this.#store.create({
+        apiVersion: 'events.k8s.io/v1',
+        kind: 'Event',
+        metadata,
+        type: 'Warning',
+        regarding: { uid: set.uid },
+      });
+    if (event['note'] !== note || this.#hasBackedOff(event['deprecatedLastTimestamp'] as string))
+      this.#patch(event, { note, deprecatedLastTimestamp: this.#nowIso() });
+    return true;
+  }
+
+  #hasBackedOff(since: string): boolean {
+    return Date.parse(this.#nowIso()) - Date.parse(since) >= BACKOFF_MS;
+  }
+
+  #oomKill(pod: Live): void {
+    type Killed = { containerStatuses?: { lastState?: { terminated: { finishedAt: string } } }[] };
+    const last = (pod['status'] as Killed).containerStatuses?.[0]?.lastState?.terminated.finishedAt;
+    if (last !== undefined && !this.#hasBackedOff(last)) return;
+    const state = { waiting: { reason: 'CrashLoopBackOff' } };
+    const lastState = { terminated: { reason: 'OOMKilled', exitCode: 137, finishedAt: this.#nowIso() } };
+    this.#patch(pod, { status: { containerStatuses: [{ name: memberContainer, state, lastState, restartCount: 2 }] } });
   }
 
   #podsOf(set: Live): Live[] {
@@ -147,9 +199,10 @@ export class Controllers {
       return;
     }
     const status = (pod['status'] ?? {}) as { phase?: string };
+    if (status.phase === 'Running' && this.#policies.isOutOfMemory(pod)) this.#oomKill(pod);
     if (status.phase !== 'Pending') return;
     const container = ((pod['spec'] as Fields)['containers'] as { name: string; image: string }[])[0]!;
-    if (container.image === BROKEN) {
+    if (container.image.endsWith(BROKEN)) {
       const waiting = { reason: 'ImagePullBackOff' };
       this.#patch(pod, {
         status: { containerStatuses: [{ name: container.name, state: { waiting }, restartCount: 0 }] },

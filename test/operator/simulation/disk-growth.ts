@@ -1,6 +1,6 @@
 /** How volumes grow: the storage first, then the file system on it, while the pod runs or only as the next one starts. */
 import { quantityValue } from '../../../operator/api/quantity.ts';
-import type { Live, ObjectStore } from './object-store.ts';
+import type { Fields, Live, ObjectStore } from './object-store.ts';
 
 /** The sizes that a user asks for, of which the storage cannot give the last. */
 export const sizes = ['1Gi', '2Gi', '4Gi', '1Ti'] as const;
@@ -89,7 +89,7 @@ export function bytesOf(size: string): number {
   return quantityValue(size) ?? 0;
 }
 
-function requestedSize(claim: Live): string {
+export function requestedSize(claim: Fields): string {
   const { resources } = claim['spec'] as { resources: { requests: { storage: string } } };
   return resources.requests.storage;
 }

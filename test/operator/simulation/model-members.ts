@@ -18,7 +18,13 @@ export type Directory = {
   isDamaged: boolean;
 };
 
-export type Raft = { configIndex: number; members: ApiMember[]; nextId: number; leader: number };
+export type Raft = {
+  configIndex: number;
+  members: ApiMember[];
+  nextId: number;
+  leader: number;
+  isAuthEnabled?: boolean;
+};
 
 const STEPS_AWAY = 3;
 
@@ -158,6 +164,7 @@ export class ModelMembers {
       last_index: 10,
       config_index: raft.configIndex,
       members: raft.members,
+      auth_enabled: raft.isAuthEnabled === true,
     });
     if (leader === grant.id) {
       status.peers = raft.members
@@ -247,8 +254,13 @@ export class ModelMembers {
           if (voter === undefined || !this.isAlive(id, voter)) throw refusal('transfer_failed');
           raft.leader = to;
         }),
-      users: () => {
-        throw new Error('no RaftCluster here has users');
+      users: (names) => {
+        const setAuthentication = (isEnabled: boolean) =>
+          gate(() => {
+            this.#agreed(names).raft.isAuthEnabled = isEnabled;
+          });
+        // There are no RaftUsers here, so nothing else is called.
+        return { setAuthentication } as ReturnType<Members['users']>;
       },
     };
   }

@@ -1,4 +1,5 @@
 /** The objects of a simulated API server: resourceVersions, generations, preconditions, finalizers. */
+import { isDeepStrictEqual } from 'node:util';
 import { KubeError } from '../../../operator/kube/errors.ts';
 import type { KubeObject, ObjectMeta, Preconditions, Stored } from '../../../operator/kube/types.ts';
 
@@ -17,6 +18,11 @@ export class ObjectStore {
 
   constructor(nowIso: () => string) {
     this.#nowIso = nowIso;
+  }
+
+  /** Differs whenever an object has been created, changed or removed. */
+  get state(): string {
+    return `${this.#version} ${this.objects.size}`;
   }
 
   get(kind: string, namespace: string, name: string): Live | null {
@@ -54,6 +60,8 @@ export class ObjectStore {
   /** Applies a JSON merge patch; writes nothing when nothing changes. */
   patch(kind: string, namespace: string, name: string, patch: Fields, preconditions: Preconditions = {}): Live {
     const before = this.#checked(kind, namespace, name, preconditions);
+    // Most patches of the controllers change nothing.
+    if (contains(before, patch)) return before;
     const after = merge(before, inOrder(patch)) as Live;
     if (JSON.stringify(after) === JSON.stringify(before)) return before;
     const isSpecChanged = JSON.stringify(after['spec']) !== JSON.stringify(before['spec']);
@@ -111,6 +119,13 @@ export function copy<T>(value: T): T {
   const copied: Fields = {};
   for (const name in value) if (value[name] !== undefined) copied[name] = copy(value[name]);
   return copied as T;
+}
+
+/** Whether a merge patch would leave the value as it is. */
+function contains(value: unknown, patch: unknown): boolean {
+  if (patch === null) return value === undefined;
+  if (!isFields(patch)) return value === patch || isDeepStrictEqual(value, patch);
+  return isFields(value) && Object.keys(patch).every((name) => contains(value[name], patch[name]));
 }
 
 function merge(before: unknown, patch: unknown): unknown {

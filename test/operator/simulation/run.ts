@@ -43,6 +43,8 @@ import { InvariantChecker } from './invariant-checker.ts';
 import { ModelMembers } from './model-members.ts';
 import { Nodes, nodeOf } from './nodes.ts';
 import { copy, type Fields, ObjectStore } from './object-store.ts';
+import { Policies } from './policies.ts';
+import { changeUnderPolicies, type Stage, upgradeBehindMirror } from './policy-scenario.ts';
 import { type Admission, type Fault, Gate, SimApi } from './sim-api.ts';
 import { PromptCache, StaleCache } from './stale-cache.ts';
 import { FORMER, KEY, NAME, NAMESPACE, StoredCluster } from './stored-cluster.ts';
@@ -67,6 +69,9 @@ const FILLED_BYTES = 1.9 * 2 ** 30;
 const SECOND_EVERY = 4;
 /** In one of this many runs that end whole, calls to the pods are closed, and opened again. */
 const CLOSED_EVERY = 5;
+/** The runs with quotas, LimitRanges, webhooks and OOM kills, and those among them whose images a webhook rewrites. */
+export const hasPolicies = (seed: number): boolean => seed % 5 === 2 || seed % 10 === 4;
+const hasMirror = (seed: number): boolean => seed % 10 === 4;
 const [FIRST, SECOND] = ['quorate-system/quorate-operator', 'elsewhere/quorate-operator'];
 /** Kinds that an admission webhook may refuse for a while. */
 const refusable = ['Service', 'EndpointSlice', 'PodDisruptionBudget', 'StatefulSet', 'Secret', 'Pod'] as const;
@@ -97,6 +102,7 @@ export async function simulate(
     const run = new Run(seeded(seed), decide, seed % MUTATED_EVERY === 0, trace);
     if (seed % SECOND_EVERY === 0) run.installSecond();
     if (seed % FILLING_EVERY === 0) run.fillVolumes();
+    if (hasPolicies(seed)) run.enablePolicies(seeded(-seed), hasMirror(seed));
     await run.wild();
     if (seed % MADE_ANEW_EVERY === 0) {
       await run.makeAnew();
@@ -104,6 +110,8 @@ export async function simulate(
     }
     const end = await run.calm();
     if (end === 'whole' && seed % CLOSED_EVERY === 0) await run.closeAndOpen();
+    if (end === 'whole' && hasPolicies(seed))
+      await (hasMirror(seed) ? upgradeBehindMirror : changeUnderPolicies)(run.stage());
     return end;
   } catch (error) {
     throw new SimulationFailure(seed, trace, error);
@@ -129,6 +137,10 @@ class Run {
   readonly #members = new ModelMembers();
   readonly #store = new ObjectStore(() => new Date(START_MS + this.#nowMs).toISOString());
   readonly #cluster = new StoredCluster(this.#store);
+  readonly #policies = new Policies(this.#store);
+  /** The source of all choices about policies; null in a run without any. */
+  #policyRandom: (() => number) | null = null;
+  #operatorImage = 'operator:1';
   readonly #nodes: Nodes;
   readonly #checker: InvariantChecker;
   readonly #controllers: Controllers;
@@ -159,7 +171,7 @@ class Run {
     this.#mutated = isMutated ? withOtherContainer : (_, written) => written;
     const nowIso = () => new Date(START_MS + this.#nowMs).toISOString();
     const growth = new DiskGrowth(this.#store, this.#random() < 0.3, nowIso);
-    this.#controllers = new Controllers(this.#store, this.#members, this.#nodes, growth, nowIso);
+    this.#controllers = new Controllers(this.#store, this.#members, this.#nodes, growth, this.#policies, nowIso);
     this.#store.create(storageClass);
     this.#store.create({ apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } });
     const replicas = this.#pick([1, 2, 3, 3, 5]);
@@ -220,11 +232,50 @@ class Run {
     this.#editSpec({ storage: { growTo: sizes.at(-1) } });
   }
 
+  enablePolicies(random: () => number, rewritesImages: boolean): void {
+    this.#policyRandom = random;
+    this.#policies.rewritesImages = rewritesImages;
+  }
+
+  stage(): Stage {
+    return {
+      store: this.#store,
+      cluster: this.#cluster,
+      members: this.#members,
+      policies: this.#policies,
+      trace: this.#trace,
+      pick: (items) => this.#pick(items, this.#policyRandom!),
+      editSpec: (change) => this.#editSpec(change),
+      settle: (afterMs = 0) => {
+        this.#nowMs += afterMs;
+        return this.#settle(() => this.#letTimePass());
+      },
+      upgradeOperator: (image) => {
+        this.#trace.push(`the operator is upgraded to ${image}`);
+        this.#operatorImage = image;
+        this.#startProcess(null);
+        return this.#settle(() => this.#letTimePass());
+      },
+      mustBeWhole: () => this.#checker.mustBeWhole(),
+    };
+  }
+
+  /** Now and then imposes a policy, or lifts all, so that refused actions meet the other faults. */
+  #changePolicies(random: () => number): void {
+    const chance = random();
+    if (chance < 0.04) this.#trace.push(`policy: ${this.#policies.impose((items) => this.#pick(items, random))}`);
+    else if (chance < 0.08) {
+      this.#trace.push('the policies are lifted');
+      this.#policies.lift();
+    }
+  }
+
   async wild(): Promise<void> {
     let faults = 3;
     for (let step = 0; step < WILD_STEPS; step++) {
       this.#nowMs += this.#random() < 0.05 ? 400_000 : 500 + 3_000 * this.#random();
       for (const [kind, untilMs] of this.#refused) if (this.#nowMs >= untilMs) this.#refused.delete(kind);
+      if (this.#policyRandom !== null) this.#changePolicies(this.#policyRandom);
       const chance = this.#random();
       if (chance < 0.35) this.#world();
       else if (chance < 0.85) await this.#reconcile();
@@ -346,6 +397,7 @@ class Run {
   }
 
   #endFaults(): void {
+    this.#policies.lift();
     this.#nodes.mendAll();
     if (this.#cluster.spec()['image'] === BROKEN) this.#editSpec({ image: 'a' });
     if (this.#cluster.sizeAskedFor() === sizes.at(-1)) this.#editSpec({ storage: { size: LARGEST } });
@@ -355,18 +407,23 @@ class Run {
     for (const { gate } of this.#processes) gate.paused?.resolve();
     await Promise.all(this.#suspended);
     this.#startProcess({ kind: 'Slow', atWrite: 1 + Math.floor(this.#random() * 12) });
+    await this.#settle(() => this.#consented() || this.#madeRoomForRestore() || this.#letTimePass());
+  }
+
+  /** @param nudge called at rest; returns whether it has given the operator more to do */
+  async #settle(nudge: () => boolean): Promise<void> {
     let still = 0;
     let seen = '';
     this.#awaitedGrowths.clear();
     for (let step = 0; step < MOST_CALM_STEPS; step++) {
       this.#nowMs += 20_000;
       const { gate, caches, audit } = this.#leader();
-      const before = JSON.stringify([...this.#store.objects.values()]);
+      const before = this.#store.state;
       this.#world();
       for (const cache of caches) cache.catchUp();
       // A pass runs only when a watch tells of something, or the last pass has asked for another: a cluster that is
       // forgotten at this point stays as it is.
-      const told = JSON.stringify([...this.#store.objects.values()]);
+      const told = this.#store.state;
       if (told === seen && this.#nowMs < this.#dueMs) {
         if (this.#dueMs === Number.POSITIVE_INFINITY) return;
         continue;
@@ -376,7 +433,7 @@ class Run {
       const { events } = audit;
       await this.#reconcile();
       this.#check();
-      const isStill = gate.writes === writes && JSON.stringify([...this.#store.objects.values()]) === before;
+      const isStill = gate.writes === writes && this.#store.state === before;
       still = isStill ? still + 1 : 0;
       if (
         isStill &&
@@ -387,7 +444,7 @@ class Run {
         throw new Error('an event though nothing was written');
       }
       if (still < STILL_PASSES) continue;
-      if (!this.#consented() && !this.#madeRoomForRestore() && !this.#letTimePass()) return;
+      if (!nudge()) return;
       still = 0;
     }
     throw new Error(`no rest: ${JSON.stringify(this.#cluster.status().plan)}`);
@@ -515,7 +572,7 @@ class Run {
     const audit = new EventAudit();
     const wrote = (what: string) => audit.wrote(what);
     const refusedKinds = { has: (kind: string) => this.#refused.has(kind as Refusable) } as ReadonlySet<string>;
-    const admission = { refusedKinds, wrote, mutated: this.#mutated };
+    const admission = { refusedKinds, policies: this.#policies, wrote, mutated: this.#mutated };
     const api = new SimApi(this.#store, gate, admission, this.#applied, (pod) => this.#controllers.evict(pod));
     const all: StaleCache<KubeObject>[] = [];
     const cacheOf = <T extends KubeObject>(kind: Kind<T>, label: string | null = labels.cluster): StaleCache<T> => {
@@ -575,10 +632,10 @@ class Run {
       },
       observer: {
         clock,
-        operatorImage: 'operator:1',
+        operatorImage: this.#operatorImage,
         operatorVersion: '1.0.0',
         templateHashes: (cluster) => {
-          const image = cluster.status.image ?? cluster.spec.image ?? 'operator:1';
+          const image = cluster.status.image ?? cluster.spec.image ?? this.#operatorImage;
           return {
             Voters: templateHash(cluster, { image }, 'Voters'),
             Readers: templateHash(cluster, { image }, 'Readers'),
@@ -743,8 +800,8 @@ class Run {
     this.#checker.check();
   }
 
-  #pick<T>(items: readonly T[]): T {
-    return items[Math.floor(this.#random() * items.length)]!;
+  #pick<T>(items: readonly T[], random = this.#random): T {
+    return items[Math.floor(random() * items.length)]!;
   }
 }
 

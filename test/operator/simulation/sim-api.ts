@@ -3,6 +3,7 @@
  * before one that its leadership is not certain any more, or be stopped there and revived later; whatever it sends then is
  * judged by its preconditions alone.
  */
+
 import { KubeError } from '../../../operator/kube/errors.ts';
 import type {
   ApplyOptions,
@@ -21,6 +22,7 @@ import type {
   WatchEvent,
 } from '../../../operator/kube/types.ts';
 import { copy, type Fields, isFields, type Live, type ObjectStore } from './object-store.ts';
+import type { Policies } from './policies.ts';
 
 export type Fault = { readonly kind: 'Kill' | 'Pause' | 'Slow'; readonly atWrite: number } | null;
 
@@ -70,6 +72,7 @@ export class Gate {
 export type Admission = {
   /** Kinds whose objects an admission webhook refuses; of pods it refuses only changes of labels. */
   readonly refusedKinds: ReadonlySet<string>;
+  readonly policies?: Pick<Policies, 'admit'>;
   /** Returns what a mutating admission webhook makes of an object, or of a change, that is written. */
   readonly mutated: (kind: string, written: Fields) => Fields;
   /** Told of each write that has happened: its kind, or `status`. */
@@ -151,6 +154,7 @@ export class SimApi implements KubeApi {
     options: PatchOptions = {},
   ): Promise<Stored<T>> {
     this.#admit('patch', kind.kind);
+    this.#admission.policies?.admit('patch', kind.kind, this.#store.get(kind.kind, namespace, name), patch);
     return this.#gate.write(() => {
       const change = this.#admission.mutated(kind.kind, copy(patch));
       const patched = this.#store.patch(kind.kind, namespace, name, change, options);
@@ -165,6 +169,7 @@ export class SimApi implements KubeApi {
     options: DeleteOptions = {},
   ): Promise<'Accepted' | 'Absent'> {
     if (kind.kind !== 'Pod') this.#admit('delete', kind.kind);
+    this.#admission.policies?.admit('delete', kind.kind, this.#store.get(kind.kind, namespace, name));
     return this.#gate.write(() => {
       const answer = this.#store.delete(kind.kind, namespace, name, options, kind.kind === 'Pod');
       this.#admission.wrote(kind.kind);
@@ -172,7 +177,8 @@ export class SimApi implements KubeApi {
     }, options.notAfterMs);
   }
 
-  evict({ namespace, name }: ObjectName, options: EvictOptions = {}): Promise<Eviction> {
+  async evict({ namespace, name }: ObjectName, options: EvictOptions = {}): Promise<Eviction> {
+    this.#admission.policies?.admit('evict', 'Pod', this.#store.get('Pod', namespace, name));
     return this.#gate.write((): Eviction => {
       const pod = this.#store.get('Pod', namespace, name);
       if (pod === null) return { outcome: 'Absent' };

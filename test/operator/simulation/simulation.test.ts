@@ -7,7 +7,7 @@ import { bugs } from '../../../operator/decide/testing/injected-bugs.ts';
 import type { Decide } from '../../../operator/decide/testing/model-checker.ts';
 import { runBatch } from '../../simulation/batch.ts';
 import { replayCommand } from '../../simulation/replay-command.ts';
-import { SimulationFailure, simulate } from './run.ts';
+import { hasPolicies, SimulationFailure, simulate } from './run.ts';
 
 /**
  * The first ones, two in which volumes grow twice by a restart, one in which a volume of an earlier RaftCluster is scaled away, and one
@@ -102,4 +102,11 @@ test('a bug is caught: lets volumes fill up that may grow', async () => {
     // Volumes fill up in each seventh run.
     for (let seed = 7; seed <= 140; seed += 7) await simulate(seed, { decide: forgetsBound });
   }, /is nearly full/);
+});
+
+test('a bug is caught: lets a refused action starve the rules after it', async () => {
+  const ignoresRefusals: Decide = ({ observed }) => decide(viewOf({ ...observed, blocked: [] }));
+  await assert.rejects(async () => {
+    for (let seed = 1; seed <= 200; seed++) if (hasPolicies(seed)) await simulate(seed, { decide: ignoresRefusals });
+  }, /could proceed, but is starved/);
 });
