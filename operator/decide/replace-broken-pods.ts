@@ -15,7 +15,11 @@ function replaceIfBroken(view: ClusterView, instance: Instance): Outcome {
   if (pod === null || pod.deletionDueMs !== null || pod.isReady || !canBeUpdated(view, instance)) return skip;
   if (status !== null && status.state !== 'Parked') return skip;
   if (isLateFounder(view, instance)) return skip;
-  return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, 'the pod is outdated and its member is not participating');
+  return action(
+    { kind: 'DeletePod', pod: ref(pod) },
+    pod.name,
+    'the pod is outdated and its member is not participating',
+  );
 }
 
 /**

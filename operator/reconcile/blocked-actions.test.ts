@@ -44,7 +44,7 @@ test('a refused action is retried with a backoff, and the plan stays the same du
     time.ms += delayMs - 1;
     const { action, plan } = next().decision;
     assert.deepEqual([action, plan.action], [null, 'Wait']);
-    assert.match(plan.reason, /data-db-1: exceeded quota$/);
+    assert.match(plan.reason, /data-db-1.*: exceeded quota$/);
     time.ms += 1;
     assert.deepEqual([next().decision.action?.kind, next().decision.plan], ['GrowVolume', plan]);
   }

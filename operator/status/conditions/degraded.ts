@@ -43,7 +43,9 @@ function lesserProblem(facts: Facts): Finding {
   const killed = oomKills(facts, RECENT_OOM_MS);
   if (killed !== null) return yes(killed.reason, killed.message);
   return (
-    becauseOf(progressing(facts), ['DeadlineExceeded']) ?? missingKinds(facts) ?? no('AsExpected', 'No problems detected.')
+    becauseOf(progressing(facts), ['DeadlineExceeded']) ??
+    missingKinds(facts) ??
+    no('AsExpected', 'No problems detected.')
   );
 }
 
