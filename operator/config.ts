@@ -30,7 +30,7 @@ type Setting<T> = {
   readonly help: string;
 };
 
-const label = textMatching(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'a name of lower-case letters, digits and "-"');
+const label = textMatching(/^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/, 'a name of lowercase letters, digits and "-"');
 const anyText = textMatching(/./, 'a text');
 
 const settings: { readonly [Name in keyof OperatorConfig]: Setting<OperatorConfig[Name]> } = {
@@ -39,77 +39,77 @@ const settings: { readonly [Name in keyof OperatorConfig]: Setting<OperatorConfi
     placeholder: 'NAME',
     type: label,
     fallback: null,
-    help: 'Look after the RaftClusters of this namespace only; all when not given',
+    help: 'Manage RaftClusters only in this namespace; all namespaces if unset',
   },
   image: {
     flag: 'image',
     placeholder: 'IMAGE',
     type: anyText,
     fallback: null,
-    help: 'What clusters without an image of their own run; the image of this pod when not given',
+    help: "Image for clusters that do not set spec.image; the image of the operator's pod if unset",
   },
   workers: {
     flag: 'workers',
     placeholder: 'COUNT',
     type: integer(1, 100),
     fallback: 8,
-    help: 'RaftClusters that are worked on at the same time',
+    help: 'Maximum number of RaftClusters reconciled concurrently',
   },
   chartAlerts: {
     flag: 'chart-alerts',
     placeholder: 'true|false',
     type: bool,
     fallback: false,
-    help: 'The chart brings the alerts of all members: a RaftCluster brings its own with prometheusRule Enabled alone',
+    help: 'The Helm chart provides the member alerts, so a RaftCluster gets its own only with prometheusRule: Enabled',
   },
   listen: {
     flag: 'listen',
     placeholder: 'HOST:PORT',
     type: hostAndPort,
     fallback: '[::]:8080',
-    help: 'Where /livez, /readyz and /metrics are served; [::] is every address, of IPv4 too',
+    help: 'Address that serves /livez, /readyz and /metrics; [::] listens on all IPv6 and IPv4 addresses',
   },
   leaderElection: {
     flag: 'leader-election',
     placeholder: 'true|false',
     type: bool,
     fallback: true,
-    help: 'Act only while holding the lease; without it, be the only operator there is',
+    help: 'Reconcile only while holding the leader election Lease; disable only if a single operator runs',
   },
   leaseName: {
     flag: 'lease-name',
     placeholder: 'NAME',
     type: label,
     fallback: 'quorate-operator',
-    help: 'Name of the lease',
+    help: 'Name of the leader election Lease',
   },
   leaseNamespace: {
     flag: 'lease-namespace',
     placeholder: 'NAME',
     type: label,
     fallback: null,
-    help: 'Namespace of the lease; that of the operator when not given',
+    help: "Namespace of the leader election Lease; the operator's namespace if unset",
   },
   logLevel: {
     flag: 'log-level',
     placeholder: 'LEVEL',
     type: oneOf(['debug', 'info', 'warn', 'error']),
     fallback: 'info',
-    help: 'Least level of log lines: debug, info, warn or error',
+    help: 'Minimum log level: debug, info, warn or error',
   },
   kubeconfig: {
     flag: 'kubeconfig',
     placeholder: 'FILE',
     type: anyText,
     fallback: null,
-    help: "How to reach the API server (HTTPS_PROXY does not count); the pod's service account when not given, or KUBECONFIG",
+    help: "Path of a kubeconfig file; the pod's service account or KUBECONFIG if unset. HTTPS_PROXY is ignored",
   },
   context: {
     flag: 'context',
     placeholder: 'NAME',
     type: anyText,
     fallback: null,
-    help: 'Context of the kubeconfig; its current one when not given',
+    help: 'Kubeconfig context to use; the current context if unset',
   },
 };
 

@@ -31,7 +31,7 @@ export async function startHealthServer(host: string, port: number, health: Heal
         );
         return;
       default:
-        answer(404, 'There are /livez, /readyz and /metrics.\n');
+        answer(404, 'Not found. Available paths: /livez, /readyz and /metrics.\n');
     }
   });
   // Without a host Node takes every address, of IPv4 alone where IPv6 is switched off.

@@ -240,12 +240,14 @@ class Process {
   }
 
   #notReady(): string | null {
-    if (this.#caches === null) return 'the API server has not answered yet';
+    if (this.#caches === null) return 'the API server has not responded yet';
     const behind = this.#caches.all.find(({ hasSynced }) => !hasSynced);
     if (behind !== undefined) return `${behind.kind.plural} have not been listed yet`;
     const nowMs = systemClock.nowMs();
     const silent = this.#caches.all.find(({ lastContactMs }) => nowMs - lastContactMs > SILENCE_MS);
-    return silent === undefined ? null : `the API server says nothing of ${silent.kind.plural}`;
+    return silent === undefined
+      ? null
+      : `the watch of ${silent.kind.plural} has received nothing from the API server for too long`;
   }
 
   /** Asks until the API server answers; null when the operator was stopped before that. */
@@ -273,18 +275,19 @@ async function findApiServer({ kubeconfig, context }: OperatorConfig, env: Envir
     const files = kubeconfig === null ? kubeconfigFiles(env) : [kubeconfig];
     return await kubeconfigApiServer({ files, ...(context === null ? {} : { context }) });
   } catch (error) {
-    throw new ConfigError([`cannot tell where the API server is: ${(error as Error).message}`]);
+    throw new ConfigError([`cannot locate the API server: ${(error as Error).message}`]);
   }
 }
 
 /** @throws ConfigError, KubeError */
 async function ownImage(api: KubeApi, server: ApiServer, env: Environment): Promise<string> {
   const name = env['POD_NAME'];
-  if (!name) throw new ConfigError(['--image is needed where there is no POD_NAME: it is what clusters run']);
+  if (!name)
+    throw new ConfigError(['--image is required when POD_NAME is not set: it is the default image of the clusters']);
   const namespace = env['POD_NAMESPACE'] || server.namespace;
   const containers = (await api.get(podKind, { namespace, name }))?.spec?.containers ?? [];
   const own = containers.find(({ name: container }) => container === 'operator') ?? containers[0];
   if (own?.image === undefined)
-    throw new ConfigError([`there is no pod ${namespace}/${name} to take the image from; give --image`]);
+    throw new ConfigError([`cannot read the operator's image: pod ${namespace}/${name} not found; set --image`]);
   return own.image;
 }

@@ -39,46 +39,43 @@ export function createOperatorMetrics(): OperatorMetrics {
   const named = (name: string, help: string) => ({ name: `quorate_operator_${name}`, help, registers });
   return {
     registry,
-    leader: new Gauge(named('leader', '1 while this operator is the one that acts.')),
+    leader: new Gauge(named('leader', '1 if this operator replica is the leader.')),
     reconcileSeconds: new Histogram({
-      ...named('reconcile_duration_seconds', 'How long one pass over a RaftCluster took.'),
+      ...named('reconcile_duration_seconds', 'Duration of a RaftCluster reconciliation, in seconds.'),
       labelNames: ['result'],
       buckets: reconcileBuckets,
     }),
     reconcileErrors: new Counter({
       ...named(
         'reconcile_errors_total',
-        'Passes that failed and objects that were refused, by the code of the error; all are tried again.',
+        'Failed reconciliations and rejected object writes, by error code. All are retried.',
       ),
       labelNames: ['error'],
     }),
-    queueDepth: new Gauge(named('queue_depth', 'RaftClusters that wait for a worker.')),
-    queueRunning: new Gauge(named('queue_running', 'RaftClusters that are worked on.')),
+    queueDepth: new Gauge(named('queue_depth', 'RaftClusters waiting in the work queue.')),
+    queueRunning: new Gauge(named('queue_running', 'RaftClusters being reconciled.')),
     queueOldestSeconds: new Gauge(
-      named('queue_oldest_seconds', 'For how long the first RaftCluster has waited for a worker.'),
+      named('queue_oldest_seconds', 'Age of the oldest item in the work queue, in seconds.'),
     ),
     queueWaitSeconds: new Histogram({
-      ...named('queue_wait_seconds', 'How long a RaftCluster waited for a worker.'),
+      ...named('queue_wait_seconds', 'Time that a RaftCluster spent in the work queue, in seconds.'),
       buckets: reconcileBuckets,
     }),
     actions: new Counter({
-      ...named('acts_total', 'Acts on members, pods and volumes, by kind and outcome.'),
+      ...named('acts_total', 'Actions on members, pods and volumes, by kind and outcome.'),
       labelNames: ['kind', 'outcome'],
     }),
     childWrites: new Counter({
-      ...named(
-        'child_writes_total',
-        'Writes of objects that belong to a RaftCluster. Stands still once all is as it shall be.',
-      ),
+      ...named('child_writes_total', 'Writes of objects owned by a RaftCluster. Does not increase in a steady state.'),
       labelNames: ['verb', 'kind'],
     }),
-    statusWrites: new Counter(named('status_writes_total', 'Writes of the status of a RaftCluster.')),
+    statusWrites: new Counter(named('status_writes_total', 'RaftCluster status updates.')),
     clusters: new Gauge({
-      ...named('clusters', 'RaftClusters, by the status of their condition Ready.'),
+      ...named('clusters', 'RaftClusters, by the status of their Ready condition.'),
       labelNames: ['state'],
     }),
     clusterCondition: new Gauge({
-      ...named('cluster_condition', '1 for the present status and reason of each condition of each RaftCluster.'),
+      ...named('cluster_condition', '1 for the current status and reason of each condition of each RaftCluster.'),
       labelNames: ['namespace', 'name', 'type', 'status', 'reason'],
     }),
     members: new Gauge({
@@ -86,22 +83,25 @@ export function createOperatorMetrics(): OperatorMetrics {
       labelNames: ['role', 'ready'],
     }),
     certificateExpiry: new Gauge({
-      ...named('certificate_expiry_timestamp_seconds', 'When a certificate that the operator issued ends.'),
+      ...named(
+        'certificate_expiry_timestamp_seconds',
+        'Expiration time of an operator-issued certificate, as a Unix timestamp.',
+      ),
       labelNames: ['namespace', 'name', 'certificate'],
     }),
     backupProved: new Gauge({
-      ...named('backup_proved_timestamp_seconds', 'When the last backup was taken that was proved.'),
+      ...named('backup_proved_timestamp_seconds', 'Time of the latest verified backup, as a Unix timestamp.'),
       labelNames: ['namespace', 'name'],
     }),
     logArchived: new Gauge({
       ...named(
         'log_archived',
-        '1 while the log is archived, 0 while it is not though spec.backup.continuous asks for it.',
+        '1 if the log is being archived, 0 if it is not although spec.backup.continuous is set.',
       ),
       labelNames: ['namespace', 'name'],
     }),
     backupRuns: new Counter({
-      ...named('backup_runs_total', 'Backups that have ended: proved, or failed after all retries.'),
+      ...named('backup_runs_total', 'Finished backups, by outcome: verified (Proved), or failed after all retries.'),
       labelNames: ['namespace', 'name', 'outcome'],
     }),
     kubeRequests: new Counter({
@@ -109,22 +109,27 @@ export function createOperatorMetrics(): OperatorMetrics {
       labelNames: ['verb', 'kind', 'code'],
     }),
     kubeRequestSeconds: new Histogram({
-      ...named('kube_request_duration_seconds', 'How long requests to the Kubernetes API took, watches aside.'),
+      ...named('kube_request_duration_seconds', 'Duration of Kubernetes API requests, excluding watches, in seconds.'),
       labelNames: ['verb'],
       buckets: requestSeconds,
     }),
     kubeThrottledSeconds: new Counter(
-      named('kube_throttled_seconds_total', 'For how long requests to the Kubernetes API were held back.'),
+      named(
+        'kube_throttled_seconds_total',
+        'Time that Kubernetes API requests were delayed by throttling, in seconds.',
+      ),
     ),
     cacheFailures: new Counter({
-      ...named('cache_failures_total', 'Lists and watches that failed and were begun again.'),
+      ...named('cache_failures_total', 'List and watch requests that failed and were restarted.'),
       labelNames: ['kind'],
     }),
     cacheContactAgeSeconds: new Gauge({
-      ...named('cache_contact_age_seconds', 'Since when the API server has said nothing about this kind.'),
+      ...named('cache_contact_age_seconds', 'Seconds since the last message from the API server for this kind.'),
       labelNames: ['kind'],
     }),
-    eventsDropped: new Counter(named('events_dropped_total', 'Kubernetes events that were not written.')),
-    leaseFailures: new Counter(named('lease_failures_total', 'Tries to take or renew the lease that failed.')),
+    eventsDropped: new Counter(named('events_dropped_total', 'Kubernetes events that were dropped.')),
+    leaseFailures: new Counter(
+      named('lease_failures_total', 'Failed attempts to acquire or renew the leader election Lease.'),
+    ),
   };
 }

@@ -7,7 +7,7 @@ import path from 'node:path';
 import { monitoringOutputs } from '../monitoring/outputs.ts';
 import { fail, isCheck, makeFile } from './made-file.ts';
 
-const COMPLAINT = 'is not what monitoring/ makes';
+const COMPLAINT = 'differs from what monitoring/ generates';
 
 for (const { directory, files } of monitoringOutputs) {
   const surplus = existsSync(directory) ? readdirSync(directory).filter((name) => !files.has(name)) : [];

@@ -1,6 +1,6 @@
 apiVersion: v2
 name: quorate
-description: The operator of Quorate, a replicated key-value store, and the kind RaftCluster.
+description: The Kubernetes operator and CRDs for Quorate, a replicated key-value store with the etcd v3 API.
 type: application
 version: 0.2.0
 appVersion: 0.2.0

@@ -1,43 +1,43 @@
-# Settings of the operator. What a cluster is like is said in its RaftCluster (`kubectl explain raftcluster.spec`).
+# Settings of the operator. Each cluster is configured in its RaftCluster (`kubectl explain raftcluster.spec`).
 
-# One image for operator and members. A RaftCluster without an image of its own runs this one.
+# Image of the operator. RaftClusters that do not set spec.image also run it.
 image:
   repository: quorate
-  # The chart's appVersion when empty.
+  # Defaults to the chart's appVersion.
   tag: ''
-  # sha256:... pins the image to its content; the tag is left out then.
+  # Pins the image by digest (sha256:...). If set, the tag is ignored.
   digest: ''
   pullPolicy: IfNotPresent
-# Of the operator's pods: [{name: NAME}]. Those of members are in the RaftCluster.
+# Pull secrets of the operator's pods: [{name: NAME}]. For members, set spec.imagePullSecrets in the RaftCluster.
 imagePullSecrets: []
 
 nameOverride: ''
 fullnameOverride: ''
 
-# One acts, the others take over within seconds.
+# Number of operator replicas. One is the leader; a standby takes over within seconds.
 replicas: 2
 
-# Cluster: RaftClusters in every namespace. Namespace: only in the release's own, with nothing but Roles there
-# (and, see rbac.nodes, the right to read nodes, PersistentVolumes and storage classes).
+# Cluster: manage RaftClusters in all namespaces. Namespace: manage only the release's namespace, using Roles
+# (plus permission to read nodes, PersistentVolumes and storage classes; see rbac.nodes).
 scope: Cluster
 
 crds:
-  # Install and upgrade the kind RaftCluster with the release. It is kept on uninstall: with it would go every cluster.
+  # Install and upgrade the CRDs with the release. They are kept on uninstall, because deleting them deletes every cluster.
   install: true
 
 rbac:
   create: true
-  # With scope Namespace: the one ClusterRole, which only reads nodes, PersistentVolumes and storage classes. Without it the
-  # operator sees no node that is gone or out of service, and replaces no member whose local disk went with its node.
+  # With scope Namespace, create a ClusterRole that can only read nodes, PersistentVolumes and storage classes. Without it,
+  # the operator cannot detect deleted or out-of-service nodes, and does not replace members whose local disk was lost.
   nodes: true
 
 serviceAccount:
   create: true
-  # Derived from the release's name when empty.
+  # Defaults to a name derived from the release name.
   name: ''
   annotations: {}
 
-# debug, info, warn or error.
+# Minimum log level: debug, info, warn or error.
 logLevel: info
 
 resources:
@@ -47,7 +47,7 @@ resources:
   limits:
     memory: 512Mi
 
-# At least one operator stays during drains; only with two or more replicas.
+# Keeps at least one operator replica running during drains. Applies only with two or more replicas.
 podDisruptionBudget:
   enabled: true
 
@@ -55,34 +55,34 @@ podLabels: {}
 podAnnotations: {}
 nodeSelector: {}
 tolerations: []
-# Replaces the default, which prefers nodes without another replica.
+# Replaces the default anti-affinity, which prefers a different node for each replica.
 affinity: {}
 topologySpreadConstraints: []
 priorityClassName: ''
 
 metrics:
   service:
-    # Service NAME-metrics.
+    # Create the Service NAME-metrics.
     enabled: true
     annotations: {}
   podMonitor:
-    # Needs the kind of prometheus-operator.
+    # Requires the Prometheus Operator CRDs.
     enabled: false
     interval: 30s
     labels: {}
 
 prometheusRule:
-  # Needs the kind of prometheus-operator.
+  # Requires the Prometheus Operator CRDs.
   enabled: false
   labels: {}
-  # Also the alerts of members, of all clusters that this Prometheus scrapes, in one place. A RaftCluster then brings its
-  # own only where its spec.monitoring.prometheusRule is Enabled: they would tell everything twice.
+  # Also include the member alerts, for all clusters that this Prometheus scrapes. To avoid duplicate alerts, a
+  # RaftCluster then gets its own PrometheusRule only if its spec.monitoring.prometheusRule is Enabled.
   members: false
-  # Where people read docs/runbooks of this repository, with a slash at the end: alerts then carry a runbook_url.
+  # Base URL of this repository's docs/runbooks, with a trailing slash. If set, alerts have a runbook_url annotation.
   runbooks: ''
 
 dashboards:
-  # ConfigMaps that the sidecar of Grafana's chart picks up by their label.
+  # Create dashboard ConfigMaps, which the Grafana chart's sidecar discovers by label.
   enabled: false
   labels:
     grafana_dashboard: '1'

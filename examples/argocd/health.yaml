@@ -10,7 +10,7 @@ data:
     local ready = conditions.Ready
 
     if ready == nil or status.observedGeneration ~= obj.metadata.generation then
-      return { status = "Progressing", message = "The operator has not looked at this spec yet." }
+      return { status = "Progressing", message = "The operator has not observed this spec yet." }
     end
     if obj.metadata.deletionTimestamp ~= nil then
       return { status = "Progressing", message = ready.message }

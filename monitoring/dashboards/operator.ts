@@ -15,7 +15,7 @@ const quantile = (q: number, histogram: string, by: string): string =>
 export const operatorDashboard: Dashboard = {
   uid: 'quorate-operator',
   title: 'Quorate / Operator',
-  description: 'What the operator of Quorate sees and does.',
+  description: 'The Quorate operator: cluster health, backups, actions and reconciliation.',
   variables: [
     { name: 'namespace', label: 'Namespace', query: 'label_values(quorate_operator_cluster_condition, namespace)' },
     {
@@ -28,48 +28,63 @@ export const operatorDashboard: Dashboard = {
     {
       title: 'Clusters',
       panels: [
-        number('Clusters', 'That the operator knows.', 'sum(quorate_operator_clusters)'),
+        number('Clusters', 'RaftClusters that the operator manages.', 'sum(quorate_operator_clusters)'),
         number(
-          'Not available',
-          'Without a quorum, and not by `replicas: 0`.',
+          'Unavailable',
+          'Clusters without a quorum, excluding those with `replicas: 0`.',
           clustersWith('Available', 'False', ',reason!="Hibernating"'),
           { redFrom: 1 },
         ),
-        number('Degraded', 'Serving with fewer members than wanted.', clustersWith('Degraded', 'True'), { redFrom: 1 }),
+        number('Degraded', 'Clusters whose Degraded condition is True.', clustersWith('Degraded', 'True'), {
+          redFrom: 1,
+        }),
         number(
-          'With different keys',
-          'Members do not hold the same (alarm CORRUPT): writes are refused.',
+          'Inconsistent data',
+          'Clusters whose members have different data (CORRUPT alarm). Writes are rejected.',
           clustersWith('DataConsistent', 'False'),
           { redFrom: 1 },
         ),
-        number('Without progress', 'Past their deadline.', clustersWith('Progressing', 'False'), { redFrom: 1 }),
-        number('Blocking a drain', 'A node waits for them.', clustersWith('DrainBlocked', 'True'), { redFrom: 1 }),
-        number('Operators that act', 'One, but for the seconds of a change.', 'sum(quorate_operator_leader)', {
-          redBelow: 1,
-          redFrom: 2,
+        number(
+          'No progress',
+          'Clusters that have exceeded their progress deadline.',
+          clustersWith('Progressing', 'False'),
+          { redFrom: 1 },
+        ),
+        number('Blocking a drain', 'Clusters that block a node drain.', clustersWith('DrainBlocked', 'True'), {
+          redFrom: 1,
         }),
+        number(
+          'Operator leaders',
+          'Should be 1, except for a few seconds during a failover.',
+          'sum(quorate_operator_leader)',
+          {
+            redBelow: 1,
+            redFrom: 2,
+          },
+        ),
         graph(
           'Clusters by readiness',
           'none',
-          'Status of their condition Ready.',
+          'Clusters by the status of their Ready condition.',
           query('Ready={{state}}', 'sum by (state) (quorate_operator_clusters)'),
         ),
         graph(
           'Conditions',
           'none',
-          'How many clusters have which; Ready, Available and MembersUpToDate should be True, Degraded and DrainBlocked False.',
+          'Clusters by condition. Ready, Available and MembersUpToDate should be True; Degraded and ' +
+            'DrainBlocked should be False.',
           query('{{type}}={{status}}', `sum by (type, status) (quorate_operator_cluster_condition{${CLUSTERS}})`),
         ),
         graph(
           'Members',
           'none',
-          'Of all clusters.',
+          'Members of all clusters.',
           query('{{role}}, ready={{ready}}', 'sum by (role, ready) (quorate_operator_members)'),
         ),
         graph(
           'Certificates',
           's',
-          'Time until they end. The operator renews its own long before.',
+          'Time until the certificates expire. The operator renews its own well in advance.',
           query(
             '{{namespace}}/{{name}} {{certificate}}',
             `min by (namespace, name, certificate) (quorate_operator_certificate_expiry_timestamp_seconds{${CLUSTERS}}) - time()`,
@@ -81,21 +96,23 @@ export const operatorDashboard: Dashboard = {
       title: 'Backups',
       panels: [
         number(
-          'Without a proved backup',
-          'None since two periods of the schedule, or the last run has failed. The condition BackedUp says why.',
+          'No verified backup',
+          'Clusters with no backup for two schedule periods, or whose latest backup failed. The BackedUp ' +
+            'condition shows the cause.',
           clustersWith('BackedUp', 'False'),
           { redFrom: 1 },
         ),
         number(
-          'Without an archived log',
-          'Though `spec.backup.continuous` asks for it: one cannot go back to every second.',
+          'Log not archived',
+          'Clusters with `spec.backup.continuous` whose log is not being archived. Point-in-time recovery does ' +
+            'not cover their latest writes.',
           `count(max by (namespace, name) (quorate_operator_log_archived{${CLUSTERS}}) == 0) or vector(0)`,
           { redFrom: 1 },
         ),
         graph(
-          'Age of the last proved backup',
+          'Age of the latest verified backup',
           's',
-          'What would be lost with the cluster.',
+          'How much data a restore of this backup would lose.',
           query(
             '{{namespace}}/{{name}}',
             `time() - max by (namespace, name) (quorate_operator_backup_proved_timestamp_seconds{${CLUSTERS}})`,
@@ -104,7 +121,7 @@ export const operatorDashboard: Dashboard = {
         graph(
           'Runs',
           'none',
-          'Backups that have ended in an hour, by outcome.',
+          'Finished backups per hour, by outcome.',
           query(
             '{{namespace}}/{{name}} {{outcome}}',
             `sum by (namespace, name, outcome) (increase(quorate_operator_backup_runs_total{${CLUSTERS}}[1h]))`,
@@ -113,67 +130,68 @@ export const operatorDashboard: Dashboard = {
       ],
     },
     {
-      title: 'Acts',
+      title: 'Actions',
       panels: [
         graph(
-          'Acts',
+          'Actions',
           'none',
-          'On members, pods and volumes, in five minutes.',
+          'Actions on members, pods and volumes per five minutes.',
           query('{{kind}}: {{outcome}}', 'sum by (kind, outcome) (increase(quorate_operator_acts_total[5m]))'),
         ),
         graph(
-          'Writes of child objects',
+          'Child object writes',
           'none',
-          'In five minutes. Stands still once all is as it shall be: otherwise someone else writes against the operator.',
+          'Writes per five minutes. Should be 0 in a steady state; otherwise another controller is reverting ' +
+            "the operator's changes.",
           query('{{verb}} {{kind}}', 'sum by (verb, kind) (increase(quorate_operator_child_writes_total[5m]))'),
         ),
         graph(
-          'Writes of status, dropped events',
+          'Status updates and dropped events',
           'none',
-          'In five minutes.',
+          'Per five minutes.',
           query('status', 'sum(increase(quorate_operator_status_writes_total[5m]))'),
           query('events dropped', 'sum(increase(quorate_operator_events_dropped_total[5m]))'),
         ),
       ],
     },
     {
-      title: 'Passes',
+      title: 'Reconciliations',
       panels: [
         graph(
-          'Passes',
+          'Reconciliations',
           'ops',
-          'Over RaftClusters, by how they ended.',
+          'RaftCluster reconciliations, by result.',
           query(
             '{{result}}',
             'sum by (result) (rate(quorate_operator_reconcile_duration_seconds_count[$__rate_interval]))',
           ),
         ),
         graph(
-          'Time of a pass',
+          'Reconciliation duration',
           's',
-          'With its requests to members and the API server.',
+          'Includes requests to the members and the API server.',
           query('p50', quantile(0.5, 'quorate_operator_reconcile_duration_seconds', 'le')),
           query('p99', quantile(0.99, 'quorate_operator_reconcile_duration_seconds', 'le')),
         ),
         graph(
           'Errors',
           'none',
-          'Passes that failed and objects that were refused in five minutes, by the code of the error; all are tried again.',
+          'Failed reconciliations and rejected object writes per five minutes, by error code. All are retried.',
           query('{{error}}', 'sum by (error) (increase(quorate_operator_reconcile_errors_total[5m]))'),
         ),
         graph(
           'Queue',
           'none',
-          'RaftClusters that wait for a worker, and that are worked on.',
+          'RaftClusters that are queued or being reconciled.',
           query('waiting {{pod}}', 'quorate_operator_queue_depth'),
           query('running {{pod}}', 'quorate_operator_queue_running'),
         ),
         graph(
-          'Wait for a worker',
+          'Queue wait time',
           's',
-          'Should be next to nothing; otherwise workers are too few, or held up.',
+          'Should be near zero; otherwise there are too few workers, or they are blocked.',
           query('p99', quantile(0.99, 'quorate_operator_queue_wait_seconds', 'le')),
-          query('first in the queue', 'max(quorate_operator_queue_oldest_seconds)'),
+          query('oldest in the queue', 'max(quorate_operator_queue_oldest_seconds)'),
         ),
       ],
     },
@@ -183,40 +201,40 @@ export const operatorDashboard: Dashboard = {
         graph(
           'Requests',
           'ops',
-          'By verb and answer.',
+          'Requests by verb and status code.',
           query(
             '{{verb}} {{code}}',
             'sum by (verb, code) (rate(quorate_operator_kube_requests_total[$__rate_interval]))',
           ),
         ),
         graph(
-          'Time of a request (p99)',
+          'Request latency (p99)',
           's',
-          'Watches aside.',
+          'Excludes watches.',
           query('{{verb}}', quantile(0.99, 'quorate_operator_kube_request_duration_seconds', 'verb, le')),
         ),
         graph(
           'Throttled',
           's',
-          'Seconds for which requests were held back, in five minutes.',
+          'Seconds of throttling delay per five minutes.',
           query('{{pod}}', 'increase(quorate_operator_kube_throttled_seconds_total[5m])'),
         ),
         graph(
-          'Silence',
+          'Watch idle time',
           's',
-          'Since when the API server has said nothing about a kind. Bookmarks come about once a minute.',
+          'Time since the last message from the API server for each kind. Bookmarks arrive about once a minute.',
           query('{{kind}}', 'max by (kind) (quorate_operator_cache_contact_age_seconds)'),
         ),
         graph(
-          'Lists and watches begun again',
+          'List and watch restarts',
           'none',
-          'After a failure, in five minutes.',
+          'Restarts after a failure, per five minutes.',
           query('{{kind}}', 'sum by (kind) (increase(quorate_operator_cache_failures_total[5m]))'),
         ),
         graph(
           'Lease',
           'none',
-          'Who acts; tries to take or renew the lease that failed, in five minutes.',
+          'The current leader, and failed attempts to acquire or renew the Lease per five minutes.',
           query('acts: {{pod}}', 'quorate_operator_leader'),
           query('failed: {{pod}}', 'increase(quorate_operator_lease_failures_total[5m])'),
         ),
@@ -231,7 +249,7 @@ export const operatorDashboard: Dashboard = {
           'Cores in use.',
           query('{{pod}}', `rate(process_cpu_seconds_total[$__rate_interval]) ${OPERATORS}`),
         ),
-        graph('Memory', 'bytes', 'Resident.', query('{{pod}}', `process_resident_memory_bytes ${OPERATORS}`)),
+        graph('Memory', 'bytes', 'Resident memory.', query('{{pod}}', `process_resident_memory_bytes ${OPERATORS}`)),
         graph('Event loop', 's', 'Delay (p99).', query('{{pod}}', `nodejs_eventloop_lag_p99_seconds ${OPERATORS}`)),
       ],
     },

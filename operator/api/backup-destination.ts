@@ -21,18 +21,20 @@ const s3 = z.object({
     .max(63)
     .regex(/^[a-z0-9][a-z0-9.-]*[a-z0-9]$/)
     .describe('Name of the bucket.'),
-  prefix: prefix.optional().describe('Folder in the bucket, as quorate/production.'),
-  endpoint: endpoint.optional().describe("URL of a store that speaks S3's protocol and is not AWS."),
+  prefix: prefix.optional().describe('Key prefix in the bucket, such as quorate/production.'),
+  endpoint: endpoint.optional().describe('URL of an S3-compatible object store. Defaults to AWS.'),
   region: z
     .string()
     .min(1)
     .max(64)
     .default('us-east-1')
-    .describe('Region of the bucket. Most stores that are not AWS take any.'),
+    .describe(
+      'Region of the bucket. Most S3-compatible stores other than AWS accept any value. Defaults to us-east-1.',
+    ),
   credentialsSecretName: secretName
     .optional()
     .describe(
-      'Secret with AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, and AWS_SESSION_TOKEN if there is one. Without it the store must know the pods by their ServiceAccount, as on EKS.',
+      'Secret with AWS_ACCESS_KEY_ID, AWS_SECRET_ACCESS_KEY and optionally AWS_SESSION_TOKEN. If unset, the pods authenticate with their ServiceAccount, as on EKS.',
     ),
 });
 
@@ -49,59 +51,61 @@ const azure = z.object({
     .max(63)
     .regex(/^[a-z0-9][a-z0-9-]*[a-z0-9]$/)
     .describe('Name of the container.'),
-  prefix: prefix.optional().describe('Folder in the container, as quorate/production.'),
-  endpoint: endpoint.optional().describe('URL of the account where it is not https://ACCOUNT.blob.core.windows.net.'),
+  prefix: prefix.optional().describe('Blob name prefix in the container, such as quorate/production.'),
+  endpoint: endpoint
+    .optional()
+    .describe('URL of the storage account. Defaults to https://ACCOUNT.blob.core.windows.net.'),
   credentialsSecretName: secretName
     .optional()
     .describe(
-      'Secret with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. Without it the store must know the pods by their ServiceAccount, as with workload identity.',
+      'Secret with AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN. If unset, the pods authenticate with their ServiceAccount through workload identity.',
     ),
 });
 
 const volume = z.object({
-  claimName: z.string().min(1).max(253).describe('PersistentVolumeClaim in this namespace.'),
+  claimName: z.string().min(1).max(253).describe('Name of a PersistentVolumeClaim in this namespace.'),
   path: z
     .string()
     .min(1)
     .max(1024)
     .optional()
-    .describe('Folder in it, from its root; the root when not given.')
+    .describe('Directory on the volume, relative to its root. Defaults to the root.')
     .meta(
       rules({
         rule: "!self.startsWith('/') && !self.split('/').exists(p, p == '..')",
-        message: 'destination.volume.path must be relative and have no ..',
+        message: 'destination.volume.path must be relative and must not contain ..',
       }),
     ),
 });
 
 const destination = z
   .object({
-    s3: s3.optional().describe('A bucket of S3, or of a store that speaks its protocol.'),
-    azure: azure.optional().describe('A container of Azure Blob Storage.'),
-    volume: volume.optional().describe('A folder on a volume.'),
+    s3: s3.optional().describe('A bucket in Amazon S3 or an S3-compatible object store.'),
+    azure: azure.optional().describe('A container in Azure Blob Storage.'),
+    volume: volume.optional().describe('A directory on a volume.'),
   })
   .meta(
     rules({
       rule: '[has(self.s3), has(self.azure), has(self.volume)].filter(given, given).size() == 1',
-      message: 'destination needs exactly one of s3, azure and volume',
+      message: 'destination requires exactly one of s3, azure and volume',
     }),
   );
 
 /** The fields of every object that names backups: extend it. */
 export const backupLocation = z.object({
-  destination: destination.describe('Where backups lie; exactly one of s3, azure and volume.'),
+  destination: destination.describe('Location of the backups. Set exactly one of s3, azure and volume.'),
   serviceAccountName: z
     .string()
     .min(1)
     .max(253)
     .optional()
     .describe(
-      'ServiceAccount of the pods that read and write there. When not given, backups are taken as NAME-backup, and restored as default.',
+      'ServiceAccount of the pods that access the destination. Defaults to NAME-backup for backups, and to default for restores.',
     ),
   encryptionSecretName: secretName
     .optional()
     .describe(
-      'Secret whose key `keys` holds a key a line, as of openssl rand -hex 32: the first encrypts, all of them read.',
+      'Secret with the encryption keys in its `keys` entry, one per line. Generate a key with openssl rand -hex 32. The first key encrypts; every key can decrypt.',
     ),
 });
 

@@ -15,26 +15,28 @@ export const backupSpec = backupLocation
     schedule: scheduleField('backup.schedule', '0 3 * * *')
       .optional()
       .describe(
-        'When backups are taken, in the five fields of cron, as 0 3 * * *; without one only by a RaftBackup of yours.',
+        'Backup schedule in five-field cron format, such as 0 3 * * *. If unset, backups run only when you create a RaftBackup.',
       ),
-    timeZone: timeZoneField('backup.timeZone').default('UTC').describe('Time zone of the schedule, as Europe/Berlin.'),
+    timeZone: timeZoneField('backup.timeZone')
+      .default('UTC')
+      .describe('IANA time zone of the schedule, such as Europe/Berlin. Defaults to UTC.'),
     keep: z
       .int()
       .min(1)
       .max(10_000)
       .default(30)
-      .describe('How many backups are kept. Older ones are removed after each new one.'),
+      .describe('Number of backups to retain. Older backups are deleted after each new one. Defaults to 30.'),
     continuous: z
       .boolean()
       .default(false)
       .describe(
-        'Archive the log too, for a way back to every second; members then keep more of it, and restart for that.',
+        'Continuously archive the Raft log for point-in-time recovery. The members then retain more log, so changing this restarts them. Defaults to false.',
       ),
   })
   .meta(
     rules({
       rule: '!self.continuous || has(self.schedule)',
-      message: 'backup.continuous needs a backup.schedule: the log leads on from the last backup',
+      message: 'backup.continuous requires backup.schedule: the archived log is replayed on top of a backup',
     }),
   );
 
@@ -47,9 +49,9 @@ export const raftBackupSpec = z
       .string()
       .min(1)
       .max(45)
-      .describe('Name of a RaftCluster in this namespace. Its spec.backup says where the backup goes.'),
+      .describe('Name of the RaftCluster to back up, in this namespace. Its spec.backup sets the destination.'),
   })
-  .meta(rules({ rule: 'self == oldSelf', message: 'a RaftBackup cannot change: create another one' }));
+  .meta(rules({ rule: 'self == oldSelf', message: 'a RaftBackup is immutable: create a new one' }));
 
 /** The Job and the label of its pods are named after it. */
 export const raftBackupRules: Record<string, unknown> = rules({
@@ -60,38 +62,36 @@ export const raftBackupRules: Record<string, unknown> = rules({
 export const backupProof = z
   .enum(['Compared', 'ReadBack'])
   .describe(
-    'How the backup was proved. Compared: its keys equal those that a quorum had. ReadBack: it was read back whole, and not compared.',
+    'How the backup was verified. Compared: its keys match those of a quorum. ReadBack: it was read back completely, but not compared with the cluster.',
   );
 
 export const raftBackupStatus = z.object({
   conditions: z
     .array(
       z.object({
-        type: z.string().describe('Type of the condition, which is Complete.'),
-        status: z.enum(['True', 'False']).describe('Whether the backup is stored and proved.'),
-        reason: z.string().describe('The reason in one word: Proved, Failed, Running or Waiting.'),
-        message: z.string().describe('The reason in a sentence, for people.'),
-        lastTransitionTime: time.describe('Since when the condition has this status (RFC 3339).'),
+        type: z.string().describe('Type of the condition. Always Complete.'),
+        status: z.enum(['True', 'False']).describe('True when the backup is stored and verified.'),
+        reason: z.string().describe('Machine-readable reason: Proved (verified), Failed, Running or Waiting.'),
+        message: z.string().describe('Human-readable details.'),
+        lastTransitionTime: time.describe('Time of the last status change (RFC 3339).'),
       }),
     )
     .optional()
-    .describe('The conditions of the backup: how far it has come.')
+    .describe('Conditions that report the progress of the backup.')
     .meta(listMap('type')),
-  id: z.string().optional().describe('Id of the backup, by which the command quorate backup knows it.'),
+  id: z.string().optional().describe('ID of the backup, as used by the quorate backup command.'),
   clusterID: z
     .string()
     .optional()
-    .describe('Id of the cluster whose data the backup holds. Its folder at the destination has this name.'),
-  revision: z.int().min(0).optional().describe('Revision of the store that the backup holds.'),
-  takenAt: time.optional().describe("When the backup's snapshot was taken (RFC 3339)."),
+    .describe('ID of the cluster that was backed up. Also the name of its directory at the destination.'),
+  revision: z.int().min(0).optional().describe('Store revision of the backup.'),
+  takenAt: time.optional().describe("Time of the backup's snapshot (RFC 3339)."),
   storedBytes: z.int().min(0).optional().describe('Size of the backup at its destination, in bytes.'),
   proof: backupProof.optional(),
-  oldestTakenAt: time
-    .optional()
-    .describe('When the oldest backup was taken that there was when this one ended (RFC 3339).'),
+  oldestTakenAt: time.optional().describe('Time of the oldest retained backup when this backup finished (RFC 3339).'),
   everyRevisionSince: time
     .optional()
-    .describe('When the oldest backup was taken from which the archived log led on without a gap (RFC 3339).'),
+    .describe('Time of the oldest backup from which the archived log continued without a gap (RFC 3339).'),
 });
 
 export type BackupSpec = z.output<typeof backupSpec>;

@@ -8,7 +8,7 @@ const labelSelector = z.object({
     .record(z.string(), z.string())
     .meta({ maxProperties: 64 })
     .optional()
-    .describe('Labels with the values that they must have.'),
+    .describe('Labels that must have these values.'),
   matchExpressions: z
     .array(
       z
@@ -16,19 +16,19 @@ const labelSelector = z.object({
           key: z.string().min(1).max(317).describe('Key of the label.'),
           operator: z
             .enum(['In', 'NotIn', 'Exists', 'DoesNotExist'])
-            .describe('What must be true of the label, as in a NetworkPolicy.'),
+            .describe('How the label relates to the values, as in a NetworkPolicy.'),
           values: z.array(z.string().max(63)).max(64).optional().describe('Values for In and NotIn.'),
         })
         .meta(
           rules({
             rule: "(self.operator in ['In', 'NotIn']) == (has(self.values) && self.values.size() > 0)",
-            message: 'matchExpressions have values with In and NotIn, and only with these',
+            message: 'matchExpressions values are required for In and NotIn, and not allowed for other operators',
           }),
         ),
     )
     .max(16)
     .optional()
-    .describe('Conditions, all of which must be met.'),
+    .describe('Label selector requirements, all of which must match.'),
 });
 
 const addresses = z
@@ -41,26 +41,26 @@ const client = z
     podSelector: labelSelector
       .optional()
       .describe(
-        'Labels of the pods, as in a NetworkPolicy. Empty, or without it beside a namespaceSelector: all pods.',
+        'Selects client pods, as in a NetworkPolicy. Selects all pods if empty, or if only namespaceSelector is set.',
       ),
     namespaceSelector: labelSelector
       .optional()
       .describe(
-        "Labels of the pods' namespaces, as in a NetworkPolicy. Empty: all namespaces. Without it: that of the RaftCluster.",
+        'Selects client namespaces, as in a NetworkPolicy. Selects all namespaces if empty. Defaults to the namespace of the RaftCluster.',
       ),
     ipBlock: z
       .object({
-        cidr: addresses.describe('Addresses, as 10.0.0.0/8.'),
-        except: z.array(addresses).max(64).optional().describe('Addresses among them that do not count.'),
+        cidr: addresses.describe('IP range in CIDR notation, such as 10.0.0.0/8.'),
+        except: z.array(addresses).max(64).optional().describe('IP ranges to exclude from cidr.'),
       })
       .optional()
-      .describe('Addresses outside of the Kubernetes cluster.'),
+      .describe('Client IP addresses outside the Kubernetes cluster.'),
   })
   .meta(
     rules({
       rule: 'has(self.ipBlock) != (has(self.podSelector) || has(self.namespaceSelector))',
       message:
-        'networkPolicy.clientsFrom names pods by podSelector, namespaceSelector or both, or addresses by ipBlock',
+        'each networkPolicy.clientsFrom entry requires either podSelector, namespaceSelector or both, or only ipBlock',
     }),
   );
 
@@ -69,6 +69,6 @@ export const networkPolicySpec = z.object({
     .array(client)
     .max(64)
     .describe(
-      'Who may use the client port, beside the operator, the members and what takes backups. [{podSelector: {}}] is every pod of this namespace, [] nobody else.',
+      'Peers that may connect to the client port, in addition to the operator, the members and the backup pods. [{podSelector: {}}] allows every pod in this namespace; [] allows no others.',
     ),
 });

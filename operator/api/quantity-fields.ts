@@ -12,7 +12,7 @@ export function quantityBetween(field: string, min: string, max: string): z.ZodS
   return quantity.meta(
     rules({
       rule: `${quantityCompare('self', '>=', `'${min}'`)} && ${quantityCompare('self', '<=', `'${max}'`)}`,
-      message: `${field} must be from ${min} to ${max}`,
+      message: `${field} must be between ${min} and ${max}`,
     }),
   );
 }

@@ -24,7 +24,7 @@ export function scheduleField(name: string, example: string): z.ZodString {
     .meta(
       rules({
         rule: `self.matches('${pattern}')`,
-        message: `${name} must be the five fields of cron, as ${example}`,
+        message: `${name} must be a five-field cron expression, such as ${example}`,
       }),
     );
 }
@@ -38,7 +38,7 @@ export function timeZoneField(name: string): z.ZodString {
     .meta(
       rules({
         rule: "timestamp('2026-01-01T00:00:00Z').getHours(self) >= 0",
-        message: `${name} must be one of the IANA database, as Europe/Berlin`,
+        message: `${name} must be an IANA time zone, such as Europe/Berlin`,
       }),
     );
 }

@@ -29,13 +29,25 @@ export const raftClusterSpec = z
       .min(0)
       .max(9)
       .default(3)
-      .describe('Number of voting members. 0 stops the pods and keeps every volume.'),
-    readReplicas: z.int().min(0).max(20).default(0).describe('Number of members that follow and never vote.'),
-    image: z.string().min(1).max(1024).optional().describe("Image of the members; the operator's own when not given."),
+      .describe(
+        'Number of voting members. 0 hibernates the cluster: the pods stop, and the volumes are retained. Defaults to 3.',
+      ),
+    readReplicas: z
+      .int()
+      .min(0)
+      .max(20)
+      .default(0)
+      .describe('Number of read replicas: non-voting members (learners) that replicate the log. Defaults to 0.'),
+    image: z
+      .string()
+      .min(1)
+      .max(1024)
+      .optional()
+      .describe("Container image of the members. Defaults to the operator's image."),
     imagePullPolicy: z
       .enum(['Always', 'IfNotPresent', 'Never'])
       .default('IfNotPresent')
-      .describe('When the image is pulled, as in a Container.'),
+      .describe('Image pull policy, as in a Container. Defaults to IfNotPresent.'),
     imagePullSecrets: z
       .array(localObject)
       .max(16)
@@ -47,52 +59,56 @@ export const raftClusterSpec = z
       .max(64)
       .regex(/^\d+\.\d+\.\d+(-[0-9A-Za-z.-]+)?$/)
       .optional()
-      .describe('Version that the image must have; the way from the running one is checked.'),
+      .describe(
+        'Expected Quorate version of the image. If set, the operator validates the upgrade path from the running version.',
+      ),
     progressDeadlineSeconds: z
       .int()
       .min(1)
       .max(86_400)
       .default(600)
-      .describe('How long nothing may come of the plan before the condition Progressing is False.'),
-    storage: storage.prefault({}).describe("The members' volumes."),
-    config: config.prefault({}).describe('Settings of the members.'),
+      .describe('Seconds without progress before the Progressing condition becomes False. Defaults to 600.'),
+    storage: storage.prefault({}).describe('Persistent storage of the members.'),
+    config: config.prefault({}).describe('Server settings of the members.'),
     resources: resources
       .prefault({ requests: { cpu: '100m', memory: '256Mi' }, limits: { memory: '1Gi' } })
-      .describe("Processor time and memory of the member's container, as in a Container."),
+      .describe(
+        'CPU and memory of the member container, as in a Container. Defaults to requests of 100m CPU and 256Mi memory, and a memory limit of 1Gi.',
+      ),
     auxiliaryResources: auxiliaryResources
       .optional()
       .describe('CPU and memory of pods that are not members. Each entry defaults to spec.resources.'),
-    scheduling: scheduling.prefault({}).describe('Where the pods run.'),
-    podTemplate: podTemplate.prefault({}).describe('What else the pods have.'),
+    scheduling: scheduling.prefault({}).describe('Scheduling constraints of the pods.'),
+    podTemplate: podTemplate.prefault({}).describe('Additional settings for the pods.'),
     podSecurityContext: opaque
       .optional()
-      .describe('Security context of the pods, as in a Pod. Fields that you give replace the restricted defaults.'),
+      .describe('Security context of the pods, as in a Pod. Fields that you set override the restricted defaults.'),
     securityContext: opaque
       .optional()
       .describe(
-        'Security context of the containers, as in a Container. Fields that you give replace the restricted defaults.',
+        'Security context of the containers, as in a Container. Fields that you set override the restricted defaults.',
       ),
-    services: services.prefault({}).describe('Services that lead to the members.'),
+    services: services.prefault({}).describe('Services that expose the members.'),
     networkPolicy: networkPolicySpec
       .optional()
       .describe(
-        'NetworkPolicies of the pods, which let pass what the cluster needs, and clients from where you say; none when not given.',
+        "Creates NetworkPolicies that allow the cluster's own traffic and the listed clients. If unset, none are created.",
       ),
-    disruption: disruption.prefault({}).describe('How drains are kept from taking the quorum.'),
-    healing: healing.prefault({}).describe('When lost members are replaced.'),
-    updateStrategy: updateStrategy.prefault({}).describe('How changes reach the pods.'),
+    disruption: disruption.prefault({}).describe('Protection of the quorum during node drains.'),
+    healing: healing.prefault({}).describe('Automatic replacement of failed members.'),
+    updateStrategy: updateStrategy.prefault({}).describe('How pods are updated after a change.'),
     maintenance: maintenance
       .optional()
       .describe(
-        "When the members may take a new image of the operator's; at any time when not given. Nothing else waits for it.",
+        'Maintenance windows in which the members may start an upgrade to a new operator image. Other changes do not wait for a window. If unset, upgrades can start at any time.',
       ),
-    monitoring: monitoring.prefault({}).describe('What Prometheus and Grafana are given.'),
-    tls: tlsModes.prefault({}).describe('Encryption between members, and between clients and members.'),
+    monitoring: monitoring.prefault({}).describe('Prometheus and Grafana integration.'),
+    tls: tlsModes.prefault({}).describe('TLS for peer and client connections.'),
     authentication: z
       .enum(['Enabled', 'Disabled'])
       .optional()
       .describe(
-        'Whether every call needs a user. Enabled locks out each client that shows none, so give them RaftUsers first; Disabled lets everybody in again. When not given, it stays as it is.',
+        'Whether clients must authenticate. Enabled rejects all unauthenticated clients, so create their RaftUsers first. Disabled allows all clients. If unset, the operator leaves the current setting unchanged.',
       ),
     users: users.optional().describe('Namespaces that may create RaftUsers for this cluster, and the root password.'),
     secretTemplate: secretTemplate
@@ -103,23 +119,27 @@ export const raftClusterSpec = z
     bootstrap: bootstrap
       .optional()
       .describe(
-        'How the cluster is formed, once; empty when not given. It can be corrected until there are founders, and taken out when the cluster has formed.',
+        'Initial data of the cluster. If unset, the cluster starts empty. You can change this field until the initial members are chosen, and remove it after bootstrap.',
       ),
     backup: backupSpec.optional().describe('Backups that are proved; none when not given.'),
     quorumRecovery: quorumRecovery.prefault({}).describe('What happens when a quorum is lost for good.'),
     paused: z
       .boolean()
       .default(false)
-      .describe('Stops the operator from changing the cluster. It still updates the status and revokes credentials.'),
+      .describe(
+        'Stops the operator from changing the cluster. It still updates the status and revokes credentials. Defaults to false.',
+      ),
     deletionProtection: z
       .boolean()
       .default(false)
-      .describe('Whether a deletion of the RaftCluster waits. Its pods and volumes stay until this is false.'),
+      .describe(
+        'Blocks the deletion of the RaftCluster: its pods and volumes remain until this is false. Defaults to false.',
+      ),
     restartedAt: z.iso
       .datetime({ offset: true })
       .max(64)
       .optional()
-      .describe('A time (RFC 3339). Change it to restart all pods in order.'),
+      .describe('A timestamp (RFC 3339). Change it to trigger a rolling restart.'),
   })
   .meta(
     rules({
@@ -136,19 +156,22 @@ export const raftClusterRules: Record<string, unknown> = rules(
   {
     rule: "self.metadata.name.size() <= 45 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')",
     message:
-      'metadata.name must be at most 45 lowercase letters, digits and hyphens and begin with a letter: Services and pods are named after it',
+      'metadata.name must start with a letter and have at most 45 lowercase letters, digits and hyphens: ' +
+      'Services and pods are named after it',
   },
   {
     rule: "!['-read', '-leader', '-peers'].exists(s, self.metadata.name.endsWith(s))",
     message:
-      'metadata.name must not end in -read, -leader or -peers: the Services of another RaftCluster may be named so',
+      'metadata.name must not end in -read, -leader or -peers: it could collide with the Services of another ' +
+      'RaftCluster',
   },
   {
     // Until founders are written down they may begin with anything. Once the cluster has formed, what it began with is of use to nobody,
     // and would be done again after an accident: it may go. A cluster that follows goes on until its user lets it take over.
     rule: 'has(self.spec.bootstrap) == has(oldSelf.spec.bootstrap) && (!has(self.spec.bootstrap) || self.spec.bootstrap == oldSelf.spec.bootstrap || (has(self.spec.bootstrap.follow) && has(oldSelf.spec.bootstrap.follow))) || (has(self.status.hasFormed) && self.status.hasFormed ? !has(self.spec.bootstrap) : !has(self.status.founding))',
     message:
-      'bootstrap cannot change once founders are chosen: a cluster is formed once. When it has formed, bootstrap may be taken out',
+      'bootstrap cannot change after the initial members are chosen; it can only be removed after the cluster ' +
+      'is bootstrapped',
     fieldPath: '.spec.bootstrap',
   },
   {
@@ -160,7 +183,8 @@ export const raftClusterRules: Record<string, unknown> = rules(
       `(has(self.status.volumeSize) && ${quantityCompare('self.spec.storage.size', '>', 'self.status.volumeSize')})`,
     ].join(' || '),
     message:
-      'storage.size can grow, never shrink. A growth that cannot be given is taken back to status.requestedSize, one that failed to more than status.volumeSize',
+      'storage.size cannot shrink. To undo an expansion that has not started, set it to status.requestedSize; ' +
+      'to undo one that failed, set it above status.volumeSize',
     fieldPath: '.spec.storage.size',
   },
 );

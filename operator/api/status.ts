@@ -31,82 +31,83 @@ const condition = z.object({
   type: z
     .string()
     .describe(
-      'Ready (serves, whole, as the spec says), Available (a quorum serves), Progressing, Degraded, MembersUpToDate, StorageReady, MemorySufficient (only while False), DrainBlocked, ClusterIDConsistent, DataConsistent, DisruptionBudget, SurvivesNodeLoss, EvenVoters, BackedUp (only with spec.backup), SoleOperator (only while there is another), Paused or Stalled (waits for you).',
+      'Type of the condition: Ready (all members are healthy and match the spec), Available (a quorum serves requests), Progressing, Degraded, MembersUpToDate, StorageReady, MemorySufficient (only while False), DrainBlocked, ClusterIDConsistent, DataConsistent, DisruptionBudget, SurvivesNodeLoss, EvenVoters, BackedUp (only with spec.backup), SoleOperator (only while a second operator watches the cluster), Paused or Stalled (manual intervention is needed).',
     ),
-  status: z.enum(['True', 'False', 'Unknown']).describe('Whether the condition holds.'),
-  observedGeneration: generation
-    .optional()
-    .describe('The metadata.generation of the RaftCluster that the condition is about.'),
-  lastTransitionTime: time.describe('Since when the condition has this status (RFC 3339).'),
-  reason: z.string().describe('The reason in one word, for programs.'),
-  message: z.string().describe('The reason in a sentence, for people.'),
+  status: z.enum(['True', 'False', 'Unknown']).describe('Status of the condition: True, False or Unknown.'),
+  observedGeneration: generation.optional().describe('The metadata.generation that the condition is based on.'),
+  lastTransitionTime: time.describe('Time of the last status change (RFC 3339).'),
+  reason: z.string().describe('Machine-readable reason in CamelCase.'),
+  message: z.string().describe('Human-readable details.'),
 });
 
 const member = z.object({
-  name: z.string().describe('Name of the pod, and of the member in it.'),
-  memberID: z
-    .string()
-    .optional()
-    .describe('Id of the member in the cluster. A member that has lost its data comes back under a new one.'),
+  name: z.string().describe('Name of the member and its pod.'),
+  memberID: z.string().optional().describe('ID of the member. A member that loses its data rejoins with a new ID.'),
   incarnation: z
     .string()
     .optional()
-    .describe("Incarnation of the data in the member's volume: it tells one member's data from another's."),
+    .describe("Unique ID of the data directory on the member's volume. It changes when the data is wiped."),
   role: z
     .enum(['Leader', 'Follower', 'Learner', 'None'])
-    .describe('What the member does in the cluster. None: it is no member, or nobody says.'),
+    .describe('Raft role of the member. None: it is not a member, or its role is unknown.'),
   ready: z.boolean().describe('Whether the member serves clients.'),
   version: z.string().optional().describe('Version of Quorate that the member runs.'),
   node: z.string().optional().describe("Node that the member's pod runs on."),
-  zone: z.string().optional().describe('Zone of that node.'),
+  zone: z.string().optional().describe('Zone of the node.'),
   reason: z.string().optional().describe('Why the member is not ready.'),
   lostSince: time
     .optional()
-    .describe('Since when the member takes no part (RFC 3339). The time until it is replaced counts from here.'),
+    .describe(
+      'Time when the member stopped participating (RFC 3339). spec.healing.notReadyAfterSeconds counts from this time.',
+    ),
   diskLostSince: time
     .optional()
-    .describe("Since when the node that has the member's local disk is missing or out of service (RFC 3339)."),
+    .describe("Time when the node with the member's local disk went missing or out of service (RFC 3339)."),
 });
 
 const founder = z.object({
-  id: generation.describe('Id of the member.'),
+  id: generation.describe('ID of the member.'),
   name: z.string().describe('Name of the member.'),
-  peer_address: z.string().describe('Address at which the other members reach it.'),
-  incarnation: z.string().describe("Incarnation of the data in the member's volume."),
+  peer_address: z.string().describe('Peer address of the member.'),
+  incarnation: z.string().describe("Unique ID of the data directory on the member's volume."),
 });
 
 const backupStatus = z.object({
-  restorableFrom: time.optional().describe('When the oldest backup was taken (RFC 3339).'),
-  restorableUntil: time.optional().describe('When the newest backup was taken (RFC 3339).'),
+  restorableFrom: time.optional().describe('Time of the oldest backup (RFC 3339).'),
+  restorableUntil: time.optional().describe('Time of the latest backup (RFC 3339).'),
   everyRevisionSince: time
     .optional()
     .describe(
-      'From then until restorableUntil one can go back to every revision, before only to each backup; RFC 3339.',
+      'Start of the point-in-time recovery window (RFC 3339). Any revision between this time and restorableUntil can be restored; before it, only individual backups.',
     ),
   lastProved: z
     .object({
       name: z.string().describe('Name of the RaftBackup.'),
-      revision: z.int().min(0).describe('Revision of the store that the backup holds.'),
-      takenAt: time.describe("When the backup's snapshot was taken (RFC 3339)."),
-      provedAt: time.optional().describe('When the operator learnt that the backup was proved (RFC 3339).'),
+      revision: z.int().min(0).describe('Store revision of the backup.'),
+      takenAt: time.describe("Time of the backup's snapshot (RFC 3339)."),
+      provedAt: time.optional().describe('Time when the operator observed that the backup was verified (RFC 3339).'),
       proof: backupProof,
     })
     .optional()
-    .describe('The last backup that was read back.'),
+    .describe('The latest verified backup.'),
   log: z
     .object({
-      archived: z.boolean().describe('Whether one can also go back to every revision up to now, but for some seconds.'),
-      message: z.string().optional().describe('Why the log is not archived.'),
+      archived: z
+        .boolean()
+        .describe(
+          'True while the log is being archived, so that any revision up to a few seconds ago can be restored.',
+        ),
+      message: z.string().optional().describe('Why the log is not being archived.'),
     })
     .optional()
-    .describe('State of the archived log; only with spec.backup.continuous.'),
+    .describe('Status of log archiving. Present only with spec.backup.continuous.'),
   failure: z
     .object({
-      name: z.string().describe('Name of the RaftBackup that failed; empty when none could be made.'),
-      message: z.string().describe('Why the backup failed, in its last words.'),
+      name: z.string().describe('Name of the failed RaftBackup. Empty if none could be created.'),
+      message: z.string().describe('Error message of the failed backup.'),
     })
     .optional()
-    .describe('Why there is no later backup; absent when the last one succeeded.'),
+    .describe('The latest backup failure. Absent if the latest backup succeeded.'),
 });
 
 export const raftClusterStatus = z.object({
@@ -116,45 +117,44 @@ export const raftClusterStatus = z.object({
     .min(-1)
     .optional()
     .describe(
-      'The metadata.generation that this status was made from; -1 before the operator has seen the RaftCluster.',
+      'The metadata.generation that this status is based on. -1 until the operator has observed the RaftCluster.',
     ),
-  replicas: count.optional().describe('Number of voting members, for the subresource scale.'),
+  replicas: count.optional().describe('Number of voting members, for the scale subresource.'),
   readyReplicas: count.optional().describe('Number of voting members that are ready.'),
-  selector: z.string().optional().describe("Selector of the voting members' pods, for the subresource scale."),
-  voters: z.string().optional().describe('How many voting members are ready, and how many are wanted, as 3/3.'),
+  selector: z.string().optional().describe("Label selector of the voting members' pods, for the scale subresource."),
+  voters: z.string().optional().describe('Ready and desired voting members, such as 3/3.'),
   learners: count
     .optional()
-    .describe('Number of members that do not vote: read replicas, and those about to become voters.'),
-  clusterID: z
-    .string()
-    .optional()
-    .describe('Id of the cluster whose data the members hold. It is another one after a quorum recovery.'),
+    .describe('Number of non-voting members: read replicas, and new members awaiting promotion.'),
+  clusterID: z.string().optional().describe('ID of the Raft cluster. It changes after a quorum recovery.'),
   adoptedUID: z
     .string()
     .optional()
-    .describe('The uid of the deleted RaftCluster whose pods this one has taken over: they know its key.'),
+    .describe('UID of the deleted RaftCluster whose pods this one adopted. The pods keep using a key derived from it.'),
   operator: z
     .object({
-      name: z.string().describe('Name of the operator: the namespace and the name of its Lease.'),
+      name: z.string().describe('Name of the operator: NAMESPACE/NAME of its leader election Lease.'),
       other: z
         .object({
           name: z.string().describe('Name of the other operator.'),
-          answered: z.boolean().describe('Whether the operator in charge has answered its last question.'),
+          answered: z
+            .boolean()
+            .describe("Whether the managing operator has responded to the other operator's latest liveness check."),
         })
         .optional()
         .describe(
-          'Another operator that sees this RaftCluster. It only asks whether the one in charge is still there.',
+          'A second operator that watches this RaftCluster. It stands by and only checks whether the managing operator is alive.',
         ),
     })
     .optional()
-    .describe('The operator that looks after the cluster. No other one acts on it.'),
-  leader: z.string().optional().describe('Name of the member that leads.'),
+    .describe('The operator that manages this cluster. No other operator changes it.'),
+  leader: z.string().optional().describe('Name of the leader.'),
   currentVersion: z.string().optional().describe('The lowest version of Quorate that a member runs.'),
   volumeSize: z
     .string()
     .max(20)
     .optional()
-    .describe('Size of the smallest volume. The field spec.storage.size cannot go below it.'),
+    .describe('Capacity of the smallest volume. spec.storage.size cannot be set below it.'),
   requestedSize: z
     .string()
     .max(20)
@@ -164,82 +164,88 @@ export const raftClusterStatus = z.object({
     ),
   volumeGrowth: z
     .object({
-      size: z.string().max(20).describe('The size that all volumes shall have since then.'),
-      at: time.describe('When that was decided (RFC 3339).'),
+      size: z.string().max(20).describe('Target size of all volumes.'),
+      at: time.describe('Time when the size was chosen (RFC 3339).'),
     })
     .optional()
-    .describe('The last time that a larger size was chosen for the volumes, by spec.storage.growTo.'),
+    .describe('The latest automatic volume expansion (see spec.storage.growTo).'),
   members: z
     .array(member)
     .optional()
-    .describe('The members, with one entry for each place that has a pod, a volume or a member.')
+    .describe('Status of the members, with one entry for each ordinal that has a pod, a volume or a member.')
     .meta(listMap('name')),
   founding: z
     .object({
-      cluster_id: z.string().describe('Id of the cluster that is formed.'),
-      founders: z.array(founder).describe('The members that form the cluster: all of them, or it does not form.'),
-      snapshot_path: z.string().optional().describe('Path in the pods of the snapshot that the cluster begins with.'),
+      cluster_id: z.string().describe('ID of the new cluster.'),
+      founders: z.array(founder).describe('The initial members of the cluster.'),
+      snapshot_path: z.string().optional().describe('Path of the snapshot to restore, inside the pods.'),
     })
     .optional()
-    .describe('The founding record: what the cluster is, or was, formed with.'),
+    .describe('The bootstrap record: the initial configuration of the cluster.'),
   restored: z
     .object({
-      from: z.string().describe('Where the snapshot was, or the backups.'),
-      clusterID: z.string().optional().describe('Id of the cluster whose data it was.'),
-      backup: z.string().optional().describe('Id of the backup.'),
-      revision: z.int().min(0).optional().describe('The last revision that it holds.'),
-      asOf: time.optional().describe('When the last of it was written; RFC 3339.'),
+      from: z.string().describe('Location of the snapshot or the backups.'),
+      clusterID: z.string().optional().describe('ID of the cluster that the data came from.'),
+      backup: z.string().optional().describe('ID of the restored backup.'),
+      revision: z.int().min(0).optional().describe('The last restored revision.'),
+      asOf: time.optional().describe('Time of the last restored write (RFC 3339).'),
     })
     .optional()
-    .describe('What the cluster has begun with, by spec.bootstrap.'),
+    .describe('The data that was restored through spec.bootstrap.'),
   follow: z
     .object({
-      clusterID: z.string().describe('Id of that cluster.'),
+      clusterID: z.string().describe('ID of the source cluster.'),
       state: z
         .enum(['Following', 'TakenOver'])
-        .describe('Following: the cluster takes no writes of others. TakenOver: it goes on by itself.'),
+        .describe(
+          'Following: the cluster replicates the source and rejects client writes. TakenOver: the switchover is complete.',
+        ),
     })
     .optional()
-    .describe('The cluster that this one follows, or has taken over from, by spec.bootstrap.follow.'),
+    .describe('Replication status for spec.bootstrap.follow.'),
   hasFormed: z
     .boolean()
     .optional()
-    .describe('Whether the cluster has formed. Once it has, no other is ever formed in its place, whatever is lost.'),
-  image: z.string().optional().describe('Image that the members shall run.'),
+    .describe(
+      'True once the cluster is bootstrapped. The operator never bootstraps it again, even if all data is lost.',
+    ),
+  image: z.string().optional().describe('Desired image of the members.'),
   lastGoodImage: z
     .string()
     .optional()
-    .describe('The last image with which all members were well. A rollout turns back to it without a wait.'),
+    .describe('The last image with which all members were healthy. A rollback to it starts immediately.'),
   target: z
     .object({
       replicas: count.describe('Number of voting members.'),
-      readReplicas: count.describe('Number of members that never vote.'),
+      readReplicas: count.describe('Number of read replicas.'),
       generation: generation.describe('The metadata.generation that these numbers were taken from.'),
     })
     .optional()
-    .describe('Size that the cluster is being brought to. A change of the spec counts from the next safe point on.'),
+    .describe('The size that the operator is scaling to. A spec change takes effect at the next safe point.'),
   hibernation: z
     .object({
-      replicas: count.describe('Number of pods of voting members.'),
-      readReplicas: count.describe('Number of pods of read replicas.'),
+      replicas: count.describe('Number of voter pods.'),
+      readReplicas: count.describe('Number of read replica pods.'),
     })
     .optional()
-    .describe('Sizes of the StatefulSets when all pods were stopped. These pods start first when the cluster wakes.'),
+    .describe('Sizes of the StatefulSets when the cluster was hibernated. These pods start first when it resumes.'),
   plan: z
     .object({
-      action: z.string().describe('What the operator does next; Wait, or Steady when there is nothing to do.'),
-      subject: z.string().describe('Member, pod or volume that the next action is about; empty for none.'),
-      reason: z.string().describe('Why the operator does this now.'),
-      blockers: z.array(z.string()).describe('What keeps the operator from going on; empty when nothing does.'),
-      since: time.describe('Since when this action is the next one (RFC 3339).'),
+      action: z
+        .string()
+        .describe('The next action. Wait if the operator is waiting, or Steady if there is nothing to do.'),
+      subject: z.string().describe('The member, pod or volume that the action applies to, if any.'),
+      reason: z.string().describe('Why this action is next.'),
+      blockers: z.array(z.string()).describe('Problems that block progress, if any.'),
+      since: time.describe('Time when this became the next action (RFC 3339).'),
     })
     .optional()
-    .describe('What the operator does next.'),
+    .describe("The operator's next step."),
   replacements: z
     .array(
       z.object({
         name: z.string().describe('Name of the member.'),
-        at: time.describe('When the member was removed (RFC 3339).'),
+        at: time.describe('Time when the replacement started (RFC 3339).'),
       }),
     )
     .optional()
@@ -247,81 +253,71 @@ export const raftClusterStatus = z.object({
   replacing: z
     .object({
       name: z.string().describe('Name of the member.'),
-      memberID: z.string().describe('Id of the member that is removed.'),
-      incarnation: z.string().describe('Incarnation of the member that is removed.'),
-      since: time.describe('When the replacement began (RFC 3339).'),
+      memberID: z.string().describe('ID of the member being removed.'),
+      incarnation: z.string().describe('Incarnation (data directory ID) of the member being removed.'),
+      since: time.describe('Time when the replacement started (RFC 3339).'),
     })
     .optional()
-    .describe('The member that is being replaced: its old id is removed, then a new one joins.'),
+    .describe('The replacement in progress: the old member is removed, then a new member joins.'),
   lastMove: z
     .object({
       name: z.string().describe('Name of the member.'),
-      podUID: z.string().describe('The uid of the pod that is evicted so that the member moves.'),
-      nodes: z
-        .array(z.string())
-        .describe('Nodes that could have taken the member. They are not tried again within a day.'),
-      at: time.describe('When the move was decided (RFC 3339).'),
+      podUID: z.string().describe('UID of the pod that is evicted to move the member.'),
+      nodes: z.array(z.string()).describe('Candidate nodes for the member. They are not tried again within a day.'),
+      at: time.describe('Time when the move was started (RFC 3339).'),
     })
     .optional()
-    .describe('The last voter that was moved off a node with which the quorum would have gone.'),
+    .describe('The last voter that was moved off a node whose loss would have lost quorum.'),
   leaving: z
     .object({
       name: z.string().describe('Name of the member.'),
-      incarnation: z.string().describe("Incarnation of the member's data."),
-      since: time.describe('When the member was first taken out (RFC 3339).'),
+      incarnation: z.string().describe('Incarnation (data directory ID) of the member.'),
+      since: time.describe('Time when the removal from the Services started (RFC 3339).'),
     })
     .optional()
-    .describe('The last member that was taken out of the Services to be scaled away.'),
+    .describe('The last member that was removed from the Services for a scale-down.'),
   quorumRecovery: z
     .object({
       nonce: z
         .string()
-        .describe('Number of this loss. Copy it to spec.quorumRecovery.acknowledge to go on without the lost members.'),
-      survivors: z.array(z.string()).describe('Members that answer, the most advanced first.'),
-      lost: z.array(z.string()).describe('Voting members that do not answer.'),
+        .describe(
+          'Token for this quorum loss. Copy it to spec.quorumRecovery.acknowledge to recover without the lost members.',
+        ),
+      survivors: z.array(z.string()).describe('Responding members, ordered by most up-to-date log.'),
+      lost: z.array(z.string()).describe('Voting members that are unavailable.'),
       survivor: z
         .string()
         .optional()
-        .describe('Name of the member that the cluster goes on from, once you have consented.'),
-      clusterID: z.string().optional().describe('Id of the cluster after the recovery.'),
-      formerClusterID: z.string().optional().describe('Id of the cluster whose quorum is lost.'),
+        .describe('The member that the cluster recovers from. Set after you acknowledge the recovery.'),
+      clusterID: z.string().optional().describe('Cluster ID after the recovery.'),
+      formerClusterID: z.string().optional().describe('Cluster ID before the recovery.'),
       step: z
         .enum(['Offered', 'StoppingOthers', 'Withdrawing', 'Recovering', 'WipingOthers', 'Done'])
-        .describe('How far the recovery has come. Nothing is done while it is Offered.'),
-      since: time.describe('When the quorum was found lost; RFC 3339.'),
+        .describe('Current step of the recovery. The operator changes nothing while it is Offered.'),
+      since: time.describe('Time when the recovery was offered or acknowledged (RFC 3339).'),
     })
     .optional()
-    .describe('The way out when a quorum of the voting members is lost; absent otherwise.'),
+    .describe('The offered or latest quorum recovery. Absent unless quorum was lost.'),
   dataMismatch: z
     .object({
-      members: z.array(z.string()).describe('Names of the members whose keys are not those of a quorum.'),
-      isDecided: z
-        .boolean()
-        .describe('Whether a quorum holds the same keys. False: it does not, and nobody knows whose keys are wrong.'),
-      since: time.describe('When the operator learnt of the difference (RFC 3339).'),
+      members: z.array(z.string()).describe("Names of the members whose data differs from the majority's."),
+      isDecided: z.boolean().describe('True if a majority has the same data. If false, the correct data is unknown.'),
+      since: time.describe('Time when the operator observed the mismatch (RFC 3339).'),
     })
     .optional()
-    .describe(
-      'What is known of members that hold different keys (alarm CORRUPT). Writes are refused meanwhile; absent otherwise.',
-    ),
+    .describe("Present while the members' data differs (CORRUPT alarm). Writes are rejected during this time."),
   certificates: z
     .array(
       z.object({
         name: z.string().describe('Name of the Secret.'),
-        notAfter: time.describe('When the certificate ends (RFC 3339).'),
+        notAfter: time.describe('Expiration time of the certificate (RFC 3339).'),
       }),
     )
     .optional()
-    .describe('Certificates that the members show.')
+    .describe('Operator-managed certificates of the members.')
     .meta(listMap('name')),
-  backup: backupStatus
-    .optional()
-    .describe('State of the backups: from when until when one can go back, and which backup was proved last.'),
-  conditions: z
-    .array(condition)
-    .optional()
-    .describe('The conditions of the cluster, each with its reason.')
-    .meta(listMap('type')),
+  backup: backupStatus.optional().describe('Backup status: the restorable time range and the latest verified backup.'),
+  conditions: z.array(condition).optional().describe('Conditions of the cluster.').meta(listMap('type')),
 });
 
 export type RaftClusterStatus = z.output<typeof raftClusterStatus>;

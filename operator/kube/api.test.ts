@@ -250,7 +250,7 @@ test('a connection that is never made, and one that is made too late, are notice
 });
 
 test('an API server that accepts and says nothing is noticed, and its connection is not used again', async () => {
-  const got = fails(api.get(podKind, name), 'Timeout', /^get Pod ns\/db: no answer within 10 s$/);
+  const got = fails(api.get(podKind, name), 'Timeout', /^get Pod ns\/db: no response within 10 s$/);
   const silent = await server.next();
   clock.advance(10_000);
   await got;
@@ -267,7 +267,7 @@ test('an answer that stops half way is noticed', async () => {
 });
 
 test('a connection that is cut, half an answer, no JSON and a strange object are errors with names', async () => {
-  const cut = fails(api.get(podKind, name), 'Unreachable', /^get Pod ns\/db: no answer from the API server: /);
+  const cut = fails(api.get(podKind, name), 'Unreachable', /^get Pod ns\/db: no response from the API server: /);
   (await server.next()).cut();
   await cut;
   const half = fails(api.get(podKind, name), 'Unreachable');
@@ -275,10 +275,10 @@ test('a connection that is cut, half an answer, no JSON and a strange object are
   answer.write('{"metadata":');
   answer.cut();
   await half;
-  const noJson = fails(api.get(podKind, name), 'ServerError', /no JSON: <html>/);
+  const noJson = fails(api.get(podKind, name), 'ServerError', /not JSON: <html>/);
   (await server.next()).answer(200, '<html>');
   await noJson;
-  const strange = fails(api.get(podKind, name), 'ServerError', /no Pod/);
+  const strange = fails(api.get(podKind, name), 'ServerError', /not a Pod/);
   (await server.next()).answer(200, {});
   await strange;
 });

@@ -125,7 +125,7 @@ export class HttpKubeApi implements KubeApi {
   async apply<T extends KubeObject>(kind: Kind<T>, object: T, options: ApplyOptions = {}): Promise<Stored<T>> {
     const { subresource, uid, resourceVersion } = options;
     if (resourceVersion !== undefined && uid === undefined) {
-      throw new TypeError('apply: a resourceVersion alone does not prevent that a deleted object is created again');
+      throw new TypeError('apply: a resourceVersion without a uid cannot prevent recreating a deleted object');
     }
     const query = { fieldManager, force: true };
     const metadata = { ...object.metadata, managedFields: undefined, uid, resourceVersion };
@@ -191,7 +191,7 @@ export class HttpKubeApi implements KubeApi {
   async #object<T extends KubeObject>(kind: Kind<T>, ask: Ask, options: RequestOptions = {}): Promise<Stored<T>> {
     const object = (await this.#requests.json(ask, options)) as Stored<T>;
     if (typeof object?.metadata?.resourceVersion === 'string') return object;
-    throw new KubeError('ServerError', `${ask.verb} ${ask.kind} ${ask.object}: the answer is no ${kind.kind}`);
+    throw new KubeError('ServerError', `${ask.verb} ${ask.kind} ${ask.object}: the response is not a ${kind.kind}`);
   }
 
   async #pages<T extends KubeObject>(
@@ -213,7 +213,7 @@ export class HttpKubeApi implements KubeApi {
       if (next) continue;
       const resourceVersion = page.metadata?.resourceVersion;
       if (resourceVersion) return { items, resourceVersion };
-      throw new KubeError('ServerError', `list ${kind.kind}: the answer is no list`);
+      throw new KubeError('ServerError', `list ${kind.kind}: the response is not a list`);
     }
   }
 }
@@ -244,7 +244,7 @@ function json(value: unknown): { type: string; content: string } {
 }
 
 function nameOf({ metadata }: KubeObject): ObjectName {
-  if (!metadata?.name) throw new TypeError('an object to be written must have a name');
+  if (!metadata?.name) throw new TypeError('cannot write an object without a name');
   return { namespace: metadata.namespace ?? '', name: metadata.name };
 }
 

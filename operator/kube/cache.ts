@@ -198,7 +198,7 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
       const { idleMs } = this.#times;
       const timer = this.#clock.after(idleMs, () => {
         this.#resourceVersion = null;
-        reject(new KubeError('Timeout', `watch ${this.kind.kind}: nothing heard for ${idleMs / 1000} s`));
+        reject(new KubeError('Timeout', `watch ${this.kind.kind}: nothing received for ${idleMs / 1000} s`));
       });
       events
         .next()

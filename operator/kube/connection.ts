@@ -128,8 +128,8 @@ async function* readBody(received: Readable, request: HttpRequest): AsyncGenerat
 function failureOf({ signal, description }: HttpRequest, error: unknown): KubeError {
   if (error instanceof KubeError) return error;
   if (signal.aborted && signal.reason instanceof KubeError) return signal.reason;
-  if (signal.aborted) return new KubeError('Aborted', `${description}: given up`);
-  return new KubeError('Unreachable', `${description}: no answer from the API server: ${messageOf(error)}`, {
+  if (signal.aborted) return new KubeError('Aborted', `${description}: canceled`);
+  return new KubeError('Unreachable', `${description}: no response from the API server: ${messageOf(error)}`, {
     cause: error,
   });
 }

@@ -19,9 +19,9 @@ export function startDeadline(
 ): Deadline {
   const controller = new AbortController();
   const timer = clock.after(durationMs, () => {
-    controller.abort(new KubeError('Timeout', `${description}: no answer within ${durationMs / 1000} s`));
+    controller.abort(new KubeError('Timeout', `${description}: no response within ${durationMs / 1000} s`));
   });
-  const giveUp = () => controller.abort(new KubeError('Aborted', `${description}: given up`));
+  const giveUp = () => controller.abort(new KubeError('Aborted', `${description}: canceled`));
   if (caller?.aborted) giveUp();
   else caller?.addEventListener('abort', giveUp);
   return {

@@ -70,7 +70,7 @@ async function run(plugin: ExecPlugin, surroundings: ExecSurroundings): Promise<
   const { apiVersion = defaultApiVersion, interactiveMode = 'IfAvailable' } = plugin;
   const isInteractive = interactiveMode !== 'Never' && surroundings.isTerminal;
   if (interactiveMode === 'Always' && !isInteractive)
-    throw new Error(`kubeconfig: exec plugin ${plugin.command} needs a terminal, and standard input is none`);
+    throw new Error(`kubeconfig: exec plugin ${plugin.command} requires a terminal, but standard input is not one`);
   const spec = { interactive: isInteractive, ...(plugin.provideClusterInfo ? { cluster: surroundings.cluster } : {}) };
   const info = JSON.stringify({ apiVersion, kind: 'ExecCredential', spec });
   const given = Object.fromEntries((plugin.env ?? []).map(({ name, value }) => [name, value]));

@@ -23,7 +23,7 @@ export function impersonationHeaders(user: string, given: Impersonation): Readon
   };
   if (name) return { 'impersonate-user': name, ...more };
   if (Object.keys(more).length === 0) return {};
-  throw new Error(`kubeconfig: user ${user}: as-uid, as-groups and as-user-extra need as, the name to take on`);
+  throw new Error(`kubeconfig: user ${user}: as-uid, as-groups and as-user-extra require as, the user to impersonate`);
 }
 
 /** The key as the name of a header may have it; the API server undoes this. */

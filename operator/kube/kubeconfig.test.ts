@@ -71,7 +71,7 @@ test('an identity is taken on with its groups and all else that client-go sends'
     'impersonate-extra-a.example%2FTeam': ['a'],
   });
   const nameless = await fileWith({ user: { token: 't', 'as-groups': ['dev'] } });
-  await assert.rejects(kubeconfigApiServer({ files: [nameless] }), /user u: .* need as, the name to take on/);
+  await assert.rejects(kubeconfigApiServer({ files: [nameless] }), /user u: .* require as, the user to impersonate/);
 });
 
 test('a token is read from its file each time, and a context may have no user', async () => {
@@ -146,13 +146,13 @@ test('of several files the first that has a name wins, and the context can be ch
 test('what is missing or not supported is said', async () => {
   const refused = async (parts: Parts, message: RegExp) =>
     assert.rejects(kubeconfigApiServer({ files: [await fileWith(parts)] }), message);
-  await refused({ current: 'none' }, /there is no context "none"; set one with kubectl config/);
+  await refused({ current: 'none' }, /context "none" not found; set one with kubectl config/);
   await refused({ cluster: { 'proxy-url': 'http://proxy' } }, /proxy-url is not supported/);
   await refused({ user: { username: 'me', password: 'secret' } }, /passwords are not supported/);
   await refused({ user: { 'auth-provider': { name: 'gcp' } } }, /auth-provider is not supported; use an exec plugin/);
   const absent = path.join(directory, 'absent');
   await assert.rejects(
     kubeconfigApiServer({ files: [absent] }),
-    /^Error: there is no kubeconfig at .*absent: name yours/,
+    /^Error: no kubeconfig found at .*absent: set KUBECONFIG/,
   );
 });

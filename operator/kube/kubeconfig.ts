@@ -107,7 +107,7 @@ async function readAll(files: readonly string[]): Promise<readonly KubeconfigFil
   const parts = results.filter((result) => result.status === 'fulfilled').map(({ value }) => value);
   if (fatal !== undefined) throw fatal;
   if (parts.length === 0) {
-    throw new Error(`there is no kubeconfig at ${files.join(', ')}: name yours by KUBECONFIG or --kubeconfig`);
+    throw new Error(`no kubeconfig found at ${files.join(', ')}: set KUBECONFIG or --kubeconfig`);
   }
   return parts;
 }
@@ -119,7 +119,7 @@ function find<T extends { readonly name: string }>(
 ): T {
   const found = all.find((one) => one.name === name);
   if (found === undefined) {
-    throw new Error(`kubeconfig: there is no ${what} ${JSON.stringify(name ?? '')}; set one with kubectl config`);
+    throw new Error(`kubeconfig: ${what} ${JSON.stringify(name ?? '')} not found; set one with kubectl config`);
   }
   return found;
 }

@@ -227,7 +227,7 @@ export class LeaderElection implements Leadership {
     const untilMs = sentMs + this.#times.renewDeadlineMs;
     // The answer may arrive after the leadership that it grants has already ended.
     if (clock.nowMs() >= untilMs) {
-      if (this.#state === 'Leader') this.#lose('the answer to the last renewal came too late');
+      if (this.#state === 'Leader') this.#lose('the response to the last renewal arrived too late');
       return;
     }
     this.#validUntilMs = untilMs;

@@ -9,7 +9,7 @@ export function collectionPath({ apiVersion, plural }: Kind<KubeObject>, namespa
 
 export function objectPath(kind: Kind<KubeObject>, { namespace, name }: ObjectName, subresource?: string): string {
   if (kind.namespaced !== (namespace !== '')) {
-    throw new TypeError(`${kind.kind} ${name}: ${kind.namespaced ? 'lies in a namespace' : 'lies in no namespace'}`);
+    throw new TypeError(`${kind.kind} ${name}: ${kind.namespaced ? 'is namespaced' : 'is cluster-scoped'}`);
   }
   const object = `${collectionPath(kind, namespace)}/${encodeURIComponent(name)}`;
   return subresource === undefined ? object : `${object}/${subresource}`;

@@ -94,7 +94,7 @@ export class Requests {
     const delayMs = throttle.reserve(clock.nowMs());
     if (delayMs > 0) {
       if (clock.nowMs() + delayMs >= endMs) {
-        throw new KubeError('TooManyRequests', `${description}: held back to spare the API server, not sent`, {
+        throw new KubeError('TooManyRequests', `${description}: not sent because of client-side throttling`, {
           retryAfterMs: delayMs,
         });
       }
@@ -128,11 +128,11 @@ function describe({ verb, kind, object }: Ask): string {
 
 function refuseLate(clock: Clock, notAfterMs: number, description: string): void {
   if (clock.nowMs() < notAfterMs) return;
-  throw new KubeError('TooLate', `${description}: not sent, because leadership is not certain any more`);
+  throw new KubeError('TooLate', `${description}: not sent, because the operator's leader lease may have expired`);
 }
 
 function given(description: string): KubeError {
-  return new KubeError('Aborted', `${description}: given up`);
+  return new KubeError('Aborted', `${description}: canceled`);
 }
 
 async function readAll({ body }: HttpAnswer): Promise<string> {
@@ -145,7 +145,7 @@ function parse(body: string, description: string): unknown {
   try {
     return JSON.parse(body);
   } catch (error) {
-    throw new KubeError('ServerError', `${description}: the answer is no JSON: ${body.slice(0, 100)}`, {
+    throw new KubeError('ServerError', `${description}: the response is not JSON: ${body.slice(0, 100)}`, {
       cause: error,
     });
   }

@@ -18,7 +18,7 @@ function parseEvent<T extends KubeObject>(line: string, description: string): Wa
   try {
     event = JSON.parse(line) as typeof event;
   } catch (error) {
-    throw new KubeError('ServerError', `${description}: no JSON: ${line.slice(0, 100)}`, { cause: error });
+    throw new KubeError('ServerError', `${description}: not JSON: ${line.slice(0, 100)}`, { cause: error });
   }
   const { type, object } = event;
   const resourceVersion = object?.metadata?.resourceVersion;

@@ -143,7 +143,7 @@ const MIB = 2 ** 20;
 /** Throws Error only for a mistake of ours: the schema of the CRD has already checked each quantity. */
 function bytes(quantity: string): number {
   const value = quantityValue(quantity);
-  if (value === null) throw new Error(`${quantity} is no quantity`);
+  if (value === null) throw new Error(`${quantity} is not a valid quantity`);
   return value;
 }
 

@@ -75,7 +75,7 @@ test('a RaftBackup names its cluster, cannot change, and can have a Job of its n
   await crd().applyBackup('mine', { clusterName: 'db' });
   const refused = async (name: string, spec: unknown, why: string): Promise<void> =>
     assert.rejects(crd().dryRunBackup(name, spec), (error) => isRefusal(error, why));
-  await refused('mine', { clusterName: 'other' }, 'a RaftBackup cannot change: create another one');
+  await refused('mine', { clusterName: 'other' }, 'a RaftBackup is immutable: create a new one');
   await refused('none', {}, 'spec.clusterName');
   for (const name of ['a'.repeat(64), 'a.b']) {
     await refused(name, { clusterName: 'db' }, 'metadata.name must be at most 63 characters without dots');
@@ -140,7 +140,7 @@ test('a growth that failed can be taken back, but not below what the volumes hav
   await crd().apply('grown', { storage: { size: '10Ti' } });
   await crd().applyStatus('grown', { observedGeneration: 1, volumeSize: '5Gi' });
   assert.equal((await crd().dryRun('grown', { storage: { size: '10Gi' } })).spec.storage.size, '10Gi');
-  await assert.rejects(crd().dryRun('grown', { storage: { size: '5Gi' } }), /never shrink/);
+  await assert.rejects(crd().dryRun('grown', { storage: { size: '5Gi' } }), /cannot shrink/);
 });
 
 test('a growth that the class does not allow can be taken back to what the volumes have', {
@@ -149,7 +149,7 @@ test('a growth that the class does not allow can be taken back to what the volum
   await crd().apply('stuck', { storage: { size: '2Gi' } });
   await crd().applyStatus('stuck', { observedGeneration: 1, volumeSize: '1Gi', requestedSize: '1Gi' });
   assert.equal((await crd().dryRun('stuck', { storage: { size: '1Gi' } })).spec.storage.size, '1Gi');
-  await assert.rejects(crd().dryRun('stuck', { storage: { size: '1023Mi' } }), /never shrink/);
+  await assert.rejects(crd().dryRun('stuck', { storage: { size: '1023Mi' } }), /cannot shrink/);
 });
 
 test('no rule is without a case', () => {

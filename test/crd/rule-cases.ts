@@ -33,29 +33,29 @@ const withExpressions = (...expressions: readonly Expression[]): RaftClusterSpec
 });
 
 const formedOnce =
-  'bootstrap cannot change once founders are chosen: a cluster is formed once. When it has formed, bootstrap may be taken out';
-const reserved = 'quorate.dev/… and app.kubernetes.io/name, instance and managed-by belong to the operator';
+  'bootstrap cannot change after the initial members are chosen; it can only be removed after the cluster is bootstrapped';
+const reserved = 'quorate.dev/… and app.kubernetes.io/name, instance and managed-by are reserved for the operator';
 
 export const ruleCases: readonly RuleCase[] = [
   {
-    rule: 'metadata.name must be at most 45 lowercase letters, digits and hyphens and begin with a letter: Services and pods are named after it',
+    rule: 'metadata.name must start with a letter and have at most 45 lowercase letters, digits and hyphens: Services and pods are named after it',
     accepted: {},
     rejected: {},
     names: { accepted: ['a', 'a'.repeat(45), 'a-1'], rejected: ['a'.repeat(46), '1a', 'a.b'] },
   },
   {
-    rule: 'metadata.name must not end in -read, -leader or -peers: the Services of another RaftCluster may be named so',
+    rule: 'metadata.name must not end in -read, -leader or -peers: it could collide with the Services of another RaftCluster',
     accepted: {},
     rejected: {},
     names: { accepted: ['read', 'a-reader'], rejected: ['a-read', 'a-leader', 'a-peers'] },
   },
   {
-    rule: 'storage.size must be from 64Mi to 64Ti',
+    rule: 'storage.size must be between 64Mi and 64Ti',
     accepted: { storage: { size: '1536Mi' } },
     rejected: { storage: { size: '1Mi' } },
   },
   {
-    rule: 'storage.growTo must be from 64Mi to 64Ti',
+    rule: 'storage.growTo must be between 64Mi and 64Ti',
     accepted: { storage: { size: '1Gi', growTo: '100Gi' } },
     rejected: { storage: { size: '1Gi', growTo: '65Ti' } },
   },
@@ -65,7 +65,7 @@ export const ruleCases: readonly RuleCase[] = [
     rejected: { storage: { size: '2Gi', growTo: '2047Mi' } },
   },
   {
-    rule: 'storage.size can grow, never shrink. A growth that cannot be given is taken back to status.requestedSize, one that failed to more than status.volumeSize',
+    rule: 'storage.size cannot shrink. To undo an expansion that has not started, set it to status.requestedSize; to undo one that failed, set it above status.volumeSize',
     before: { storage: { size: '2Gi' } },
     accepted: { storage: { size: '2.5Gi' } },
     rejected: { storage: { size: '2047Mi' } },
@@ -94,17 +94,17 @@ export const ruleCases: readonly RuleCase[] = [
     rejected: { config: { heartbeatIntervalMilliseconds: 201, electionTimeoutMilliseconds: 1000 } },
   },
   {
-    rule: 'config.maxRequestSize must be from 1Ki to 64Mi',
+    rule: 'config.maxRequestSize must be between 1Ki and 64Mi',
     accepted: { config: { maxRequestSize: '64Mi' } },
     rejected: { config: { maxRequestSize: '65Mi' } },
   },
   {
-    rule: 'config.maxLogSize must be from 1Mi to 64Gi',
+    rule: 'config.maxLogSize must be between 1Mi and 64Gi',
     accepted: { config: { maxLogSize: '1Mi' } },
     rejected: { config: { maxLogSize: '1000k' } },
   },
   {
-    rule: 'config.minFreeSpace must be from 0 to 512Gi',
+    rule: 'config.minFreeSpace must be between 0 and 512Gi',
     accepted: { config: { minFreeSpace: '0' } },
     rejected: { config: { minFreeSpace: '513Gi' }, storage: { size: '2Ti' } },
   },
@@ -114,7 +114,7 @@ export const ruleCases: readonly RuleCase[] = [
     rejected: { config: { minFreeSpace: '513Mi' } },
   },
   {
-    rule: 'config.snapshotBytesPerSecond must be from 0 to 100G',
+    rule: 'config.snapshotBytesPerSecond must be between 0 and 100G',
     accepted: { config: { snapshotBytesPerSecond: '0' } },
     rejected: { config: { snapshotBytesPerSecond: '101G' } },
   },
@@ -129,63 +129,63 @@ export const ruleCases: readonly RuleCase[] = [
     rejected: { resources: { requests: { cpu: '1500m' }, limits: { cpu: 1 } } },
   },
   {
-    rule: 'scheduling.affinity.podAntiAffinity replaces what scheduling.defaults: Required asks for: choose one of them',
+    rule: 'scheduling.affinity.podAntiAffinity conflicts with scheduling.defaults: Required; set only one of them',
     accepted: { scheduling: { defaults: 'Required', affinity: { nodeAffinity: {} } } },
     rejected: { scheduling: { defaults: 'Required', affinity: { podAntiAffinity: {} } } },
   },
   {
-    rule: `labels ${reserved}`,
+    rule: `the labels ${reserved}`,
     accepted: { podTemplate: { labels: { team: 'a', 'app.kubernetes.io/part-of': 'shop' } } },
     rejected: { podTemplate: { labels: { 'quorate.dev/role': 'voter' } } },
   },
   {
-    rule: `labels ${reserved}`,
+    rule: `the labels ${reserved}`,
     accepted: { monitoring: { labels: { release: 'monitoring' } } },
     rejected: { monitoring: { labels: { 'quorate.dev/cluster': 'other' } } },
   },
   {
-    rule: `annotations ${reserved}`,
+    rule: `the annotations ${reserved}`,
     accepted: { podTemplate: { annotations: { note: 'a' } } },
     rejected: { podTemplate: { annotations: { 'quorate.dev/template-hash': 'x' } } },
   },
   {
-    rule: `annotations ${reserved}`,
+    rule: `the annotations ${reserved}`,
     accepted: { services: { client: { annotations: { note: 'a' } } } },
     rejected: { services: { client: { annotations: { 'quorate.dev/applied-hash': 'x' } } } },
   },
   {
-    rule: 'variables QUORATE_…, POD_NAME, POD_NAMESPACE and NODE_OPTIONS belong to the operator: see spec.config',
+    rule: 'the environment variables QUORATE_…, POD_NAME, POD_NAMESPACE and NODE_OPTIONS are reserved for the operator: use spec.config',
     accepted: { podTemplate: { env: [{ name: 'TZ', value: 'UTC' }] } },
     rejected: { podTemplate: { env: [{ name: 'QUORATE_DATA_DIR', value: '/' }] } },
   },
   {
-    rule: 'containers member and quorate-… belong to the operator',
+    rule: 'the container names member and quorate-… are reserved for the operator',
     accepted: { podTemplate: { sidecars: [{ name: 'proxy', image: 'proxy' }] } },
     rejected: { podTemplate: { sidecars: [{ name: 'member', image: 'mine' }] } },
   },
   {
-    rule: 'volumes data and quorate-… belong to the operator',
+    rule: 'the volume names data and quorate-… are reserved for the operator',
     accepted: { podTemplate: { volumes: [{ name: 'scratch', emptyDir: {} }] } },
     rejected: { podTemplate: { volumes: [{ name: 'data', emptyDir: {} }] } },
   },
   {
-    rule: 'paths below /data, /etc/quorate and /restore belong to the operator',
+    rule: 'paths under /data, /etc/quorate and /restore are reserved for the operator',
     accepted: { podTemplate: { volumes: [scratch], volumeMounts: [{ ...named('scratch'), mountPath: '/database' }] } },
     rejected: { podTemplate: { volumes: [scratch], volumeMounts: [{ ...named('scratch'), mountPath: '/data/log' }] } },
   },
   {
-    rule: 'podTemplate.volumeMounts must name volumes of podTemplate.volumes',
+    rule: 'podTemplate.volumeMounts must refer to volumes in podTemplate.volumes',
     accepted: { podTemplate: { volumes: [scratch], volumeMounts: [{ ...named('scratch'), mountPath: '/a' }] } },
     rejected: { podTemplate: { volumes: [scratch], volumeMounts: [{ ...named('other'), mountPath: '/a' }] } },
   },
   ...(['peer', 'client'] as const).flatMap((use): readonly RuleCase[] => [
     {
-      rule: `tls.${use}.secretName belongs to the mode Secret: give it there, and only there`,
+      rule: `tls.${use}.secretName is required for mode Secret, and not allowed for other modes`,
       accepted: { tls: { [use]: secretTls } },
       rejected: { tls: { [use]: { mode: 'Secret' } } },
     },
     {
-      rule: `tls.${use}.secretName belongs to the mode Secret: give it there, and only there`,
+      rule: `tls.${use}.secretName is required for mode Secret, and not allowed for other modes`,
       accepted: { tls: { [use]: { mode: 'Disabled' } } },
       rejected: { tls: { [use]: { mode: 'OperatorManaged', secretName: 'mine' } } },
     },
@@ -197,7 +197,7 @@ export const ruleCases: readonly RuleCase[] = [
     },
   ]),
   {
-    rule: 'tls.client.clientCertificates needs a tls.client.mode other than Disabled',
+    rule: 'tls.client.clientCertificates requires a tls.client.mode other than Disabled',
     accepted: { tls: { client: { mode: 'OperatorManaged', clientCertificates: 'Required' } } },
     rejected: { tls: { client: { clientCertificates: 'Optional' } } },
   },
@@ -230,124 +230,124 @@ export const ruleCases: readonly RuleCase[] = [
     rejected: { bootstrap: fromUrl },
   },
   {
-    rule: 'bootstrap needs exactly one of restore and follow',
+    rule: 'bootstrap requires exactly one of restore and follow',
     accepted: { bootstrap: follow() },
     rejected: { bootstrap: { ...follow(), ...fromUrl } },
   },
   {
-    rule: 'bootstrap needs exactly one of restore and follow',
+    rule: 'bootstrap requires exactly one of restore and follow',
     accepted: { bootstrap: fromUrl },
     rejected: { bootstrap: {} },
   },
   {
-    rule: 'bootstrap.restore needs exactly one of url, volume and archive',
+    rule: 'bootstrap.restore requires exactly one of url, volume and archive',
     accepted: { bootstrap: fromVolume('a/snapshot') },
     rejected: { bootstrap: { restore: { ...fromUrl.restore, ...fromVolume('a').restore } } },
   },
   {
-    rule: 'bootstrap.restore needs exactly one of url, volume and archive',
+    rule: 'bootstrap.restore requires exactly one of url, volume and archive',
     accepted: { bootstrap: fromUrl },
     rejected: { bootstrap: { restore: {} } },
   },
   {
-    rule: 'bootstrap.restore needs exactly one of url, volume and archive',
+    rule: 'bootstrap.restore requires exactly one of url, volume and archive',
     accepted: { bootstrap: fromArchive() },
     rejected: { bootstrap: { restore: { ...fromUrl.restore, archive } } },
   },
   {
-    rule: 'bootstrap.restore.goOn is for the snapshot of an etcd, from a url or a volume',
+    rule: 'bootstrap.restore.goOn applies only to an etcd snapshot from url or volume',
     accepted: { bootstrap: { restore: { ...fromVolume('a').restore, goOn: true } } },
     rejected: { bootstrap: { restore: { ...fromArchive().restore, goOn: true } } },
   },
   {
-    rule: 'bootstrap.restore.archive takes time or revision, not both',
+    rule: 'bootstrap.restore.archive accepts time or revision, not both',
     accepted: { bootstrap: fromArchive({ time: '2026-12-18T14:05:00Z' }) },
     rejected: { bootstrap: fromArchive({ time: '2026-12-18T14:05:00Z', revision: 1 }) },
   },
   {
-    rule: 'destination needs exactly one of s3, azure and volume',
+    rule: 'destination requires exactly one of s3, azure and volume',
     accepted: {
       bootstrap: fromArchive({ destination: { s3: { bucket: 'mine', credentialsSecretName: 'key' } } }),
     },
     rejected: { bootstrap: fromArchive({ destination: {} }) },
   },
   {
-    rule: 'destination.volume.path must be relative and have no ..',
+    rule: 'destination.volume.path must be relative and must not contain ..',
     accepted: { bootstrap: fromArchive({ destination: { volume: { claimName: 'backups', path: 'a/b' } } }) },
     rejected: { bootstrap: fromArchive({ destination: { volume: { claimName: 'backups', path: '../b' } } }) },
   },
   {
-    rule: 'bootstrap.restore.volume.path must be relative and have no ..',
+    rule: 'bootstrap.restore.volume.path must be relative and must not contain ..',
     accepted: { bootstrap: fromVolume('a..b/snapshot') },
     rejected: { bootstrap: fromVolume('a/../../b') },
   },
   {
-    rule: 'destination needs exactly one of s3, azure and volume',
+    rule: 'destination requires exactly one of s3, azure and volume',
     accepted: { backup: { destination: toVolume } },
     rejected: { backup: { destination: { ...toVolume, s3: { bucket: 'mine', credentialsSecretName: 'mine' } } } },
   },
   {
-    rule: 'destination needs exactly one of s3, azure and volume',
+    rule: 'destination requires exactly one of s3, azure and volume',
     accepted: { backup: { destination: { s3: { bucket: 'mine', credentialsSecretName: 'mine' } } } },
     rejected: { backup: { destination: {} } },
   },
   {
-    rule: 'destination.volume.path must be relative and have no ..',
+    rule: 'destination.volume.path must be relative and must not contain ..',
     accepted: { backup: { destination: { volume: { claimName: 'mine', path: 'a/b' } } } },
     rejected: { backup: { destination: { volume: { claimName: 'mine', path: '/a' } } } },
   },
   ...(['* * * *', '60 3 * * *', '0 24 * * *', '@daily', '0 0 3 * * *'] as const).map((schedule) => ({
-    rule: 'backup.schedule must be the five fields of cron, as 0 3 * * *',
+    rule: 'backup.schedule must be a five-field cron expression, such as 0 3 * * *',
     accepted: { backup: { destination: toVolume, schedule: '*/15 0-6/2,22 1,15 * MON-fri' } },
     rejected: { backup: { destination: toVolume, schedule } },
   })),
   {
-    rule: 'backup.continuous needs a backup.schedule: the log leads on from the last backup',
+    rule: 'backup.continuous requires backup.schedule: the archived log is replayed on top of a backup',
     accepted: { backup: { destination: toVolume, schedule: '0 3 * * *', continuous: true } },
     rejected: { backup: { destination: toVolume, continuous: true } },
   },
   {
-    rule: 'backup.timeZone must be one of the IANA database, as Europe/Berlin',
+    rule: 'backup.timeZone must be an IANA time zone, such as Europe/Berlin',
     accepted: { backup: { destination: toVolume, timeZone: 'America/Argentina/Buenos_Aires' } },
     rejected: { backup: { destination: toVolume, timeZone: 'Europe/Atlantis' } },
   },
   {
-    rule: 'maintenance.windows.start must be the five fields of cron, as 0 2 * * 6',
+    rule: 'maintenance.windows.start must be a five-field cron expression, such as 0 2 * * 6',
     accepted: { maintenance: { windows: [{ start: '30 22 1-7 * sat', durationMinutes: 240 }] } },
     rejected: { maintenance: { windows: [{ start: 'saturday', durationMinutes: 240 }] } },
   },
   {
-    rule: 'maintenance.timeZone must be one of the IANA database, as Europe/Berlin',
+    rule: 'maintenance.timeZone must be an IANA time zone, such as Europe/Berlin',
     accepted: { maintenance: { windows: [nightly], timeZone: 'Asia/Kathmandu' } },
     rejected: { maintenance: { windows: [nightly], timeZone: 'Berlin' } },
   },
   {
-    rule: 'networkPolicy.clientsFrom names pods by podSelector, namespaceSelector or both, or addresses by ipBlock',
+    rule: 'each networkPolicy.clientsFrom entry requires either podSelector, namespaceSelector or both, or only ipBlock',
     accepted: { networkPolicy: { clientsFrom: [{ podSelector: {}, namespaceSelector: {} }, { ipBlock: office }] } },
     rejected: { networkPolicy: { clientsFrom: [{ podSelector: {}, ipBlock: office }] } },
   },
   {
-    rule: 'networkPolicy.clientsFrom names pods by podSelector, namespaceSelector or both, or addresses by ipBlock',
+    rule: 'each networkPolicy.clientsFrom entry requires either podSelector, namespaceSelector or both, or only ipBlock',
     accepted: { networkPolicy: { clientsFrom: [] } },
     rejected: { networkPolicy: { clientsFrom: [{}] } },
   },
   {
-    rule: 'matchExpressions have values with In and NotIn, and only with these',
+    rule: 'matchExpressions values are required for In and NotIn, and not allowed for other operators',
     accepted: withExpressions({ operator: 'In', values: ['a'] }, { operator: 'Exists' }),
     rejected: withExpressions({ operator: 'NotIn' }),
   },
   {
-    rule: 'matchExpressions have values with In and NotIn, and only with these',
+    rule: 'matchExpressions values are required for In and NotIn, and not allowed for other operators',
     accepted: withExpressions({ operator: 'DoesNotExist', values: [] }),
     rejected: withExpressions({ operator: 'Exists', values: ['a'] }),
   },
   {
-    rule: 'quorumRecovery.acknowledge needs the mode Manual',
+    rule: 'quorumRecovery.acknowledge requires mode Manual',
     accepted: { quorumRecovery: { mode: 'Manual', acknowledge: 'n' } },
     rejected: { quorumRecovery: { mode: 'Never', acknowledge: 'n' } },
   },
   {
-    rule: 'quorumRecovery.survivor needs quorumRecovery.acknowledge: it is part of the consent',
+    rule: 'quorumRecovery.survivor requires quorumRecovery.acknowledge',
     accepted: { quorumRecovery: { acknowledge: 'n', survivor: 'db-1' } },
     rejected: { quorumRecovery: { survivor: 'db-1' } },
   },

@@ -81,7 +81,7 @@ const cases: Readonly<
     see: () => ({ ...settledOf({}, {}).cluster, status: { observedGeneration: -1 } }),
     kstatus: 'InProgress',
     argo: 'Progressing',
-    words: /has not looked/,
+    words: /has not observed/,
   },
   forming: {
     see: () =>

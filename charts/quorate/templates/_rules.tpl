@@ -1,97 +1,97 @@
 {{- /*
-What the operator may do, one rule a reason. test/chart/rbac.test.ts holds it against what its code asks for.
-Server-side apply is "patch", and "create" for what is not there yet.
+The operator's permissions, with one rule for each purpose. test/chart/rbac.test.ts checks them against the code.
+Server-side apply requires "patch", and also "create" for new objects.
 */ -}}
 
-{{- /* In the namespaces where RaftClusters are. */ -}}
+{{- /* Rules for the namespaces that contain RaftClusters. */ -}}
 {{- define "quorate.namespacedRules" -}}
-# What users ask for; patch is for the finalizer that holds a deletion until the policy for volumes is applied.
+# Read the spec. Patch manages the finalizer that delays deletion until the volume reclaim policy is applied.
 - apiGroups: [quorate.dev]
   resources: [raftclusters]
   verbs: [get, list, watch, patch]
-# What the operator says about it.
+# Update the status.
 - apiGroups: [quorate.dev]
   resources: [raftclusters/status]
   verbs: [patch]
-# Owner references that block deletion, where the API server asks who may set them.
+# Set blockOwnerDeletion on owner references, if the API server enforces this permission.
 - apiGroups: [quorate.dev]
   resources: [raftclusters/finalizers]
   verbs: [update]
-# Backups: made by schedule, removed when what they tell of is gone; patch makes a user's go with its RaftCluster.
+# Create scheduled RaftBackups and delete expired ones. Patch adds the RaftCluster as the owner of a user's RaftBackup.
 - apiGroups: [quorate.dev]
   resources: [raftbackups]
   verbs: [list, watch, create, patch, delete]
 - apiGroups: [quorate.dev]
   resources: [raftbackups/status]
   verbs: [patch]
-# Users: what applications may do in a cluster, and whether they can log in.
+# Reconcile RaftUsers and update their status.
 - apiGroups: [quorate.dev]
   resources: [raftusers]
   verbs: [get, list, watch]
 - apiGroups: [quorate.dev]
   resources: [raftusers/status]
   verbs: [patch]
-# What takes the backups, under an account of its own that has no rights.
+# Run backup Jobs under a dedicated ServiceAccount that has no permissions.
 - apiGroups: [batch]
   resources: [jobs]
   verbs: [list, watch, create, delete]
 - apiGroups: ['']
   resources: [serviceaccounts]
   verbs: [create, patch]
-# The members' pods and volumes come from these. They are never deleted: that is left to their owner's deletion.
+# Manage the members' StatefulSets. The operator never deletes them; garbage collection does.
 - apiGroups: [apps]
   resources: [statefulsets]
   verbs: [get, list, watch, create, patch]
-# The pod that restores an archive for the founders of a cluster.
+# Run the restore, log archiver and follower pods.
 - apiGroups: [apps]
   resources: [deployments]
   verbs: [get, list, watch, create, patch, delete]
-# Which member runs where; role labels; restarts of pods that take no part, and of those on dead nodes.
+# Observe member pods, set role labels, and delete failed pods and pods on dead nodes.
 - apiGroups: ['']
   resources: [pods]
   verbs: [get, list, watch, patch, delete]
-# Restarts of healthy voters, which the PodDisruptionBudget may refuse.
+# Restart healthy voters by eviction, which respects the PodDisruptionBudget.
 - apiGroups: ['']
   resources: [pods/eviction]
   verbs: [create]
-# Whose data a volume holds; growth; removal once a member is proved gone. StatefulSets create them.
+# Annotate and expand volumes, and delete those of removed members. The StatefulSets create them.
 - apiGroups: ['']
   resources: [persistentvolumeclaims]
   verbs: [get, list, watch, patch, delete]
-# The ways to the members.
+# Manage the Services of the members.
 - apiGroups: ['']
   resources: [services]
   verbs: [get, list, watch, create, patch, delete]
-# The leader's Service has no selector: its one endpoint is written here.
+# The leader's Service has no selector: the operator writes its single endpoint.
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices]
   verbs: [get, list, watch, create, patch, delete]
-# It is a pod's address, which OpenShift asks this right for.
+# OpenShift requires this permission for an endpoint with a pod address.
 - apiGroups: [discovery.k8s.io]
   resources: [endpointslices/restricted]
   verbs: [create]
-# The token for administrative calls, and certificates. The operator asks for those with its label alone, which a role
-# cannot say: where that is too much, scope=Namespace keeps it to one namespace.
+# Manage the admin token and the certificates. The operator lists only Secrets with its label, but RBAC cannot
+# express that. If this access is too broad, scope=Namespace restricts it to one namespace.
 - apiGroups: ['']
   resources: [secrets]
   verbs: [get, list, watch, create, patch]
-# Drains may not take a quorum.
+# Protect quorum during drains.
 - apiGroups: [policy]
   resources: [poddisruptionbudgets]
   verbs: [get, list, watch, create, patch, delete]
-# Who may call the members, where a RaftCluster asks for it.
+# Manage NetworkPolicies for RaftClusters that set spec.networkPolicy.
 - apiGroups: [networking.k8s.io]
   resources: [networkpolicies]
   verbs: [get, list, watch, create, patch, delete]
-# What was done, for `kubectl describe`; why a pod is refused or does not start, which nothing else tells.
+# Record events, and read the warnings that explain why a pod is rejected or does not start.
 - apiGroups: [events.k8s.io]
   resources: [events]
   verbs: [list, create, patch]
-# Whether the namespace is being deleted: then nothing is created. In a Role, this is the right to its own.
+# Detect a terminating namespace, in which nothing can be created. In a Role, this covers only its own namespace.
 - apiGroups: ['']
   resources: [namespaces]
   verbs: [get]
-# Monitoring, where the API server has the kind.
+# Manage monitoring objects, if their CRDs are installed.
 - apiGroups: [monitoring.coreos.com]
   resources: [podmonitors, prometheusrules]
   verbs: [get, list, watch, create, patch, delete]
@@ -100,31 +100,31 @@ Server-side apply is "patch", and "create" for what is not there yet.
   verbs: [get, list, watch, create, patch, delete]
 {{- end }}
 
-{{- /* Of things that lie in no namespace. */ -}}
+{{- /* Rules for cluster-scoped resources. */ -}}
 {{- define "quorate.clusterRules" -}}
-# Whether a member's node is gone, out of service or cordoned.
+# Detect whether a member's node is deleted, out of service or cordoned.
 - apiGroups: ['']
   resources: [nodes]
   verbs: [get, list, watch]
-# In which node a local disk is.
+# Find the node of a local disk.
 - apiGroups: ['']
   resources: [persistentvolumes]
   verbs: [list, watch]
-# Whether volumes of a class can grow.
+# Check whether a storage class allows volume expansion.
 - apiGroups: [storage.k8s.io]
   resources: [storageclasses]
   verbs: [list, watch]
 {{- if eq .Values.scope "Cluster" }}
-# Which namespaces are being deleted.
+# Detect terminating namespaces.
 - apiGroups: ['']
   resources: [namespaces]
   verbs: [list, watch]
 {{- end }}
 {{- end }}
 
-{{- /* In the operator's own namespace. */ -}}
+{{- /* Rules for the operator's own namespace. */ -}}
 {{- define "quorate.ownRules" -}}
-# Who of the replicas acts.
+# Leader election.
 - apiGroups: [coordination.k8s.io]
   resources: [leases]
   verbs: [get, create, patch]

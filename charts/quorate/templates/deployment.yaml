@@ -56,7 +56,7 @@ spec:
             - --namespace={{ .Release.Namespace }}
             {{- end }}
           env:
-            # Who holds the lease, and in which namespace the lease is.
+            # The identity and the namespace for leader election.
             - name: POD_NAME
               valueFrom:
                 fieldRef:

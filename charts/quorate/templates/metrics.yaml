@@ -38,7 +38,7 @@ spec:
   podMetricsEndpoints:
     - port: http
       path: /metrics
-      # Series about a RaftCluster say its namespace, not the operator's.
+      # Series about a RaftCluster keep its namespace label instead of the operator's.
       honorLabels: true
       interval: {{ .Values.metrics.podMonitor.interval }}
 {{- end }}

@@ -8,7 +8,7 @@ metadata:
     {{- include "quorate.labels" . | nindent 4 }}
 spec:
   maxUnavailable: 1
-  # An operator that does not get ready holds up no drain.
+  # An operator pod that never becomes ready must not block a drain.
   unhealthyPodEvictionPolicy: AlwaysAllow
   selector:
     matchLabels:

@@ -5,7 +5,7 @@
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
-  # Cluster roles share one name space: the release's namespace keeps two releases apart.
+  # ClusterRole names are global, so the name includes the release's namespace.
   name: {{ printf "%s:%s" .Release.Namespace $name }}
   labels:
     {{- include "quorate.labels" . | nindent 4 }}
@@ -61,7 +61,7 @@ subjects:
     namespace: {{ .Release.Namespace }}
 {{- if $isClusterWide }}
 ---
-# For people: RaftClusters, RaftBackups and RaftUsers are added to the roles admin, edit and view that every cluster comes with.
+# Aggregates RaftClusters, RaftBackups and RaftUsers into the default admin, edit and view roles.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -71,7 +71,7 @@ metadata:
     rbac.authorization.k8s.io/aggregate-to-admin: 'true'
     rbac.authorization.k8s.io/aggregate-to-edit: 'true'
 rules:
-  # Those who may edit Deployments may edit RaftClusters, and scale them.
+  # Users who can edit Deployments can also edit and scale RaftClusters.
   - apiGroups: [quorate.dev]
     resources: [raftclusters, raftclusters/scale, raftbackups, raftusers]
     verbs: [get, list, watch, create, update, patch, delete, deletecollection]

@@ -10,6 +10,8 @@ export const applyLagging: Alert = {
   expr: (labels) =>
     `max by (${MEMBER_LABELS}) (${series('quorate_commit_index', labels)} - ${series('quorate_applied_index', labels)}) > 5000`,
   summary:
-    '{{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} applies writes {{ $value | humanize }} entries late',
-  description: 'What is committed is not yet in its store: its clients wait for their answers.',
+    '{{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has {{ $value | humanize ' +
+    '}} committed entries left to apply',
+  description:
+    'The member applies committed entries more slowly than they arrive, which delays responses to its clients.',
 };

@@ -10,7 +10,9 @@ export const certificateExpired: Alert = {
   expr: (labels) =>
     `min by (${MEMBER_LABELS}, use) (${series('quorate_certificate_not_after_seconds', labels)}) - time() < 0`,
   summary:
-    'The {{ $labels.use }} certificate of {{ $labels.pod }} in {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has ended',
+    'The {{ $labels.use }} certificate of {{ $labels.pod }} in {{ $labels.namespace }}/{{ ' +
+    '$labels.quorate_dev_cluster }} has expired',
   description:
-    'New connections with it are refused. Open ones last until they break: then members are cut off from each other, or clients from members.',
+    'New connections that use this certificate are rejected. Existing connections work until they close; after ' +
+    'that, peers or clients cannot reach the member.',
 };

@@ -10,6 +10,8 @@ export const certificateExpiring: Alert = {
   expr: (labels) =>
     `min by (${MEMBER_LABELS}, use) (${series('quorate_certificate_not_after_seconds', labels)}) - time() < 7 * 86400`,
   summary:
-    'The {{ $labels.use }} certificate of {{ $labels.pod }} in {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} ends in {{ $value | humanizeDuration }}',
-  description: 'It should have been renewed before. Once it has ended, others refuse this member.',
+    'The {{ $labels.use }} certificate of {{ $labels.pod }} in {{ $labels.namespace }}/{{ ' +
+    '$labels.quorate_dev_cluster }} expires in {{ $value | humanizeDuration }}',
+  description:
+    'The certificate should already have been renewed. After it expires, connections with this member are rejected.',
 };

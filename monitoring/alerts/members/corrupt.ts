@@ -9,7 +9,10 @@ export const corrupt: Alert = {
   for: '0m',
   expr: (labels) => `max by (${CLUSTER_LABELS}) (${series('quorate_corrupt_members', labels)}) > 0`,
   summary:
-    'Members of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} hold different keys: writes are refused',
+    'The data of the members of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} differs: writes are ' +
+    'rejected',
   description:
-    'The hashes that members have of the same revision are not equal (alarm CORRUPT). Keys and leases are not changed any more, so that it does not spread; reads are answered, and those of the member named in the alarm cannot be trusted.',
+    'The members have different hashes for the same revision (CORRUPT alarm). Changes to keys and leases are ' +
+    'rejected to contain the corruption. Reads still succeed, but reads from the member named in the alarm ' +
+    'cannot be trusted.',
 };

@@ -9,6 +9,7 @@ export const leaderChurn: Alert = {
   for: '0m',
   expr: (labels) => `max by (${CLUSTER_LABELS}) (increase(${series('quorate_leader_changes_total', labels)}[15m])) > 4`,
   summary:
-    '{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has changed its leader {{ $value | humanize }} times in 15 minutes',
-  description: 'Each change stops writes for a moment. A rollout or a drain changes it once or twice.',
+    '{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} had {{ $value | humanize }} leader changes in ' +
+    '15 minutes',
+  description: 'Each leader change briefly pauses writes. A rolling update or a drain normally causes one or two.',
 };

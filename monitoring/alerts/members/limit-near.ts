@@ -10,8 +10,10 @@ export const limitNear: Alert = {
   expr: (labels) =>
     `max by (${CLUSTER_LABELS}, prefix) (${shareOf('keys', labels)} > 0.9 or ${shareOf('bytes', labels)} > 0.9)`,
   summary:
-    '{{ $labels.prefix }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has {{ $value | humanizePercentage }} of what its limit allows',
-  description: 'At the limit, writes that would add to it are refused there, and nowhere else.',
+    'Prefix {{ $labels.prefix }} in {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} uses {{ $value | ' +
+    'humanizePercentage }} of its quota',
+  description:
+    'When the quota is reached, writes that add data under this prefix are rejected. Other prefixes are not affected.',
 };
 
 function shareOf(what: 'keys' | 'bytes', labels: string): string {

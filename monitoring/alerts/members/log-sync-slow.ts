@@ -9,6 +9,9 @@ export const logSyncSlow: Alert = {
   for: '10m',
   expr: (labels) => `${quantile(0.99, 'quorate_log_append_seconds', labels, MEMBER_LABELS)} > 0.1`,
   summary:
-    'The disk of {{ $labels.pod }} in {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} takes {{ $value | humanizeDuration }} for a sync (p99)',
-  description: 'Every write waits for such syncs on a quorum; above the election timeout a leader is voted out.',
+    'The disk of {{ $labels.pod }} in {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} takes {{ ' +
+    '$value | humanizeDuration }} to sync the log (p99)',
+  description:
+    'Every write waits for a log sync on a quorum of members. A leader whose syncs exceed the election timeout ' +
+    'loses leadership.',
 };

@@ -8,7 +8,10 @@ export const memberDamaged: Alert = {
   severity: 'critical',
   for: '1m',
   expr: (labels) => `max by (${MEMBER_LABELS}) (${series('quorate_parked', labels, 'reason="Damaged"')}) == 1`,
-  summary: '{{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has found its data damaged',
+  summary:
+    '{{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has detected data corruption',
   description:
-    'Bytes that were durable are not what was written. The member takes no part any more; the operator replaces it while the others are a quorum. The volume or the memory below it may be bad: others there may be next.',
+    'Data read from disk does not match what was written, and the member has stopped participating. The ' +
+    'operator replaces it if the other members have quorum. The volume or the memory of the node may be ' +
+    'faulty, which can affect other members on it.',
 };

@@ -8,7 +8,8 @@ export const memberDown: Alert = {
   severity: 'warning',
   for: '5m',
   expr: (labels) => `${series('up', labels, `${CLUSTER_LABEL}!=""`)} == 0`,
-  summary: '{{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} does not answer',
+  summary: '{{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} is down',
   description:
-    'Prometheus cannot scrape this member: it does not run, cannot start, or its node is cut off. The others go on while they are a quorum.',
+    'Prometheus cannot scrape this member: it is not running, cannot start, or its node is unreachable. The ' +
+    'cluster stays available while the other members have quorum.',
 };

@@ -10,5 +10,5 @@ export const memberParked: Alert = {
   expr: (labels) => `max by (${MEMBER_LABELS}, reason) (${series('quorate_parked', labels, 'reason!="Damaged"')}) == 1`,
   summary:
     '{{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} is parked: {{ $labels.reason }}',
-  description: 'It is alive and takes no part. The reason says what it waits for.',
+  description: 'The member is running but has stopped participating in the cluster. The reason label shows why.',
 };

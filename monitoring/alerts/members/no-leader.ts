@@ -10,5 +10,6 @@ export const noLeader: Alert = {
   expr: (labels) => `max by (${CLUSTER_LABELS}) (${series('quorate_leader_known', labels)}) == 0`,
   summary: '{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has no leader',
   description:
-    'No member that answers knows a leader: writes and linearizable reads wait and then fail. A quorum of voters does not run, or the voters do not reach each other.',
+    'No reachable member has a leader, so writes and linearizable reads time out. Either a quorum of voters is ' +
+    'not running, or the voters cannot reach each other.',
 };

@@ -9,7 +9,9 @@ export const noSpace: Alert = {
   for: '1m',
   expr: (labels) => `max by (${MEMBER_LABELS}) (${series('quorate_no_space', labels)}) == 1`,
   summary:
-    '{{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} is short of space: writes are refused',
+    '{{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} is out of disk space: ' +
+    'writes are rejected',
   description:
-    'The volume has less free space than the member keeps in reserve. Writes that grow the store get 507 on every member; deletes, compaction and membership still work.',
+    'Free space on the volume is below the configured minimum. Writes that grow the store fail with HTTP 507 ' +
+    'on every member. Deletes, compaction and membership changes still work.',
 };

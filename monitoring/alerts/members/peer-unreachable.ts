@@ -10,5 +10,6 @@ export const peerUnreachable: Alert = {
   expr: (labels) => `min by (${MEMBER_LABELS}, peer) (${series('quorate_peer_connected', labels)}) == 0`,
   summary:
     '{{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has no connection to member {{ $labels.peer }}',
-  description: 'If that member answers its own scrape, the network between them, or their certificates, are at fault.',
+  description:
+    'If Prometheus can scrape that member, check the network between the two members and their peer certificates.',
 };

@@ -10,7 +10,8 @@ export const quorumAtRisk: Alert = {
   expr: (labels) =>
     `max by (${CLUSTER_LABELS}) (${series('quorate_quorum_critical', labels)}) == 1
       and on (${CLUSTER_LABELS}) max by (${CLUSTER_LABELS}) (${series('quorate_cluster_members', labels, 'role="Voter"')}) >= 3`,
-  summary: '{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} loses its quorum with the next member',
+  summary: '{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} will lose quorum if one more voter fails',
   description:
-    'With one voter less, writes stop. With three voters this is one that is down; a restart that is under way is over sooner than this alert.',
+    'Writes stop if one more voter fails. In a cluster of three voters, this means that one is down. A normal ' +
+    'restart finishes before this alert fires.',
 };

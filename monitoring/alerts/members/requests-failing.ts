@@ -11,9 +11,11 @@ export const requestsFailing: Alert = {
     `sum by (${CLUSTER_LABELS}) (rate(${series('quorate_http_requests_total', labels, 'code=~"5.."', clients)}[5m]))
       / sum by (${CLUSTER_LABELS}) (rate(${series('quorate_http_requests_total', labels, clients)}[5m])) > 0.05`,
   summary:
-    '{{ $value | humanizePercentage }} of requests to {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} fail',
+    '{{ $value | humanizePercentage }} of requests to {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster ' +
+    '}} are failing',
   description:
-    'Clients get errors of the server (5xx). Their library retries on other members; what remains is what they see.',
+    'Members are returning server errors (5xx). The client library retries on other members, so applications ' +
+    'see only the requests that fail on every attempt.',
 };
 
 /** Probes are left out: they ask whether the member is well, and their 503 is an answer. */

@@ -9,6 +9,7 @@ export const slowWatchers: Alert = {
   for: '30m',
   expr: (labels) => `max by (${MEMBER_LABELS}) (${series('quorate_slow_watchers', labels)}) > 0`,
   summary:
-    '{{ $value | humanize }} watches on {{ $labels.pod }} of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} do not keep up',
-  description: 'Their events come late, and once their revision is compacted they end.',
+    '{{ $value | humanize }} watches on {{ $labels.pod }} of {{ $labels.namespace }}/{{ ' +
+    '$labels.quorate_dev_cluster }} are falling behind',
+  description: 'These watchers receive events late. A watch is canceled when its next revision is compacted.',
 };

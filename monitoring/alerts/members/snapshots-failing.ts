@@ -9,6 +9,6 @@ export const snapshotsFailing: Alert = {
   for: '5m',
   expr: (labels) =>
     `sum by (${CLUSTER_LABELS}) (increase(${series('quorate_snapshots_sent_total', labels, 'outcome="Failed"')}[15m])) > 3`,
-  summary: 'Snapshots in {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} fail',
-  description: 'A member that is too far behind for the log cannot come back without one.',
+  summary: 'Snapshot transfers in {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} are failing',
+  description: 'A member that has fallen behind the retained log cannot catch up without a snapshot.',
 };

@@ -9,6 +9,7 @@ export const standbyBehind: Alert = {
   for: '5m',
   expr: (labels) => `max by (${CLUSTER_LABELS}) (${series('quorate_follow_behind_seconds', labels)}) > 60`,
   summary:
-    '{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} is {{ $value | humanizeDuration }} behind the cluster that it follows',
-  description: 'If the other cluster were lost now, what it has done since would be lost with it.',
+    'Standby {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} is {{ $value | humanizeDuration }} ' +
+    'behind its source cluster',
+  description: 'If the source cluster were lost now, the writes that have not been replicated would be lost.',
 };

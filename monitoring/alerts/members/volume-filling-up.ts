@@ -10,6 +10,9 @@ export const volumeFillingUp: Alert = {
   expr: (labels) =>
     `min by (${MEMBER_LABELS}) (${series('quorate_disk_free_bytes', labels)} / ${series('quorate_disk_size_bytes', labels)}) < 0.2`,
   summary:
-    'The volume of {{ $labels.pod }} in {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} is {{ $value | humanizePercentage }} free',
-  description: 'Writes are refused once the reserve is touched (QuorateNoSpace). Grow the volumes before that.',
+    'The volume of {{ $labels.pod }} in {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has only {{ ' +
+    '$value | humanizePercentage }} free space',
+  description:
+    'Writes are rejected when free space falls below the configured minimum (QuorateNoSpace). Expand the volumes ' +
+    'before then.',
 };

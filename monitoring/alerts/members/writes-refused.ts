@@ -9,6 +9,6 @@ export const writesRefused: Alert = {
   for: '10m',
   expr: (labels) =>
     `sum by (${CLUSTER_LABELS}, reason) (rate(${series('quorate_proposals_refused_total', labels, 'reason!="Stopping"')}[5m])) > 1`,
-  summary: '{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} refuses writes: {{ $labels.reason }}',
-  description: 'More than one write a second is refused before it is tried.',
+  summary: '{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} is rejecting writes: {{ $labels.reason }}',
+  description: 'More than one write per second is rejected before it is proposed.',
 };

@@ -8,7 +8,8 @@ export const backupOverdue: Alert = {
   for: '5m',
   // One run that fails is made up for by the next one, and the log has an alert of its own.
   expr: (labels) => `${condition('BackedUp', 'False', labels, ['BackupFailed', 'LogNotArchived'])} == 1`,
-  summary: 'No backup of {{ $labels.namespace }}/{{ $labels.name }} was proved for two periods of its schedule',
+  summary: '{{ $labels.namespace }}/{{ $labels.name }} has had no verified backup for two schedule periods',
   description:
-    'If the cluster were lost now, one could only go back to the last proved backup. The condition BackedUp says since when there is none, and why.',
+    'If the cluster were lost now, you could restore only the last verified backup. The BackedUp condition ' +
+    'shows its time and the cause.',
 };

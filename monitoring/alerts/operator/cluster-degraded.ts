@@ -7,7 +7,8 @@ export const clusterDegraded: Alert = {
   severity: 'warning',
   for: '30m',
   expr: (labels) => `${condition('Degraded', 'True', labels)} == 1`,
-  summary: '{{ $labels.namespace }}/{{ $labels.name }} has been degraded for half an hour',
+  summary: '{{ $labels.namespace }}/{{ $labels.name }} has been degraded for 30 minutes',
   description:
-    'It serves, with fewer members than wanted, and the operator has not mended it in that time. The condition Degraded says why.',
+    'The cluster has a problem, such as a failed member, that the operator has not repaired in that time. The ' +
+    'Degraded condition shows the cause.',
 };

@@ -9,5 +9,6 @@ export const clusterIdConflict: Alert = {
   expr: (labels) => `${condition('ClusterIDConsistent', 'False', labels)} == 1`,
   summary: 'Volumes of {{ $labels.namespace }}/{{ $labels.name }} belong to different clusters',
   description:
-    'Members or volumes hold data of more than one cluster id. The operator does nothing more with it, since each next step could destroy data.',
+    'Members or volumes hold data of more than one cluster ID. The operator has stopped changing the cluster, ' +
+    'because any action could destroy data.',
 };

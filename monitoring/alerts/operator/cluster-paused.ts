@@ -8,5 +8,7 @@ export const clusterPaused: Alert = {
   for: '1d',
   expr: (labels) => `${condition('Paused', 'True', labels)} == 1`,
   summary: '{{ $labels.namespace }}/{{ $labels.name }} has been paused for a day',
-  description: 'Nothing of it is replaced, scaled, updated or renewed while spec.paused is true. Certificates run out.',
+  description:
+    'While spec.paused is true, the operator does not replace, scale or update members, and does not renew ' +
+    'certificates, which can expire.',
 };

@@ -7,7 +7,8 @@ export const clusterUnavailable: Alert = {
   severity: 'critical',
   for: '2m',
   expr: (labels) => `${condition('Available', 'False', labels, ['Hibernating'])} == 1`,
-  summary: '{{ $labels.namespace }}/{{ $labels.name }} is not available',
+  summary: '{{ $labels.namespace }}/{{ $labels.name }} is unavailable',
   description:
-    'The operator finds no quorum of voters: writes and linearizable reads fail. Its condition Available names who is missing.',
+    'The operator cannot find a quorum of voters, so writes and linearizable reads fail. The Available ' +
+    'condition lists the missing members.',
 };

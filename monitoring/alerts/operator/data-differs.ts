@@ -7,7 +7,10 @@ export const dataDiffers: Alert = {
   severity: 'critical',
   for: '1m',
   expr: (labels) => `${condition('DataConsistent', 'False', labels)} == 1`,
-  summary: 'Members of {{ $labels.namespace }}/{{ $labels.name }} hold different keys, and somebody has to decide',
+  summary:
+    'The data of the members of {{ $labels.namespace }}/{{ $labels.name }} differs and needs manual intervention',
   description:
-    'The members have compared the hashes of their keys, and these are not equal (alarm CORRUPT): writes are refused. The operator keeps it from spreading and destroys nothing; its condition DataConsistent says whose keys differ and what to do.',
+    'A consistency check found different key hashes (CORRUPT alarm), and writes are rejected. The operator ' +
+    'keeps the corruption from spreading and deletes nothing. The DataConsistent condition shows which members ' +
+    'differ and what to do.',
 };

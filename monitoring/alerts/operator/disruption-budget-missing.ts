@@ -9,5 +9,5 @@ export const disruptionBudgetMissing: Alert = {
   expr: (labels) => `${condition('DisruptionBudget', 'False', labels, ['Hibernating', 'TooFewVoters'])} == 1`,
   summary: '{{ $labels.namespace }}/{{ $labels.name }} has no PodDisruptionBudget',
   description:
-    'Drains of several nodes at a time can take its quorum. Its condition DisruptionBudget says why there is none.',
+    'Draining several nodes at once can break quorum. The DisruptionBudget condition shows why there is no budget.',
 };

@@ -7,7 +7,8 @@ export const drainBlocked: Alert = {
   severity: 'warning',
   for: '30m',
   expr: (labels) => `${condition('DrainBlocked', 'True', labels)} == 1`,
-  summary: '{{ $labels.namespace }}/{{ $labels.name }} has kept a node from being drained for half an hour',
+  summary: '{{ $labels.namespace }}/{{ $labels.name }} has blocked a node drain for 30 minutes',
   description:
-    'Evicting the pod would take the quorum. The condition DrainBlocked names pod and node, and what is awaited.',
+    'Evicting the pod would break quorum. The DrainBlocked condition shows the pod, the node, and the members ' +
+    'that are not ready.',
 };

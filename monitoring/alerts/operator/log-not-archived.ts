@@ -9,5 +9,7 @@ export const logNotArchived: Alert = {
   expr: (labels) => `max by (namespace, name) (${series('quorate_operator_log_archived', labels)}) == 0`,
   summary: 'The log of {{ $labels.namespace }}/{{ $labels.name }} has not been archived for ten minutes',
   description:
-    'With spec.backup.continuous one can go back to every second, but not to those since then. It goes on where it has stopped for as long as members keep the log. The condition BackedUp says why it does not.',
+    'Point-in-time recovery (spec.backup.continuous) does not cover writes since archiving stopped. Archiving ' +
+    'resumes without a gap if the members still retain that part of the log. The BackedUp condition shows the ' +
+    'cause.',
 };

@@ -7,6 +7,8 @@ export const operatorDown: Alert = {
   severity: 'warning',
   for: '10m',
   expr: (labels) => `absent(${series('quorate_operator_leader', labels)})`,
-  summary: 'No operator of Quorate runs',
-  description: 'Clusters go on serving. Nothing is replaced, scaled, updated or renewed until an operator runs.',
+  summary: 'No Quorate operator is running',
+  description:
+    'Clusters keep serving, but no members are replaced, scaled or updated, and no certificates are renewed, ' +
+    'until an operator runs.',
 };

@@ -7,6 +7,8 @@ export const operatorNoLeader: Alert = {
   severity: 'warning',
   for: '5m',
   expr: (labels) => `sum by (namespace) (${series('quorate_operator_leader', labels)}) == 0`,
-  summary: 'Operators run and none of them acts',
-  description: 'None holds the lease: nothing is replaced, scaled, updated or renewed.',
+  summary: 'No Quorate operator replica is the leader',
+  description:
+    'No replica holds the leader election Lease, so no members are replaced, scaled or updated, and no ' +
+    'certificates are renewed.',
 };

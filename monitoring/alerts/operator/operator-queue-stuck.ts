@@ -7,6 +7,7 @@ export const operatorQueueStuck: Alert = {
   severity: 'warning',
   for: '10m',
   expr: (labels) => `max(${series('quorate_operator_queue_oldest_seconds', labels)}) > 300`,
-  summary: 'A cluster has waited {{ $value | humanizeDuration }} for its pass',
-  description: 'The operator does not get through its clusters: it is starved, or throttled by the API server.',
+  summary: 'A cluster has waited {{ $value | humanizeDuration }} to be reconciled',
+  description:
+    'The operator cannot keep up with its work queue. It lacks resources, or the API server is throttling it.',
 };

@@ -7,7 +7,7 @@ export const progressStalled: Alert = {
   severity: 'warning',
   for: '1m',
   expr: (labels) => `${condition('Progressing', 'False', labels)} == 1`,
-  summary: '{{ $labels.namespace }}/{{ $labels.name }} makes no progress',
+  summary: '{{ $labels.namespace }}/{{ $labels.name }} is making no progress',
   description:
-    'A change is not done after spec.progressDeadlineSeconds. status.plan says what comes next and what blocks it.',
+    'A change has exceeded spec.progressDeadlineSeconds. status.plan shows the next action and its blockers.',
 };

@@ -7,6 +7,6 @@ export const reconcileFailing: Alert = {
   severity: 'warning',
   for: '15m',
   expr: (labels) => `sum by (error) (increase(${series('quorate_operator_reconcile_errors_total', labels)}[15m])) > 5`,
-  summary: 'Passes of the operator fail, or what they write is refused: {{ $labels.error }}',
-  description: 'It is tried again and again, with growing pauses. The log names the cluster, the object and the error.',
+  summary: 'Reconciliations are failing, or their writes are rejected: {{ $labels.error }}',
+  description: 'The operator retries with backoff. Its log shows the cluster, the object and the error.',
 };

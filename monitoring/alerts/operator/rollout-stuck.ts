@@ -9,5 +9,6 @@ export const rolloutStuck: Alert = {
   expr: (labels) => `${condition('MembersUpToDate', 'False', labels, ['WaitsForTurn', 'WaitsForWindow'])} == 1`,
   summary: 'Members of {{ $labels.namespace }}/{{ $labels.name }} have been outdated for an hour',
   description:
-    'A new image or setting does not reach all members. When one does not start with it, the others are left as they are: they serve.',
+    'A new image or setting has not reached all members. If one member fails to start with it, the rollout ' +
+    'stops and the other members keep serving.',
 };

@@ -7,6 +7,6 @@ export const storageNotReady: Alert = {
   severity: 'warning',
   for: '15m',
   expr: (labels) => `${condition('StorageReady', 'False', labels)} == 1`,
-  summary: 'Volumes of {{ $labels.namespace }}/{{ $labels.name }} are not as wanted',
-  description: 'A volume is not bound, does not grow, or has no space left. The condition StorageReady names it.',
+  summary: 'Volumes of {{ $labels.namespace }}/{{ $labels.name }} are not ready',
+  description: 'A volume is not bound, cannot be expanded, or is full. The StorageReady condition shows which one.',
 };

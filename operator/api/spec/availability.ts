@@ -8,41 +8,50 @@ export const disruption = z.object({
     .enum(['Auto', 'Disabled'])
     .default('Auto')
     .describe(
-      'Whether drains are held up for the quorum. Auto: a PodDisruptionBudget keeps a quorum of voters where there are three or more.',
+      'Auto creates a PodDisruptionBudget that preserves quorum during drains, if there are at least three voters. Disabled creates none. Defaults to Auto.',
     ),
   unhealthyPodEvictionPolicy: z
     .enum(['IfHealthyBudget', 'AlwaysAllow'])
     .default('IfHealthyBudget')
-    .describe('When a drain may evict pods that are not ready, as in a PodDisruptionBudget.'),
+    .describe(
+      'When a drain may evict pods that are not ready, as in a PodDisruptionBudget. Defaults to IfHealthyBudget.',
+    ),
 });
 
 export const healing = z.object({
-  mode: z.enum(['Enabled', 'Disabled']).default('Enabled').describe('Whether lost members are replaced.'),
+  mode: z
+    .enum(['Enabled', 'Disabled'])
+    .default('Enabled')
+    .describe('Whether the operator replaces failed members automatically. Defaults to Enabled.'),
   notReadyAfterSeconds: z
     .int()
     .min(10)
     .max(86_400)
     .default(300)
-    .describe('How long a member must be lost before it is replaced.'),
+    .describe('Seconds that a member must be unavailable before it is replaced. Defaults to 300.'),
   maxReplacementsPerHour: z
     .int()
     .min(1)
     .max(100)
     .default(2)
-    .describe('How many members may be replaced in an hour. Where more are lost, something else is wrong.'),
+    .describe(
+      'Maximum number of replacements per hour. More frequent failures usually have a cause that replacement does not fix. Defaults to 2.',
+    ),
 });
 
 export const updateStrategy = z.object({
   type: z
     .enum(['Rolling', 'Manual'])
     .default('Rolling')
-    .describe('Who restarts outdated pods. Rolling: the operator, one at a time. Manual: you do, by deleting them.'),
+    .describe(
+      'Rolling: the operator restarts outdated pods one at a time. Manual: you update pods by deleting them. Defaults to Rolling.',
+    ),
   minReadySeconds: z
     .int()
     .min(0)
     .max(3600)
     .default(5)
-    .describe('How long a restarted member must be ready before the next.'),
+    .describe('Seconds that a restarted member must be ready before the next one restarts. Defaults to 5.'),
 });
 
 export const maintenance = z.object({
@@ -50,17 +59,17 @@ export const maintenance = z.object({
     .array(
       z.object({
         start: scheduleField('maintenance.windows.start', '0 2 * * 6').describe(
-          'When the window opens, in the five fields of cron, as 0 2 * * 6.',
+          'Start of the window in five-field cron format, such as 0 2 * * 6.',
         ),
-        durationMinutes: z.int().min(15).max(10_080).describe('How long the window is open.'),
+        durationMinutes: z.int().min(15).max(10_080).describe('Length of the window in minutes.'),
       }),
     )
     .min(1)
     .max(16)
-    .describe('The windows. They may overlap, and last over midnight.'),
+    .describe('The maintenance windows. They may overlap and span midnight.'),
   timeZone: timeZoneField('maintenance.timeZone')
     .default('UTC')
-    .describe('Time zone in which the windows open, as Europe/Berlin.'),
+    .describe('IANA time zone of the windows, such as Europe/Berlin. Defaults to UTC.'),
 });
 
 export const quorumRecovery = z
@@ -69,29 +78,31 @@ export const quorumRecovery = z
       .enum(['Never', 'Manual'])
       .default('Manual')
       .describe(
-        'Whether a lost quorum can be recovered. Manual: status offers it, and it is done once you have acknowledged it.',
+        'Manual: the operator offers a recovery in status.quorumRecovery and starts it after you acknowledge it. Never: no recovery is offered. Defaults to Manual.',
       ),
     acknowledge: z
       .string()
       .max(64)
       .optional()
-      .describe('Your consent to lose what only the lost members had: a copy of status.quorumRecovery.nonce.'),
+      .describe(
+        'Set this to status.quorumRecovery.nonce to start the recovery. Writes that only the lost members had are discarded.',
+      ),
     survivor: z
       .string()
       .max(63)
       .optional()
-      .describe('Name of the member to go on from; the most advanced one that answers when not given.'),
+      .describe('Name of the member to recover from. Defaults to the responding member with the most up-to-date log.'),
   })
   .meta(
     rules(
       {
         rule: "self.mode == 'Manual' || !has(self.acknowledge)",
-        message: 'quorumRecovery.acknowledge needs the mode Manual',
+        message: 'quorumRecovery.acknowledge requires mode Manual',
         fieldPath: '.acknowledge',
       },
       {
         rule: 'has(self.acknowledge) || !has(self.survivor)',
-        message: 'quorumRecovery.survivor needs quorumRecovery.acknowledge: it is part of the consent',
+        message: 'quorumRecovery.survivor requires quorumRecovery.acknowledge',
         fieldPath: '.survivor',
       },
     ),

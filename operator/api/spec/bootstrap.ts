@@ -10,21 +10,21 @@ const archive = backupLocation
       .regex(/^[0-9a-f]{16}$/)
       .optional()
       .describe(
-        'Id of the cluster whose backups these are: status.clusterID of the old RaftCluster. Not needed where those of one cluster are alone.',
+        'ID of the cluster that was backed up: status.clusterID of the original RaftCluster. Optional if the destination has backups of only one cluster.',
       ),
     time: z.iso
       .datetime({ offset: true })
       .max(64)
       .optional()
       .describe(
-        'The last moment that counts, as 2026-12-18T14:05:00Z; the newest state when neither this nor revision is given.',
+        'Point in time to restore to, such as 2026-12-18T14:05:00Z. If neither time nor revision is set, the latest state is restored.',
       ),
-    revision: z.int().min(1).optional().describe('The last revision that counts.'),
+    revision: z.int().min(1).optional().describe('Revision to restore to.'),
   })
   .meta(
     rules({
       rule: '!has(self.time) || !has(self.revision)',
-      message: 'bootstrap.restore.archive takes time or revision, not both',
+      message: 'bootstrap.restore.archive accepts time or revision, not both',
     }),
   );
 
@@ -36,7 +36,7 @@ const restore = z
       .regex(/^https?:\/\/.+$/)
       .optional()
       .describe(
-        'Where the snapshot is fetched: http or https. For a certificate of an authority of your own, mount that authority by podTemplate, and name its file there in the variable NODE_EXTRA_CA_CERTS.',
+        'HTTP or HTTPS URL of the snapshot. To trust a private CA, mount its certificate with podTemplate and set the environment variable NODE_EXTRA_CA_CERTS to that file.',
       ),
     volume: z
       .object({
@@ -44,40 +44,40 @@ const restore = z
           .string()
           .min(1)
           .max(253)
-          .describe('Name of a PersistentVolumeClaim in this namespace, which all founders mount read-only.'),
+          .describe('Name of a PersistentVolumeClaim in this namespace. All initial members mount it read-only.'),
         path: z
           .string()
           .min(1)
           .max(1024)
-          .describe("Path of the snapshot's file on the volume, from its root.")
+          .describe('Path of the snapshot file, relative to the root of the volume.')
           .meta(
             rules({
               rule: "!self.startsWith('/') && !self.split('/').exists(p, p == '..')",
-              message: 'bootstrap.restore.volume.path must be relative and have no ..',
+              message: 'bootstrap.restore.volume.path must be relative and must not contain ..',
             }),
           ),
       })
       .optional()
-      .describe('A snapshot on a volume.'),
+      .describe('A snapshot file on a volume.'),
     archive: archive
       .optional()
-      .describe('Backups to begin with: of any cluster, also of one of which nothing else is left.'),
+      .describe('Backups to restore from. The cluster that was backed up does not need to exist anymore.'),
     goOn: z
       .boolean()
       .optional()
       .describe(
-        'For the snapshot of an etcd that has ended: revisions go on, and watches with them, instead of rising by 10^12.',
+        'For a snapshot of an etcd cluster that has been shut down: continue its revision numbers, so that watches can resume. By default, the revision is increased by 10^12.',
       ),
   })
   .meta(
     rules(
       {
         rule: '[has(self.url), has(self.volume), has(self.archive)].filter(given, given).size() == 1',
-        message: 'bootstrap.restore needs exactly one of url, volume and archive',
+        message: 'bootstrap.restore requires exactly one of url, volume and archive',
       },
       {
         rule: '!has(self.goOn) || !self.goOn || !has(self.archive)',
-        message: 'bootstrap.restore.goOn is for the snapshot of an etcd, from a url or a volume',
+        message: 'bootstrap.restore.goOn applies only to an etcd snapshot from url or volume',
       },
     ),
   );
@@ -92,35 +92,37 @@ const follow = z.object({
     )
     .min(1)
     .max(16)
-    .describe('Client URLs of the etcd, or of the other cluster, as https://10.0.1.1:2379.'),
+    .describe('Client URLs of the source etcd or Quorate cluster, such as https://10.0.1.1:2379.'),
   secretName: z
     .string()
     .min(1)
     .max(253)
     .optional()
     .describe(
-      'Name of a Secret with what the source asks for: ca.crt, tls.crt and tls.key, username and password of a user with the role root, token of another Quorate.',
+      'Secret with the credentials that the source requires: ca.crt, tls.crt and tls.key for TLS; username and password of a user with the root role; or token for a Quorate source.',
     ),
   mode: z
     .enum(['Follow', 'Switch', 'SwitchFrozen'])
     .default('Follow')
     .describe(
-      'Follow: the cluster stays up to date, and takes no writes. Switch: it compares all keys, stops writes to the source, and takes over. SwitchFrozen: the same where nobody writes to the source any more.',
+      'Follow: replicate the source and reject client writes. Switch: compare all keys, stop writes to the source, and switch over. SwitchFrozen: like Switch, for a source that no longer receives writes. Defaults to Follow.',
     ),
 });
 
 export const bootstrap = z
   .object({
-    restore: restore.optional().describe('Snapshot that the cluster begins with, from exactly one source.'),
+    restore: restore
+      .optional()
+      .describe('Restores the initial data from a snapshot or a backup. Set exactly one source.'),
     follow: follow
       .optional()
       .describe(
-        'An etcd that runs, or another cluster, which this one copies and follows until it takes over. It can change at any time.',
+        'Replicates a running etcd or Quorate cluster until switchover. You can change this field at any time.',
       ),
   })
   .meta(
     rules({
       rule: 'has(self.restore) != has(self.follow)',
-      message: 'bootstrap needs exactly one of restore and follow',
+      message: 'bootstrap requires exactly one of restore and follow',
     }),
   );

@@ -10,45 +10,51 @@ export const config = z
       .min(10)
       .max(10_000)
       .default(100)
-      .describe('How often a leader lets its followers know.'),
+      .describe('Interval between leader heartbeats, in milliseconds. Defaults to 100.'),
     electionTimeoutMilliseconds: z
       .int()
       .min(50)
       .max(60_000)
       .default(1000)
-      .describe('How long a follower waits without a leader before it stands for election; at least five heartbeats.'),
+      .describe(
+        'Milliseconds without contact from a leader before a follower starts an election. Must be at least five heartbeat intervals. Defaults to 1000.',
+      ),
     requestTimeoutMilliseconds: z
       .int()
       .min(100)
       .max(600_000)
       .default(5000)
-      .describe('How long a request may take when it does not say so itself.'),
+      .describe('Timeout for requests that do not set their own, in milliseconds. Defaults to 5000.'),
     maxRequestSize: quantityBetween('config.maxRequestSize', '1Ki', '64Mi')
       .default('1536Ki')
-      .describe('Largest value or transaction.'),
+      .describe('Maximum size of a value or transaction. Defaults to 1536Ki.'),
     maxLogSize: quantityBetween('config.maxLogSize', '1Mi', '64Gi')
       .default('16Mi')
       .describe(
-        'The log is cut when it holds more than this. It is in memory, too. A leader keeps more for a member that lags or is away.',
+        'Size above which the Raft log is truncated. The log is also held in memory. A leader retains more for a member that lags or is unavailable. Defaults to 16Mi.',
       ),
     minFreeSpace: quantityBetween('config.minFreeSpace', '0', '512Gi')
       .optional()
       .describe(
-        'With less space than this on the volume, writes that grow the store are refused, until there is half as much again. At most half of storage.size; when not given a tenth of it, at most 256Mi.',
+        'Minimum free space on the volume. Below it, writes that grow the store are rejected until 1.5 times this amount is free. Must be at most half of storage.size. Defaults to 10% of storage.size, up to 256Mi.',
       ),
     snapshotBytesPerSecond: quantityBetween('config.snapshotBytesPerSecond', '0', '100G')
       .default('64Mi')
-      .describe('How fast a snapshot is sent to another member; 0 is no limit.'),
+      .describe(
+        'Rate limit for snapshot transfers to other members, in bytes per second. 0 means unlimited. Defaults to 64Mi.',
+      ),
     autoCompactionRetentionMinutes: z
       .int()
       .min(0)
       .max(5_256_000)
       .default(60)
-      .describe('How long old revisions are kept for reads and watches of the past; 0 keeps all.'),
+      .describe(
+        'Minutes of revision history that auto-compaction retains for historical reads and watches. 0 disables auto-compaction. Defaults to 60.',
+      ),
     logLevel: z
       .enum(['debug', 'info', 'warn', 'error'])
       .default('info')
-      .describe("Least level of the members' log lines."),
+      .describe('Minimum log level of the members. Defaults to info.'),
   })
   .meta(
     rules({

@@ -13,7 +13,7 @@ export function foreignKeys(what: string): typeof text {
   return text.meta(
     rules({
       rule: `self.all(k, !(${ownKey}))`,
-      message: `${what} quorate.dev/… and app.kubernetes.io/name, instance and managed-by belong to the operator`,
+      message: `the ${what} quorate.dev/… and app.kubernetes.io/name, instance and managed-by are reserved for the operator`,
     }),
   );
 }

@@ -7,20 +7,22 @@ const monitoringMode = z.enum(['Auto', 'Enabled', 'Disabled']);
 export const monitoring = z.object({
   podMonitor: monitoringMode
     .default('Auto')
-    .describe('PodMonitor of the members. Auto: if the API server has the kind. Enabled: Degraded without it.'),
+    .describe(
+      'Whether to create a PodMonitor for the members. Auto: if the CRD is installed. Enabled: always; the cluster is Degraded if the CRD is missing. Defaults to Auto.',
+    ),
   prometheusRule: monitoringMode
     .default('Auto')
     .describe(
-      'Alerts of this cluster. Auto: if the API server has the kind, and the chart does not bring them. Enabled: Degraded without it.',
+      "Whether to create a PrometheusRule with this cluster's alerts. Auto: if the CRD is installed and the Helm chart does not provide the alerts. Enabled: always; the cluster is Degraded if the CRD is missing. Defaults to Auto.",
     ),
   dashboards: monitoringMode
     .default('Auto')
     .describe(
-      "GrafanaDashboard of this cluster's members. Auto: if the API server has the kind. Enabled: Degraded without it.",
+      "Whether to create a GrafanaDashboard for this cluster's members. Auto: if the CRD is installed. Enabled: always; the cluster is Degraded if the CRD is missing. Defaults to Auto.",
     ),
   labels: foreignKeys('labels')
     .default({})
     .describe(
-      "More labels of these objects. Prometheus chooses by them: one of the chart kube-prometheus-stack takes only what has the label release with its release's name.",
+      'Additional labels for these objects, so that Prometheus selects them. For example, kube-prometheus-stack selects only objects whose release label is its Helm release name.',
     ),
 });

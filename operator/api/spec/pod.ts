@@ -5,7 +5,7 @@ import { foreignKeys, opaque, text } from './fields.ts';
 
 /** An element of a list of core types, known by its name; the rest of it is handed on. */
 const named = z.looseObject({
-  name: z.string().min(1).max(253).describe('Name of the entry, which is unique in this list.'),
+  name: z.string().min(1).max(253).describe('Name of the entry. Must be unique in this list.'),
 });
 
 const amounts = z
@@ -21,11 +21,11 @@ const amounts = z
 
 export const resources = z
   .object({
-    requests: amounts.optional().describe('What a node must have for the member to run there.'),
+    requests: amounts.optional().describe('Resource requests of the container.'),
     limits: amounts
       .optional()
       .describe(
-        'What the member may not exceed. Half of the memory is for the heap; the rest for the store and buffers.',
+        'Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers.',
       ),
   })
   .meta(
@@ -47,18 +47,16 @@ export const scheduling = z
       .enum(['Preferred', 'Required', 'None'])
       .default('Preferred')
       .describe(
-        'Members on different nodes, spread over zones: preferred, required, or left to the fields below. Required needs nodes with the label topology.kubernetes.io/zone, or no pod finds a node; where nodes have none, set topologySpreadConstraints to [] beside it: then only different nodes are required.',
+        'Default placement: members on different nodes and spread across zones, as a preference (Preferred), as a requirement (Required), or not at all (None). Required needs nodes with the label topology.kubernetes.io/zone, or the pods are unschedulable. If the nodes lack it, also set topologySpreadConstraints to [], which requires only different nodes. Defaults to Preferred.',
       ),
-    nodeSelector: text.optional().describe('Labels that a node must have.'),
+    nodeSelector: text.optional().describe('Node selector of the pods, as in a Pod.'),
     affinity: z
       .object({
-        nodeAffinity: opaque.optional().describe('Which nodes the pods prefer or need, as in a Pod.'),
-        podAffinity: opaque.optional().describe('Beside which other pods the pods run, as in a Pod.'),
+        nodeAffinity: opaque.optional().describe('Node affinity, as in a Pod.'),
+        podAffinity: opaque.optional().describe('Pod affinity, as in a Pod.'),
         podAntiAffinity: opaque
           .optional()
-          .describe(
-            'Which other pods the pods stay away from, as in a Pod. It replaces the default, by which members are apart.',
-          ),
+          .describe('Pod anti-affinity, as in a Pod. Replaces the default, which places members on different nodes.'),
       })
       .optional()
       .describe('Affinity of the pods, as in a Pod.'),
@@ -67,91 +65,89 @@ export const scheduling = z
       .array(opaque)
       .max(16)
       .optional()
-      .describe(
-        'How the pods are spread, as in a Pod. It replaces the default, by which members are spread over zones.',
-      ),
+      .describe('Topology spread constraints, as in a Pod. Replaces the default, which spreads members across zones.'),
     priorityClassName: z.string().max(253).optional().describe('Priority class of the pods.'),
   })
   .meta(
     rules({
       rule: "self.defaults != 'Required' || !has(self.affinity) || !has(self.affinity.podAntiAffinity)",
-      message:
-        'scheduling.affinity.podAntiAffinity replaces what scheduling.defaults: Required asks for: choose one of them',
+      message: 'scheduling.affinity.podAntiAffinity conflicts with scheduling.defaults: Required; set only one of them',
       fieldPath: '.affinity',
     }),
   );
 
 export const podTemplate = z
   .object({
-    labels: foreignKeys('labels').default({}).describe('More labels of the pods.'),
-    annotations: foreignKeys('annotations').default({}).describe('More annotations of the pods.'),
+    labels: foreignKeys('labels').default({}).describe('Additional labels for the pods.'),
+    annotations: foreignKeys('annotations').default({}).describe('Additional annotations for the pods.'),
     env: z
       .array(named)
       .max(64)
       .default([])
-      .describe("More variables of the member's container, and of the one that fetches a snapshot, as in a Container.")
+      .describe(
+        'Additional environment variables for the member container and the container that fetches a snapshot, as in a Container.',
+      )
       .meta({
         ...listMap('name'),
         ...rules({
           rule: "self.all(e, !e.name.startsWith('QUORATE_') && !(e.name in ['POD_NAME', 'POD_NAMESPACE', 'NODE_OPTIONS']))",
           message:
-            'variables QUORATE_…, POD_NAME, POD_NAMESPACE and NODE_OPTIONS belong to the operator: see spec.config',
+            'the environment variables QUORATE_…, POD_NAME, POD_NAMESPACE and NODE_OPTIONS are reserved for ' +
+            'the operator: use spec.config',
         }),
       }),
     sidecars: z
       .array(named)
       .max(16)
       .default([])
-      .describe('More containers, as in a Pod.')
+      .describe('Additional containers, as in a Pod.')
       .meta({
         ...listMap('name'),
         ...rules({
           rule: "self.all(c, c.name != 'member' && !c.name.startsWith('quorate-'))",
-          message: 'containers member and quorate-… belong to the operator',
+          message: 'the container names member and quorate-… are reserved for the operator',
         }),
       }),
     volumes: z
       .array(named)
       .max(32)
       .default([])
-      .describe('More volumes, as in a Pod.')
+      .describe('Additional volumes, as in a Pod.')
       .meta({
         ...listMap('name'),
         ...rules({
           rule: "self.all(v, v.name != 'data' && !v.name.startsWith('quorate-'))",
-          message: 'volumes data and quorate-… belong to the operator',
+          message: 'the volume names data and quorate-… are reserved for the operator',
         }),
       }),
     volumeMounts: z
       .array(
         named.extend({
-          mountPath: z
-            .string()
-            .min(1)
-            .max(1024)
-            .describe('Path of the mount in the container, which is unique in this list.'),
+          mountPath: z.string().min(1).max(1024).describe('Mount path in the container. Must be unique in this list.'),
         }),
       )
       .max(32)
       .default([])
-      .describe('More mounts of the same containers, as in a Container.')
+      .describe(
+        'Additional volume mounts for the member container and the container that fetches a snapshot, as in a Container.',
+      )
       .meta({
         ...listMap('mountPath'),
         ...rules({
           rule: "self.all(m, !['/data', '/etc/quorate', '/restore'].exists(p, m.mountPath == p || m.mountPath.startsWith(p + '/')))",
-          message: 'paths below /data, /etc/quorate and /restore belong to the operator',
+          message: 'paths under /data, /etc/quorate and /restore are reserved for the operator',
         }),
       }),
     serviceAccountName: z
       .string()
       .max(253)
       .optional()
-      .describe('Service account of the pods; no token of it is mounted.'),
+      .describe('ServiceAccount of the pods. Its token is not mounted.'),
   })
   .meta(
     rules({
       rule: 'self.volumeMounts.all(m, self.volumes.exists(v, v.name == m.name))',
-      message: 'podTemplate.volumeMounts must name volumes of podTemplate.volumes',
+      message: 'podTemplate.volumeMounts must refer to volumes in podTemplate.volumes',
       fieldPath: '.volumeMounts',
     }),
   );

@@ -11,24 +11,27 @@ const host = z
 export const services = z.object({
   client: z
     .object({
-      type: z.enum(['ClusterIP', 'NodePort', 'LoadBalancer']).default('ClusterIP').describe('Type of the Service.'),
+      type: z
+        .enum(['ClusterIP', 'NodePort', 'LoadBalancer'])
+        .default('ClusterIP')
+        .describe('Type of the Service. Defaults to ClusterIP.'),
       annotations: foreignKeys('annotations').default({}).describe('Annotations of the Service.'),
       hostnames: z
         .array(host)
         .max(32)
         .default([])
         .describe(
-          'DNS names and IP addresses by which clients from outside come to it: the certificate of tls.client.mode OperatorManaged is valid for them, too.',
+          'External DNS names and IP addresses of the Service. They are added to the client certificate when tls.client.mode is OperatorManaged.',
         ),
     })
     .prefault({})
-    .describe('Service NAME: every member that is ready.'),
+    .describe('The Service NAME, which routes to all ready members.'),
   leader: z
-    .object({ enabled: z.boolean().default(true).describe('Whether the Service exists.') })
+    .object({ enabled: z.boolean().default(true).describe('Whether to create the Service. Defaults to true.') })
     .prefault({})
-    .describe('Service NAME-leader: the leader alone.'),
+    .describe('The Service NAME-leader, which routes to the leader.'),
   readOnly: z
-    .object({ enabled: z.boolean().default(false).describe('Whether the Service exists.') })
+    .object({ enabled: z.boolean().default(false).describe('Whether to create the Service. Defaults to false.') })
     .prefault({})
-    .describe('Service NAME-read: the read replicas.'),
+    .describe('The Service NAME-read, which routes to the read replicas.'),
 });

@@ -8,26 +8,28 @@ export const storage = z
     size: quantityBetween('storage.size', '64Mi', '64Ti')
       .default('1Gi')
       .describe(
-        "Size of each member's volume. It can grow, never shrink; a growth that cannot be given can be taken back.",
+        "Size of each member's volume. It can be increased, but decreased only to undo an expansion that the storage cannot provide. Defaults to 1Gi.",
       ),
     growTo: quantityBetween('storage.growTo', '64Mi', '64Ti')
       .optional()
       .describe(
-        'Up to this size volumes grow by themselves when less than a fifth is free, at most once in six hours; not at all when not given.',
+        'Maximum size for automatic volume expansion. Volumes expand when less than 20% is free, at most once every six hours. If unset, volumes do not expand automatically.',
       ),
     storageClassName: z
       .string()
       .max(253)
       .optional()
-      .describe("Storage class of the volumes; the cluster's default when not given. Cannot change."),
+      .describe('Storage class of the volumes. Defaults to the default storage class. Immutable.'),
     reclaimPolicy: z
       .enum(['Retain', 'Delete'])
       .default('Retain')
-      .describe('What happens to the volumes when the RaftCluster is deleted.'),
+      .describe('Whether the volumes are retained or deleted when the RaftCluster is deleted. Defaults to Retain.'),
     scaleDownPolicy: z
       .enum(['Retain', 'Delete'])
       .default('Delete')
-      .describe('What happens to the volume of a member that was scaled away, once its removal is proved.'),
+      .describe(
+        'Whether the volume of a member is retained or deleted after a scale-down has removed the member. Defaults to Delete.',
+      ),
   })
   .meta(
     rules(

@@ -6,14 +6,14 @@ const tls = z.object({
   mode: z
     .enum(['Disabled', 'Secret', 'OperatorManaged'])
     .describe(
-      'Secret: certificates from a Secret of yours. OperatorManaged: issued and rotated by the operator. Cannot change.',
+      'Secret: use certificates from your Secret. OperatorManaged: the operator issues and rotates them. Disabled: no TLS. Defaults to OperatorManaged for peers and to Disabled for clients. Immutable.',
     ),
   secretName: z
     .string()
     .min(1)
     .max(253)
     .optional()
-    .describe('Secret with tls.crt, tls.key and ca.crt, for the mode Secret.'),
+    .describe('Secret with tls.crt, tls.key and ca.crt. Required if mode is Secret.'),
 });
 
 /** Rules against switching TLS on or off: members of two modes could not talk to each other while the change rolls. */
@@ -21,7 +21,7 @@ function tlsRules(use: 'peer' | 'client'): readonly Rule[] {
   return [
     {
       rule: "has(self.secretName) == (self.mode == 'Secret')",
-      message: `tls.${use}.secretName belongs to the mode Secret: give it there, and only there`,
+      message: `tls.${use}.secretName is required for mode Secret, and not allowed for other modes`,
     },
     {
       rule: 'self.mode == oldSelf.mode',
@@ -36,7 +36,7 @@ export const tlsModes = z.object({
     .extend({ mode: tls.shape.mode.default('OperatorManaged') })
     .meta(rules(...tlsRules('peer')))
     .prefault({})
-    .describe('Encryption between members.'),
+    .describe('TLS between members.'),
   client: tls
     .extend({
       mode: tls.shape.mode.default('Disabled'),
@@ -56,10 +56,10 @@ export const tlsModes = z.object({
     .meta(
       rules(...tlsRules('client'), {
         rule: "self.mode != 'Disabled' || self.clientCertificates == 'None'",
-        message: 'tls.client.clientCertificates needs a tls.client.mode other than Disabled',
+        message: 'tls.client.clientCertificates requires a tls.client.mode other than Disabled',
         fieldPath: '.clientCertificates',
       }),
     )
     .prefault({})
-    .describe('Encryption between clients and members.'),
+    .describe('TLS between clients and members.'),
 });

@@ -9,8 +9,8 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.pod }} of {{ $labels.namespace }}/{{
-            $labels.quorate_dev_cluster }} applies writes {{ $value | humanize
-            }} entries late"
-          description: "What is committed is not yet in its store: its clients wait for
-            their answers."
+            $labels.quorate_dev_cluster }} has {{ $value | humanize }} committed
+            entries left to apply"
+          description: The member applies committed entries more slowly than they arrive,
+            which delays responses to its clients.
           runbook: docs/runbooks/QuorateApplyLagging.md

@@ -9,8 +9,8 @@ groups:
           severity: critical
         annotations:
           summary: The {{ $labels.use }} certificate of {{ $labels.pod }} in {{
-            $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has ended
-          description: "New connections with it are refused. Open ones last until they
-            break: then members are cut off from each other, or clients from
-            members."
+            $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has expired
+          description: New connections that use this certificate are rejected. Existing
+            connections work until they close; after that, peers or clients
+            cannot reach the member.
           runbook: docs/runbooks/QuorateCertificateExpired.md

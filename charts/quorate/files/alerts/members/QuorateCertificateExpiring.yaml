@@ -9,8 +9,8 @@ groups:
           severity: warning
         annotations:
           summary: The {{ $labels.use }} certificate of {{ $labels.pod }} in {{
-            $labels.namespace }}/{{ $labels.quorate_dev_cluster }} ends in {{
+            $labels.namespace }}/{{ $labels.quorate_dev_cluster }} expires in {{
             $value | humanizeDuration }}
-          description: It should have been renewed before. Once it has ended, others
-            refuse this member.
+          description: The certificate should already have been renewed. After it expires,
+            connections with this member are rejected.
           runbook: docs/runbooks/QuorateCertificateExpiring.md

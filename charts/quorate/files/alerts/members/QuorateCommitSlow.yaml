@@ -10,6 +10,7 @@ groups:
         annotations:
           summary: Writes in {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }}
             take {{ $value | humanizeDuration }} to reach a quorum (p99)
-          description: From appending on the leader until a quorum has it on disk. The
-            slowest disk of the faster half, or the network between them.
+          description: Commit latency runs from the append on the leader until a quorum
+            has the entry on disk. The usual cause is the slowest disk in the
+            fastest quorum, or the network between the members.
           runbook: docs/runbooks/QuorateCommitSlow.md

@@ -7,10 +7,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "Members of {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }}
-            hold different keys: writes are refused"
-          description: The hashes that members have of the same revision are not equal
-            (alarm CORRUPT). Keys and leases are not changed any more, so that
-            it does not spread; reads are answered, and those of the member
-            named in the alarm cannot be trusted.
+          summary: "The data of the members of {{ $labels.namespace }}/{{
+            $labels.quorate_dev_cluster }} differs: writes are rejected"
+          description: The members have different hashes for the same revision (CORRUPT
+            alarm). Changes to keys and leases are rejected to contain the
+            corruption. Reads still succeed, but reads from the member named in
+            the alarm cannot be trusted.
           runbook: docs/runbooks/QuorateCorrupt.md

@@ -11,6 +11,7 @@ groups:
           summary: Member {{ $labels.peer }} of {{ $labels.namespace }}/{{
             $labels.quorate_dev_cluster }} is {{ $value | humanize }} entries
             behind
-          description: "It counts for the quorum only once it has caught up: until then
-            the cluster bears fewer failures. Reads on it wait."
+          description: The member cannot contribute to a quorum until it catches up, so
+            the cluster tolerates fewer failures. Reads on this member are
+            delayed.
           runbook: docs/runbooks/QuorateFollowerLagging.md

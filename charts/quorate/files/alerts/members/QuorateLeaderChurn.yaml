@@ -8,8 +8,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has changed
-            its leader {{ $value | humanize }} times in 15 minutes"
-          description: Each change stops writes for a moment. A rollout or a drain changes
-            it once or twice.
+          summary: "{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} had {{
+            $value | humanize }} leader changes in 15 minutes"
+          description: Each leader change briefly pauses writes. A rolling update or a
+            drain normally causes one or two.
           runbook: docs/runbooks/QuorateLeaderChurn.md

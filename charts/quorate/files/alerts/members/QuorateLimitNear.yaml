@@ -9,9 +9,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.prefix }} of {{ $labels.namespace }}/{{
-            $labels.quorate_dev_cluster }} has {{ $value | humanizePercentage }}
-            of what its limit allows"
-          description: At the limit, writes that would add to it are refused there, and
-            nowhere else.
+          summary: Prefix {{ $labels.prefix }} in {{ $labels.namespace }}/{{
+            $labels.quorate_dev_cluster }} uses {{ $value | humanizePercentage
+            }} of its quota
+          description: When the quota is reached, writes that add data under this prefix
+            are rejected. Other prefixes are not affected.
           runbook: docs/runbooks/QuorateLimitNear.md

@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: The disk of {{ $labels.pod }} in {{ $labels.namespace }}/{{
             $labels.quorate_dev_cluster }} takes {{ $value | humanizeDuration }}
-            for a sync (p99)
-          description: Every write waits for such syncs on a quorum; above the election
-            timeout a leader is voted out.
+            to sync the log (p99)
+          description: Every write waits for a log sync on a quorum of members. A leader
+            whose syncs exceed the election timeout loses leadership.
           runbook: docs/runbooks/QuorateLogSyncSlow.md

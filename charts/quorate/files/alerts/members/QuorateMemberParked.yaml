@@ -10,5 +10,6 @@ groups:
         annotations:
           summary: "{{ $labels.pod }} of {{ $labels.namespace }}/{{
             $labels.quorate_dev_cluster }} is parked: {{ $labels.reason }}"
-          description: It is alive and takes no part. The reason says what it waits for.
+          description: The member is running but has stopped participating in the cluster.
+            The reason label shows why.
           runbook: docs/runbooks/QuorateMemberParked.md

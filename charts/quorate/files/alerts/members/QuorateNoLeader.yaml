@@ -9,7 +9,7 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has no
             leader"
-          description: "No member that answers knows a leader: writes and linearizable
-            reads wait and then fail. A quorum of voters does not run, or the
-            voters do not reach each other."
+          description: No reachable member has a leader, so writes and linearizable reads
+            time out. Either a quorum of voters is not running, or the voters
+            cannot reach each other.
           runbook: docs/runbooks/QuorateNoLeader.md

@@ -8,9 +8,9 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $labels.pod }} of {{ $labels.namespace }}/{{
-            $labels.quorate_dev_cluster }} is short of space: writes are
-            refused"
-          description: The volume has less free space than the member keeps in reserve.
-            Writes that grow the store get 507 on every member; deletes,
-            compaction and membership still work.
+            $labels.quorate_dev_cluster }} is out of disk space: writes are
+            rejected"
+          description: Free space on the volume is below the configured minimum. Writes
+            that grow the store fail with HTTP 507 on every member. Deletes,
+            compaction and membership changes still work.
           runbook: docs/runbooks/QuorateNoSpace.md

@@ -11,6 +11,6 @@ groups:
           summary: "{{ $labels.pod }} of {{ $labels.namespace }}/{{
             $labels.quorate_dev_cluster }} has no connection to member {{
             $labels.peer }}"
-          description: If that member answers its own scrape, the network between them, or
-            their certificates, are at fault.
+          description: If Prometheus can scrape that member, check the network between the
+            two members and their peer certificates.
           runbook: docs/runbooks/QuoratePeerUnreachable.md

@@ -9,9 +9,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} loses its
-            quorum with the next member"
-          description: With one voter less, writes stop. With three voters this is one
-            that is down; a restart that is under way is over sooner than this
-            alert.
+          summary: "{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} will lose
+            quorum if one more voter fails"
+          description: Writes stop if one more voter fails. In a cluster of three voters,
+            this means that one is down. A normal restart finishes before this
+            alert fires.
           runbook: docs/runbooks/QuorateQuorumAtRisk.md

@@ -10,7 +10,8 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value | humanizePercentage }} of requests to {{ $labels.namespace
-            }}/{{ $labels.quorate_dev_cluster }} fail"
-          description: Clients get errors of the server (5xx). Their library retries on
-            other members; what remains is what they see.
+            }}/{{ $labels.quorate_dev_cluster }} are failing"
+          description: Members are returning server errors (5xx). The client library
+            retries on other members, so applications see only the requests that
+            fail on every attempt.
           runbook: docs/runbooks/QuorateRequestsFailing.md

@@ -8,8 +8,8 @@ groups:
           severity: info
         annotations:
           summary: "{{ $value | humanize }} watches on {{ $labels.pod }} of {{
-            $labels.namespace }}/{{ $labels.quorate_dev_cluster }} do not keep
-            up"
-          description: Their events come late, and once their revision is compacted they
-            end.
+            $labels.namespace }}/{{ $labels.quorate_dev_cluster }} are falling
+            behind"
+          description: These watchers receive events late. A watch is canceled when its
+            next revision is compacted.
           runbook: docs/runbooks/QuorateSlowWatchers.md

@@ -10,6 +10,6 @@ groups:
         annotations:
           summary: "{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} has sent {{
             $value | humanize }} snapshots in 30 minutes"
-          description: A member that has its snapshot installed is again too far behind
-            for the log, over and over. It needs the whole store each time.
+          description: A member repeatedly installs a snapshot and then falls behind the
+            retained log again. Each snapshot transfers the whole store.
           runbook: docs/runbooks/QuorateSnapshotLoop.md

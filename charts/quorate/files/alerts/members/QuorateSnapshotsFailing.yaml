@@ -8,8 +8,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Snapshots in {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }}
-            fail
-          description: A member that is too far behind for the log cannot come back
-            without one.
+          summary: Snapshot transfers in {{ $labels.namespace }}/{{
+            $labels.quorate_dev_cluster }} are failing
+          description: A member that has fallen behind the retained log cannot catch up
+            without a snapshot.
           runbook: docs/runbooks/QuorateSnapshotsFailing.md

@@ -8,8 +8,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} is {{ $value
-            | humanizeDuration }} behind the cluster that it follows"
-          description: If the other cluster were lost now, what it has done since would be
-            lost with it.
+          summary: Standby {{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} is {{
+            $value | humanizeDuration }} behind its source cluster
+          description: If the source cluster were lost now, the writes that have not been
+            replicated would be lost.
           runbook: docs/runbooks/QuorateStandbyBehind.md

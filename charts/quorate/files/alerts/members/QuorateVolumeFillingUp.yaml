@@ -9,8 +9,8 @@ groups:
           severity: warning
         annotations:
           summary: The volume of {{ $labels.pod }} in {{ $labels.namespace }}/{{
-            $labels.quorate_dev_cluster }} is {{ $value | humanizePercentage }}
-            free
-          description: Writes are refused once the reserve is touched (QuorateNoSpace).
-            Grow the volumes before that.
+            $labels.quorate_dev_cluster }} has only {{ $value |
+            humanizePercentage }} free space
+          description: Writes are rejected when free space falls below the configured
+            minimum (QuorateNoSpace). Expand the volumes before then.
           runbook: docs/runbooks/QuorateVolumeFillingUp.md

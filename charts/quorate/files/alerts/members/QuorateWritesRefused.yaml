@@ -8,7 +8,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} refuses
+          summary: "{{ $labels.namespace }}/{{ $labels.quorate_dev_cluster }} is rejecting
             writes: {{ $labels.reason }}"
-          description: More than one write a second is refused before it is tried.
+          description: More than one write per second is rejected before it is proposed.
           runbook: docs/runbooks/QuorateWritesRefused.md

@@ -9,9 +9,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: No backup of {{ $labels.namespace }}/{{ $labels.name }} was proved for
-            two periods of its schedule
-          description: If the cluster were lost now, one could only go back to the last
-            proved backup. The condition BackedUp says since when there is none,
-            and why.
+          summary: "{{ $labels.namespace }}/{{ $labels.name }} has had no verified backup
+            for two schedule periods"
+          description: If the cluster were lost now, you could restore only the last
+            verified backup. The BackedUp condition shows its time and the
+            cause.
           runbook: docs/runbooks/QuorateBackupOverdue.md

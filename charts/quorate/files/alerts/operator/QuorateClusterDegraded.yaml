@@ -9,8 +9,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.namespace }}/{{ $labels.name }} has been degraded for half
-            an hour"
-          description: It serves, with fewer members than wanted, and the operator has not
-            mended it in that time. The condition Degraded says why.
+          summary: "{{ $labels.namespace }}/{{ $labels.name }} has been degraded for 30
+            minutes"
+          description: The cluster has a problem, such as a failed member, that the
+            operator has not repaired in that time. The Degraded condition shows
+            the cause.
           runbook: docs/runbooks/QuorateClusterDegraded.md

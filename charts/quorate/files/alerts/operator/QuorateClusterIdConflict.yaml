@@ -11,7 +11,7 @@ groups:
         annotations:
           summary: Volumes of {{ $labels.namespace }}/{{ $labels.name }} belong to
             different clusters
-          description: Members or volumes hold data of more than one cluster id. The
-            operator does nothing more with it, since each next step could
+          description: Members or volumes hold data of more than one cluster ID. The
+            operator has stopped changing the cluster, because any action could
             destroy data.
           runbook: docs/runbooks/QuorateClusterIdConflict.md

@@ -9,6 +9,6 @@ groups:
           severity: info
         annotations:
           summary: "{{ $labels.namespace }}/{{ $labels.name }} has been paused for a day"
-          description: Nothing of it is replaced, scaled, updated or renewed while
-            spec.paused is true. Certificates run out.
+          description: While spec.paused is true, the operator does not replace, scale or
+            update members, and does not renew certificates, which can expire.
           runbook: docs/runbooks/QuorateClusterPaused.md

@@ -9,7 +9,8 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.namespace }}/{{ $labels.name }} is not available"
-          description: "The operator finds no quorum of voters: writes and linearizable
-            reads fail. Its condition Available names who is missing."
+          summary: "{{ $labels.namespace }}/{{ $labels.name }} is unavailable"
+          description: The operator cannot find a quorum of voters, so writes and
+            linearizable reads fail. The Available condition lists the missing
+            members.
           runbook: docs/runbooks/QuorateClusterUnavailable.md

@@ -9,10 +9,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: Members of {{ $labels.namespace }}/{{ $labels.name }} hold different
-            keys, and somebody has to decide
-          description: "The members have compared the hashes of their keys, and these are
-            not equal (alarm CORRUPT): writes are refused. The operator keeps it
-            from spreading and destroys nothing; its condition DataConsistent
-            says whose keys differ and what to do."
+          summary: The data of the members of {{ $labels.namespace }}/{{ $labels.name }}
+            differs and needs manual intervention
+          description: A consistency check found different key hashes (CORRUPT alarm), and
+            writes are rejected. The operator keeps the corruption from
+            spreading and deletes nothing. The DataConsistent condition shows
+            which members differ and what to do.
           runbook: docs/runbooks/QuorateDataDiffers.md

@@ -10,6 +10,6 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.namespace }}/{{ $labels.name }} has no PodDisruptionBudget"
-          description: Drains of several nodes at a time can take its quorum. Its
-            condition DisruptionBudget says why there is none.
+          description: Draining several nodes at once can break quorum. The
+            DisruptionBudget condition shows why there is no budget.
           runbook: docs/runbooks/QuorateDisruptionBudgetMissing.md

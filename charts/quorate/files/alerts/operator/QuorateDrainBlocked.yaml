@@ -9,8 +9,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.namespace }}/{{ $labels.name }} has kept a node from being
-            drained for half an hour"
-          description: Evicting the pod would take the quorum. The condition DrainBlocked
-            names pod and node, and what is awaited.
+          summary: "{{ $labels.namespace }}/{{ $labels.name }} has blocked a node drain
+            for 30 minutes"
+          description: Evicting the pod would break quorum. The DrainBlocked condition
+            shows the pod, the node, and the members that are not ready.
           runbook: docs/runbooks/QuorateDrainBlocked.md

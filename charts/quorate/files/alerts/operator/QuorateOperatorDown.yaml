@@ -7,7 +7,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: No operator of Quorate runs
-          description: Clusters go on serving. Nothing is replaced, scaled, updated or
-            renewed until an operator runs.
+          summary: No Quorate operator is running
+          description: Clusters keep serving, but no members are replaced, scaled or
+            updated, and no certificates are renewed, until an operator runs.
           runbook: docs/runbooks/QuorateOperatorDown.md

@@ -7,7 +7,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Operators run and none of them acts
-          description: "None holds the lease: nothing is replaced, scaled, updated or
-            renewed."
+          summary: No Quorate operator replica is the leader
+          description: No replica holds the leader election Lease, so no members are
+            replaced, scaled or updated, and no certificates are renewed.
           runbook: docs/runbooks/QuorateOperatorNoLeader.md

@@ -7,7 +7,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: A cluster has waited {{ $value | humanizeDuration }} for its pass
-          description: "The operator does not get through its clusters: it is starved, or
-            throttled by the API server."
+          summary: A cluster has waited {{ $value | humanizeDuration }} to be reconciled
+          description: The operator cannot keep up with its work queue. It lacks
+            resources, or the API server is throttling it.
           runbook: docs/runbooks/QuorateOperatorQueueStuck.md

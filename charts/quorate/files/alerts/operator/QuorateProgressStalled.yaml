@@ -9,7 +9,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.namespace }}/{{ $labels.name }} makes no progress"
-          description: A change is not done after spec.progressDeadlineSeconds.
-            status.plan says what comes next and what blocks it.
+          summary: "{{ $labels.namespace }}/{{ $labels.name }} is making no progress"
+          description: A change has exceeded spec.progressDeadlineSeconds. status.plan
+            shows the next action and its blockers.
           runbook: docs/runbooks/QuorateProgressStalled.md

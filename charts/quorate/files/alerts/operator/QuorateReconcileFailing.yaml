@@ -8,8 +8,8 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Passes of the operator fail, or what they write is refused: {{
+          summary: "Reconciliations are failing, or their writes are rejected: {{
             $labels.error }}"
-          description: It is tried again and again, with growing pauses. The log names the
-            cluster, the object and the error.
+          description: The operator retries with backoff. Its log shows the cluster, the
+            object and the error.
           runbook: docs/runbooks/QuorateReconcileFailing.md

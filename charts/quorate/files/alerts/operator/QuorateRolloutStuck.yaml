@@ -11,6 +11,7 @@ groups:
         annotations:
           summary: Members of {{ $labels.namespace }}/{{ $labels.name }} have been
             outdated for an hour
-          description: "A new image or setting does not reach all members. When one does
-            not start with it, the others are left as they are: they serve."
+          description: A new image or setting has not reached all members. If one member
+            fails to start with it, the rollout stops and the other members keep
+            serving.
           runbook: docs/runbooks/QuorateRolloutStuck.md

@@ -9,7 +9,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: Volumes of {{ $labels.namespace }}/{{ $labels.name }} are not as wanted
-          description: A volume is not bound, does not grow, or has no space left. The
-            condition StorageReady names it.
+          summary: Volumes of {{ $labels.namespace }}/{{ $labels.name }} are not ready
+          description: A volume is not bound, cannot be expanded, or is full. The
+            StorageReady condition shows which one.
           runbook: docs/runbooks/QuorateStorageNotReady.md
