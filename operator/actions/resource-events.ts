@@ -3,11 +3,9 @@
  * whatever the number of objects. Pure.
  */
 
-import { listed } from '../api/listed.ts';
 import { type RefusedWrite, refusalWithAdvice } from '../api/refused-write.ts';
-import { sentence } from '../api/sentence.ts';
+import { listed, sentence, verb } from '../api/sentence.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
-import { verb } from '../api/verb.ts';
 import type { ActionEvent } from '../decide/types.ts';
 import { endpointSliceKind } from '../kube/kinds.ts';
 import type { ChildWrite } from './children.ts';

@@ -6,12 +6,11 @@
  */
 import type { RaftBackupStatus } from '../api/backup.ts';
 import { isLeaving } from '../api/deletion.ts';
+import { nextTime } from '../api/schedule.ts';
 import type { BackupStatus, RaftCluster } from '../api/types.ts';
 import type { ActionEvent } from '../decide/types.ts';
 import type { BackupRun } from '../observe/types.ts';
-import { dueTimeMs } from './due-time.ts';
-import { expiredRuns } from './expired-runs.ts';
-import { isOver, nextStatus } from './run-status.ts';
+import { type EvaluatedRun, isOver, nextStatus } from './run-status.ts';
 import { summaryOf } from './summary.ts';
 
 export type BackupStep =
@@ -117,4 +116,35 @@ function eventOf(name: string, { conditions = [], revision }: RaftBackupStatus):
   if (reason === 'Failed') return { type: 'Warning', reason: 'BackupFailed', message: `Backup ${name}: ${message}` };
   if (reason !== 'Proved') return null;
   return { type: 'Normal', reason: 'BackupProved', message: `Backup ${name}, revision ${revision}: ${message}` };
+}
+
+/**
+ * The clocks of the operators and of the API server differ by less. A run that is dated later still had its date from a
+ * clock that was wrong: no other one would be due until then.
+ */
+const CLOCKS_DIFFER_MS = 3_600_000;
+
+/**
+ * When the next backup is due by schedule. Without any so far it is due at once: a wrong bucket shows now, not next
+ * night. What was missed meanwhile is made up for by one.
+ */
+function dueTimeMs({ spec }: RaftCluster, runs: readonly BackupRun[], nowMs: number): number | null {
+  if (spec.backup?.schedule === undefined) return null;
+  const times = runs.flatMap(({ dueMs, createdMs }) => (dueMs === null ? [] : [dueMs, createdMs]));
+  const last = Math.max(...times.filter((timeMs) => timeMs < nowMs + CLOCKS_DIFFER_MS));
+  const next = nextTime({ ...spec.backup, schedule: spec.backup.schedule }, Number.isFinite(last) ? last : nowMs);
+  if (next.kind === 'Never') return null;
+  return Number.isFinite(last) ? next.timeMs : nowMs;
+}
+
+/** How many runs that failed are kept for who wants to know why. */
+const FAILED_KEPT = 5;
+
+/** Runs by schedule that are over, and whose backups are gone by now; those of users are theirs to delete. */
+function expiredRuns(runs: readonly EvaluatedRun[], { spec }: RaftCluster): readonly BackupRun[] {
+  if (spec.paused || spec.backup === undefined) return [];
+  const over = runs.filter(({ next }) => isOver(next)).sort((a, b) => b.createdMs - a.createdMs);
+  const proved = over.filter(({ next }) => next.id !== undefined);
+  const failed = over.filter(({ next }) => next.id === undefined);
+  return [...proved.slice(spec.backup.keep), ...failed.slice(FAILED_KEPT)].filter(({ dueMs }) => dueMs !== null);
 }

@@ -4,7 +4,7 @@
  */
 
 import { isImagePullFailure } from '../api/image-pull.ts';
-import { listed } from '../api/listed.ts';
+import { listed } from '../api/sentence.ts';
 import type { PodView } from '../observe/types.ts';
 import type { ClusterView, Instance } from './cluster-view.ts';
 

@@ -4,8 +4,8 @@
  * and never by itself.
  */
 import type { ApiMember, ApiStatus } from '../../client/types.ts';
+import { verb } from '../api/sentence.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
-import { verb } from '../api/verb.ts';
 import {
   type ClusterView,
   type ConfiguredView,

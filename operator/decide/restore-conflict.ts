@@ -3,9 +3,8 @@
  * would bring back the data that its user wants to get rid of, and to wipe them is the user's decision, so no pod
  * starts on them. Those that began with the same snapshot are adopted: it is the manifest of the deleted one, applied again.
  */
-import { listed } from '../api/listed.ts';
+import { listed, verb } from '../api/sentence.ts';
 import type { RaftCluster } from '../api/types.ts';
-import { verb } from '../api/verb.ts';
 import type { VolumeView } from '../observe/types.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { digest } from './digest.ts';

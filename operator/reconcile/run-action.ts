@@ -5,7 +5,7 @@ import type { Fence } from '../actions/fence.ts';
 import { perform } from '../actions/perform.ts';
 import { adviceOn } from '../actions/refusal.ts';
 import { fieldsNotKept } from '../actions/write-status.ts';
-import { listed } from '../api/listed.ts';
+import { listed } from '../api/sentence.ts';
 import { stableMessage } from '../api/stable-message.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { Action } from '../decide/types.ts';

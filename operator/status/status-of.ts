@@ -6,7 +6,13 @@
 
 import { podSelector } from '../api/names.ts';
 import { bytesText } from '../api/quantity.ts';
-import { type Condition, type ConditionType, conditionTypes, type RaftClusterStatus } from '../api/types.ts';
+import {
+  type Condition,
+  type ConditionType,
+  conditionTypes,
+  type MemberStatus,
+  type RaftClusterStatus,
+} from '../api/types.ts';
 import type { ClusterView } from '../decide/cluster-view.ts';
 import type { Decision } from '../decide/types.ts';
 import type { VolumeView } from '../observe/types.ts';
@@ -28,7 +34,6 @@ import { storageReady } from './conditions/storage-ready.ts';
 import { membersUpToDate } from './conditions/up-to-date.ts';
 import { type Facts, factsOf } from './facts.ts';
 import { memberStatuses } from './member-status.ts';
-import { lowestVersion } from './version.ts';
 
 const finders: Readonly<Record<ConditionType, Finder>> = {
   Ready: ready,
@@ -142,4 +147,25 @@ function conditionOf(type: ConditionType, facts: Facts, now: string): Condition 
     observedGeneration: facts.cluster.metadata.generation,
     lastTransitionTime: before?.status === finding.status ? before.lastTransitionTime : now,
   };
+}
+
+const byNumbers = new Intl.Collator('en', { numeric: true });
+
+/** The version of the cluster: the lowest that any member runs. Undefined if no member has reported one. */
+function lowestVersion(members: readonly MemberStatus[]): string | undefined {
+  return members
+    .map(({ version }) => version)
+    .filter((version) => version !== undefined)
+    .sort(compareVersions)[0];
+}
+
+/** Compares the numbers in the versions; a pre-release comes before its release. */
+function compareVersions(a: string, b: string): number {
+  const [coreA = '', preA] = a.split(/-(.*)/s);
+  const [coreB = '', preB] = b.split(/-(.*)/s);
+  return (
+    byNumbers.compare(coreA, coreB) ||
+    (preA === undefined ? 1 : 0) - (preB === undefined ? 1 : 0) ||
+    byNumbers.compare(preA ?? '', preB ?? '')
+  );
 }

@@ -1,8 +1,6 @@
 /** Available: whether a quorum serves. */
 
-import { listed } from '../../api/listed.ts';
-import { wholeSentence } from '../../api/sentence.ts';
-import { verb } from '../../api/verb.ts';
+import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import { problemsOf } from '../../decide/pod-diagnosis.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 

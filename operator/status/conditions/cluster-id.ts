@@ -1,8 +1,6 @@
 /** ClusterIDConsistent: whether all members and volumes hold the data of this cluster. */
 
-import { listed } from '../../api/listed.ts';
-import { capitalized } from '../../api/sentence.ts';
-import { verb } from '../../api/verb.ts';
+import { capitalized, listed, verb } from '../../api/sentence.ts';
 import { movedClusterAdvice, movedClusterReason, originalLocation } from '../../decide/moved-cluster.ts';
 import { conflictingVolumes, restoreConflictAdvice } from '../../decide/restore-conflict.ts';
 import type { Slot } from '../../observe/types.ts';

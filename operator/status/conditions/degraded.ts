@@ -1,8 +1,7 @@
 /** Degraded: whether something is broken that a user should look at, even if the cluster still serves. */
 
-import { listed } from '../../api/listed.ts';
+import { listed, verb } from '../../api/sentence.ts';
 import type { MemberStatus } from '../../api/types.ts';
-import { verb } from '../../api/verb.ts';
 import type { Facts } from '../facts.ts';
 import { available } from './available.ts';
 import { blockedWork } from './blocked-work.ts';

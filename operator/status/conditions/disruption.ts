@@ -1,8 +1,7 @@
 /** DisruptionBudget and DrainBlocked: how many voters a node drain must leave, and which pods it cannot evict now. */
 
-import { listed } from '../../api/listed.ts';
 import { isOfBudget } from '../../api/refused-write.ts';
-import { verb } from '../../api/verb.ts';
+import { listed, verb } from '../../api/sentence.ts';
 import type { Slot } from '../../observe/types.ts';
 import { type Finder, no, yes } from './finding.ts';
 

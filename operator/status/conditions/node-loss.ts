@@ -1,6 +1,6 @@
 /** SurvivesNodeLoss: whether the cluster would go on without any one of the nodes that it runs on. */
 
-import { listed } from '../../api/listed.ts';
+import { listed } from '../../api/sentence.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
 export const survivesNodeLoss: Finder = ({ cluster, observed: { configuration, criticalNode }, voters }) => {

@@ -1,10 +1,8 @@
 /** Ready: the cluster serves and matches its spec. `kubectl get` shows the reason in the column Status. */
 import type { ApiMember } from '../../../client/types.ts';
 import { isHeldBack, isLeaving } from '../../api/deletion.ts';
-import { listed } from '../../api/listed.ts';
 import { parsePodName } from '../../api/names.ts';
-import { wholeSentence } from '../../api/sentence.ts';
-import { verb } from '../../api/verb.ts';
+import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import { type Facts, reasonOf } from '../facts.ts';
 import { available } from './available.ts';
 import { clusterIdConsistent } from './cluster-id.ts';

@@ -1,8 +1,6 @@
 /** MembersUpToDate: whether all pods match the spec and run the current image. */
 
-import { listed } from '../../api/listed.ts';
-import { capitalized } from '../../api/sentence.ts';
-import { verb } from '../../api/verb.ts';
+import { capitalized, listed, verb } from '../../api/sentence.ts';
 import { otherVersion, refusedVersion, wantedImage } from '../../decide/upgrade-path.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
