@@ -121,8 +121,10 @@ export const raftClusterSpec = z
       .describe(
         'Initial data of the cluster. If unset, the cluster starts empty. You can change this field until the initial members are chosen, and remove it after bootstrap.',
       ),
-    backup: backupSpec.optional().describe('Backups that are proved; none when not given.'),
-    quorumRecovery: quorumRecovery.prefault({}).describe('What happens when a quorum is lost for good.'),
+    backup: backupSpec
+      .optional()
+      .describe('Verified backups and point-in-time recovery. If unset, no backups are taken.'),
+    quorumRecovery: quorumRecovery.prefault({}).describe('Disaster recovery after a permanent loss of quorum.'),
     paused: z
       .boolean()
       .default(false)

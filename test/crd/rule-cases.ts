@@ -119,7 +119,7 @@ export const ruleCases: readonly RuleCase[] = [
     rejected: { config: { snapshotBytesPerSecond: '101G' } },
   },
   {
-    rule: 'resources.limits.memory must be at least 128Mi: a member does not start with less',
+    rule: 'resources.limits.memory must be at least 128Mi: a member cannot start with less',
     accepted: { resources: { limits: { memory: '128Mi', cpu: 1 } } },
     rejected: { resources: { limits: { memory: '127Mi' } } },
   },

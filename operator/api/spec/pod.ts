@@ -32,7 +32,7 @@ export const resources = z
     rules(
       {
         rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0",
-        message: 'resources.limits.memory must be at least 128Mi: a member does not start with less',
+        message: 'resources.limits.memory must be at least 128Mi: a member cannot start with less',
       },
       {
         rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)",
