@@ -366,7 +366,7 @@ spec:
                       memory: 1Gi
                   x-kubernetes-validations:
                     - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
-                      message: "resources.limits.memory must be at least 128Mi: a member does not start with less"
+                      message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                     - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
                       message: resources.requests must not exceed resources.limits
                   type: object
@@ -395,7 +395,7 @@ spec:
                       description: Resources of backup Jobs and of the log archiver.
                       x-kubernetes-validations:
                         - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
-                          message: "resources.limits.memory must be at least 128Mi: a member does not start with less"
+                          message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                         - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
                           message: resources.requests must not exceed resources.limits
                       type: object
@@ -420,7 +420,7 @@ spec:
                       description: Resources of the pod that restores bootstrap.restore.archive.
                       x-kubernetes-validations:
                         - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
-                          message: "resources.limits.memory must be at least 128Mi: a member does not start with less"
+                          message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                         - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
                           message: resources.requests must not exceed resources.limits
                       type: object
@@ -445,7 +445,7 @@ spec:
                       description: Resources of the pod that replicates bootstrap.follow.
                       x-kubernetes-validations:
                         - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
-                          message: "resources.limits.memory must be at least 128Mi: a member does not start with less"
+                          message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                         - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
                           message: resources.requests must not exceed resources.limits
                       type: object
@@ -470,7 +470,7 @@ spec:
                       description: Resources of the Job of kubectl quorate drill.
                       x-kubernetes-validations:
                         - rule: "!has(self.limits) || !('memory' in self.limits) || quantity(string(self.limits['memory'])).compareTo(quantity('128Mi')) >= 0"
-                          message: "resources.limits.memory must be at least 128Mi: a member does not start with less"
+                          message: "resources.limits.memory must be at least 128Mi: a member cannot start with less"
                         - rule: "!has(self.limits) || !has(self.requests) || ['cpu', 'memory'].all(r, !(r in self.limits) || !(r in self.requests) || quantity(string(self.requests[r])).compareTo(quantity(string(self.limits[r]))) <= 0)"
                           message: resources.requests must not exceed resources.limits
                       type: object
@@ -1384,7 +1384,7 @@ spec:
                             - SwitchFrozen
                           type: string
                 backup:
-                  description: Backups that are proved; none when not given.
+                  description: Verified backups and point-in-time recovery. If unset, no backups are taken.
                   required:
                     - destination
                   x-kubernetes-validations:
@@ -1525,7 +1525,7 @@ spec:
                       default: false
                       type: boolean
                 quorumRecovery:
-                  description: What happens when a quorum is lost for good.
+                  description: Disaster recovery after a permanent loss of quorum.
                   default:
                     mode: Manual
                   x-kubernetes-validations:
