@@ -1,7 +1,6 @@
 /** MemorySufficient: a warning that members were OOMKilled, or that their memory limit makes that likely. */
-import { listed } from '../../api/listed.ts';
 import { quantityValue } from '../../api/quantity.ts';
-import { verb } from '../../api/verb.ts';
+import { listed, verb } from '../../api/sentence.ts';
 import type { Facts } from '../facts.ts';
 import { type Finder, type Finding, no, yes } from './finding.ts';
 
