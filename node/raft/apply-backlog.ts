@@ -1,13 +1,12 @@
 /**
- * A member whose log goes on while its state machine does not keep up takes nothing more until the state machine has
- * caught up.
+ * Backpressure: a member whose state machine lags too far behind its log accepts no more entries until it catches up.
  */
 import { isWithholding } from './commit-notice.ts';
 import type { Core } from './core.ts';
 
 /**
- * Whether more is committed and not applied than this member may keep in memory. Entries that are withheld do not count:
- * they wait for the other members' news, for which those may need this member's acknowledgement.
+ * Whether the committed but unapplied entries exceed this member's memory limit. Withheld entries do not count: they
+ * wait until other members learn of the commit, which may require this member's acknowledgement.
  */
 export function isBacklogged(core: Core): boolean {
   return core.log.unappliedBytes > core.options.maxUnappliedBytes && !isWithholding(core);

@@ -1,4 +1,4 @@
-/** Changes of membership (thesis chapter 4), effective at apply as in etcd-io/raft. */
+/** Membership changes (thesis chapter 4), which take effect when applied, as in etcd-io/raft. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster } from './testing/cluster.ts';
@@ -20,7 +20,7 @@ test('a learner is added, catches up and is promoted (4.2.1)', () => {
   assert.equal(cluster.snapshotsNeeded.length, 1);
 });
 
-test('a learner is replicated to but not counted for commitment', () => {
+test('a learner receives entries but does not count toward commit', () => {
   const cluster = new Cluster({ voters: [1, 2], learners: [3, 4] });
   cluster.elect(1);
   cluster.isolate(2);
@@ -30,7 +30,7 @@ test('a learner is replicated to but not counted for commitment', () => {
   assert.equal(cluster.member(1).raft.status().commit, 2);
 });
 
-test('a joint configuration is entered, needs both majorities, and is left by itself (4.3)', () => {
+test('a joint configuration requires both majorities and is left automatically (4.3)', () => {
   const cluster = new Cluster({ voters: [1, 2, 3], learners: [4, 5] });
   cluster.elect(1);
   cluster.changeTo(1, { voters: [1, 4, 5], learners: [] });
@@ -46,7 +46,7 @@ test('a joint configuration is entered, needs both majorities, and is left by it
   assert.deepEqual(cluster.configurationOf(1), { voters: [1, 4, 5], leaving: null, learners: [] });
 });
 
-test('a new leader leaves the joint configuration that it finds', () => {
+test('a new leader leaves an inherited joint configuration', () => {
   const cluster = new Cluster({ voters: [1, 2, 3], learners: [4, 5] });
   cluster.elect(1);
   cluster.changeTo(1, { voters: [3, 4, 5], learners: [] });
@@ -58,7 +58,7 @@ test('a new leader leaves the joint configuration that it finds', () => {
   assert.deepEqual(cluster.configurationOf(3), { voters: [3, 4, 5], leaving: null, learners: [] });
 });
 
-test('one voter becomes three by one joint change', () => {
+test('a cluster grows from one voter to three in one joint change', () => {
   const cluster = new Cluster({ voters: [1], learners: [2, 3] });
   cluster.elect(1);
   cluster.changeTo(1, { voters: [1, 2, 3], learners: [] });
@@ -66,7 +66,7 @@ test('one voter becomes three by one joint change', () => {
   assert.deepEqual(cluster.configurationOf(3), { voters: [1, 2, 3], leaving: null, learners: [] });
 });
 
-test('a leader that removes itself steps down once that is applied, and another leads (4.2.2)', () => {
+test('a leader that removes itself steps down after applying the removal, and another is elected (4.2.2)', () => {
   const cluster = new Cluster({ voters: [1, 2, 3] });
   cluster.elect(1);
   cluster.changeTo(1, { voters: [2, 3], learners: [] });
@@ -77,7 +77,7 @@ test('a leader that removes itself steps down once that is applied, and another 
   assert.equal(cluster.member(1).raft.role, 'Follower', 'and it never campaigns again');
 });
 
-test('the removed leader’s last act is known to a quorum before it takes effect', () => {
+test('a leader’s own removal takes effect only after a quorum knows that it is committed', () => {
   const cluster = new Cluster({ voters: [1, 2] });
   cluster.elect(1);
   cluster.isLost = (message) => message.to === 2 && 'commit' in message && message.commit >= 3;
@@ -95,7 +95,7 @@ test('the removed leader’s last act is known to a quorum before it takes effec
   assert.equal(cluster.leader()?.id, 2, 'knows it for good');
 });
 
-test('one of two voters goes on alone when the other has agreed to its own removal and never comes back', () => {
+test('one of two voters continues alone after the other commits its own removal and never returns', () => {
   const cluster = new Cluster({ voters: [1, 2] });
   const { raft } = cluster.elect(1);
   cluster.changeTo(1, { voters: [1], learners: [] });
@@ -108,7 +108,7 @@ test('one of two voters goes on alone when the other has agreed to its own remov
   assert.equal(cluster.member(1).state.index, 4);
 });
 
-test('a removal takes effect once those who stay can go on without the leader', () => {
+test('a removal takes effect once the remaining members can continue without the leader', () => {
   const cluster = new Cluster({ voters: [1, 2, 3, 4] });
   cluster.elect(1);
   const isNews = (to: number) => (message: Message) => message.to === to && 'commit' in message && message.commit >= 3;
@@ -130,7 +130,7 @@ test('a removal takes effect once those who stay can go on without the leader', 
   assert.ok([2, 3].includes(cluster.leader()?.id ?? 0), 'whoever knows tells the other when they vote');
 });
 
-test('the word of the removed one alone does not let a leader that stepped down apply its removal', () => {
+test('a former leader does not apply a removal that only the removed member knows to be committed', () => {
   const cluster = new Cluster({ voters: [1, 2, 3, 4] });
   cluster.elect(1);
   const isCut = ({ from, to }: Message) => [1, 4].includes(from) !== [1, 4].includes(to);
@@ -148,7 +148,7 @@ test('the word of the removed one alone does not let a leader that stepped down 
   for (const id of [1, 2, 3]) assert.equal(cluster.configurationOf(id).voters.length, 3);
 });
 
-test('a removed voter with the longest log does not keep the others from electing (etcd#12359)', () => {
+test('a removed voter with the longest log does not block an election (etcd#12359)', () => {
   const cluster = new Cluster({ voters: [1, 2, 3, 4] });
   const { raft } = cluster.elect(1);
   cluster.changeTo(1, { voters: [1, 2, 3], learners: [] });
@@ -164,7 +164,7 @@ test('a removed voter with the longest log does not keep the others from electin
   assert.ok([2, 3].includes(cluster.leader()?.id ?? 0));
 });
 
-test('a candidate that hears of a new configuration counts the votes it has by that one', () => {
+test('a candidate that learns of a new configuration recounts its votes under it', () => {
   const cluster = new Cluster({ voters: [1, 2, 3, 4] });
   const { raft } = cluster.elect(1);
   cluster.isolate(3);
@@ -172,7 +172,7 @@ test('a candidate that hears of a new configuration counts the votes it has by t
   for (const request of cluster.outputOf(1)) {
     if (request.to !== 3) for (const answer of cluster.answersTo(request)) raft.step(answer);
   }
-  cluster.isLost = ({ to }) => to === 2; // the other three know
+  cluster.isLost = ({ to }) => to === 2; // the other three learn of the commit
   cluster.settle();
   cluster.crash(1);
   cluster.crash(4);
@@ -184,7 +184,7 @@ test('a candidate that hears of a new configuration counts the votes it has by t
   assert.equal(cluster.leader()?.id, 2, 'without another round');
 });
 
-test('who may not apply before others know acknowledges all the same, however much that is', () => {
+test('a member that withholds a configuration still acknowledges entries, regardless of its backlog', () => {
   const cluster = new Cluster({ voters: [1, 2], raft: { maxUnappliedBytes: 1 } });
   cluster.elect(1);
   cluster.isLost = (message) => message.to === 2 && 'commit' in message && message.commit >= 3;
@@ -200,7 +200,7 @@ test('who may not apply before others know acknowledges all the same, however mu
   assert.equal(cluster.member(2).raft.status().commit, 4, 'it needs the vote of the other one for that');
 });
 
-test('a member removed while away does not disturb the others when it returns (4.2.3)', () => {
+test('a member removed while offline does not disrupt the cluster when it returns (4.2.3)', () => {
   const cluster = new Cluster({ voters: [1, 2, 3, 4] });
   cluster.elect(1);
   cluster.isolate(4);
@@ -212,7 +212,7 @@ test('a member removed while away does not disturb the others when it returns (4
   assert.deepEqual([cluster.leader()?.id, cluster.member(1).raft.term], [1, term]);
 });
 
-test('a change that re-applies after a restart does not bring the older membership back', () => {
+test('reapplying a change after a restart does not restore the older configuration', () => {
   const cluster = new Cluster({ voters: [1, 2, 3] });
   cluster.elect(1);
   cluster.member(2).checkpoint();
@@ -232,7 +232,7 @@ test('a change that re-applies after a restart does not bring the older membersh
   assert.deepEqual([...seen], [JSON.stringify({ voters: [1, 2], leaving: null, learners: [] })]);
 });
 
-test('a void change counts as settled when the driver says so', () => {
+test('a no-op change stops being pending when the driver reports it', () => {
   const cluster = new Cluster({ voters: [1, 2, 3] });
   cluster.elect(1);
   const { raft } = cluster.member(1);

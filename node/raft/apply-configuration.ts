@@ -1,4 +1,6 @@
-/** A configuration takes effect when it is applied (as in etcd-io/raft, unlike the thesis, where it is when appended). */
+/**
+ * A configuration takes effect when it is applied, as in etcd-io/raft. In the thesis, it takes effect when appended.
+ */
 import { assertValidConfiguration } from './configuration.ts';
 import type { Core, LeaderState } from './core.ts';
 import { countVotes } from './election.ts';
@@ -29,7 +31,7 @@ function reconfigureLeader(core: Core, leader: LeaderState): void {
     return;
   }
   if (leader.transfer !== null && !core.configuration.voters.includes(leader.transfer.to)) abortTransfer(core, leader);
-  // The new quorum may be smaller, so that what has already been acknowledged is enough.
+  // The new quorum may be smaller, so the existing acknowledgements may now be enough.
   commitIfQuorum(core, leader);
   confirmReads(core, leader);
 }

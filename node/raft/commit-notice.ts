@@ -1,10 +1,11 @@
 /**
- * A leader hands out a committed Configuration entry only once enough members durably know that it is committed.
+ * A leader releases a committed Configuration entry for applying only after enough members durably know that it is
+ * committed.
  *
- * A configuration takes effect when it is applied, and whom it removes may then be gone for good. Whoever does not know of
- * the commit would still need their votes. So every quorum of the next configuration must have somebody who knows, and who
- * tells the others when they vote (election.ts): two voters that become one, of whom the leader is the one removed, or four
- * that become three just before their leader dies.
+ * A configuration takes effect when it is applied, and a removed member may then disappear permanently. Members that do
+ * not know of the commit would still need its vote. So every quorum of the next configuration must include a member
+ * that knows of the commit and reports it during elections (election.ts). This matters, for example, when the leader of
+ * two voters removes itself, or when four voters shrink to three just before their leader dies.
  */
 import type { Core, LeaderState, Withheld } from './core.ts';
 import type { Progress } from './progress.ts';
@@ -12,9 +13,10 @@ import { hasQuorum } from './quorum.ts';
 import type { MemberId } from './types.ts';
 
 /**
- * Whether too few may know of a committed configuration. This member then acts as if it did not know either: it applies
- * nothing, does not record the commit, and may campaign under the configuration before. That is what a crash would make of
- * it, and safe: an entry of the configuration after the next only ever comes with the news that the next is committed.
+ * Whether too few members may know that a configuration is committed. This member then behaves as if it did not know
+ * either: it applies nothing, does not persist the commit index, and may campaign under the previous configuration. A
+ * crash would have the same effect. It is safe because any later Configuration entry arrives together with a commit
+ * index that covers this one.
  */
 export function isWithholding(core: Core): boolean {
   const { state, log } = core;
@@ -24,7 +26,7 @@ export function isWithholding(core: Core): boolean {
   return !canGoOn(core, configuration, knowersOf(core, state, configuration));
 }
 
-/** Whether every quorum of a committed configuration that is not applied yet has a member that knows of the commit. */
+/** Whether every quorum of a committed but unapplied configuration includes a member that knows of the commit. */
 function canGoOn(core: Core, configuration: number, knowers: ReadonlySet<MemberId>): boolean {
   const next = core.options.configurationAfter(core.log.entryAt(configuration));
   return !hasQuorum(next, (voter) => !knowers.has(voter));
@@ -36,21 +38,21 @@ function knowersOf(core: Core, leader: LeaderState, configuration: number): Set<
   return knowers;
 }
 
-/** What a leader that steps down goes on withholding. */
+/** The configuration that a leader continues to withhold after it steps down. */
 export function withheldAfter(core: Core, leader: LeaderState): Withheld | null {
   if (!isWithholding(core)) return null;
   const index = core.log.lastCommittedConfiguration;
   return { index, knowers: knowersOf(core, leader, index) };
 }
 
-/** Notes that a later leader reports `commit`: the configuration that is withheld here is that leader's business now. */
+/** Records that a later leader reports `commit`. That leader is now responsible for the withheld configuration. */
 export function commitTold(core: Core, commit: number): void {
   if (core.withheld !== null && commit >= core.withheld.index) core.withheld = null;
 }
 
 /**
- * Notes that another voter reports `commit`. One is not always enough: it may be the one that the configuration removes, and
- * gone for good as soon as that is applied.
+ * Records that another voter reports `commit`. One report is not always enough: the configuration may remove that
+ * voter, which can disappear as soon as the removal is applied.
  */
 export function commitKnownTo(core: Core, member: MemberId, commit: number): void {
   const { withheld } = core;
@@ -59,7 +61,7 @@ export function commitKnownTo(core: Core, member: MemberId, commit: number): voi
   if (withheld.index <= core.log.applying || canGoOn(core, withheld.index, withheld.knowers)) core.withheld = null;
 }
 
-/** Whether a committed configuration is not in use yet and this follower has not been asked whether it knows of it. */
+/** Whether a committed configuration is still unapplied and this follower has not yet been notified of the commit. */
 export function isNoticeDue(core: Core, peer: Progress): boolean {
   const configuration = core.log.lastCommittedConfiguration;
   if (configuration <= core.log.applying || peer.notice !== null) return false;

@@ -5,7 +5,7 @@ import type { Configuration } from './types.ts';
 
 const of = (voters: number[], learners: number[] = []): Configuration => ({ voters, leaving: null, learners });
 
-test('an impossible configuration is refused', () => {
+test('an invalid configuration is rejected', () => {
   assert.throws(() => assertValidConfiguration(of([2, 1])), /not sorted/);
   assert.throws(() => assertValidConfiguration(of([1], [1])), /both votes and learns/);
   assert.throws(() => assertValidConfiguration(of([], [1])), /no voters/);

@@ -1,11 +1,11 @@
 /**
- * Who votes and who learns (thesis chapter 4). Which configuration follows another is for the state machine to say
- * (node/store/execute/membership.ts); the core only demands that it is a valid one.
+ * Voters and learners (thesis chapter 4). The state machine computes each new configuration
+ * (node/store/execute/membership.ts); the core only checks that it is valid.
  */
 import { assert } from './invariant.ts';
 import type { Configuration, MemberId } from './types.ts';
 
-/** Whether the member counts in quorums: it votes in the present half or in the one that is being left. */
+/** Whether the member counts toward quorum, in either the incoming or the outgoing voter set. */
 export function isVoter(configuration: Configuration, id: MemberId): boolean {
   return configuration.voters.includes(id) || (configuration.leaving?.includes(id) ?? false);
 }
@@ -14,7 +14,7 @@ export function isMember(configuration: Configuration, id: MemberId): boolean {
   return isVoter(configuration, id) || configuration.learners.includes(id);
 }
 
-/** Every voter of either half once, ascending. */
+/** The union of both voter sets, in ascending order. */
 export function votersOf(configuration: Configuration): readonly MemberId[] {
   return configuration.leaving === null ? configuration.voters : union(configuration.voters, configuration.leaving);
 }

@@ -1,6 +1,6 @@
 /**
- * Everything that one member's core knows. What belongs to a role lives in that role's state and is gone with it, so
- * that nothing of an earlier leadership or candidacy can leak into the next.
+ * The state of one member's Raft core. Role-specific state is stored with the role and discarded with it, so nothing
+ * leaks from one leadership or candidacy into the next.
  */
 import { assertValidConfiguration, isVoter } from './configuration.ts';
 import { ForwardedReads } from './forwarded-reads.ts';
@@ -24,9 +24,9 @@ export type FollowerState = {
   leader: MemberId;
   readonly reads: ForwardedReads;
   /**
-   * The index of an acknowledgement that this follower holds back until the next one or a tick, 0 when there is none.
-   * It is held back because it tells the leader nothing new, or because the leader would answer it with more entries
-   * while the backlog is still to be applied.
+   * Index of an acknowledgement that is deferred until the next acknowledgement or tick; 0 if none. It is deferred when
+   * it gives the leader no new information, or when the leader would respond with more entries while this follower
+   * still has an apply backlog.
    */
   quietAcknowledgement: number;
 };
@@ -39,35 +39,35 @@ export type CandidateState = {
 
 export type LeaderState = {
   readonly role: 'Leader';
-  /** The leader's view of every member of the configuration but itself. */
+  /** Replication progress of every other member in the configuration. */
   readonly peers: Map<MemberId, Progress>;
   readonly reads: ReadRounds;
   /**
-   * Index of the empty entry with which this leader began its term: once that is committed, so is everything before it
-   * (section 5.4.2 of the paper).
+   * Index of the empty entry that this leader appended at the start of its term. Committing it commits all earlier
+   * entries (paper section 5.4.2).
    */
   readonly firstIndex: number;
   /** Index of the last Configuration entry in the log. The change is pending while it is above `configuredThrough`. */
   lastConfigurationIndex: number;
-  /** The commit index that other members had told this leader of by the time it won its election. */
+  /** The commit index that this leader had learned from other members when it won its election. */
   readonly toldCommit: number;
   uncommittedBytes: number;
   heartbeatElapsed: number;
-  /** Whether the last output left out messages that would only have told followers of a commit. */
+  /** Whether the last output deferred messages that would only have advanced a follower's commit index. */
   isCommitHeld: boolean;
   transfer: { readonly to: MemberId; ticksLeft: number } | null;
 };
 
-/** A committed configuration that this member knows of from its own leadership, and that too few others may know of. */
+/** A configuration that this member committed as leader, and that too few other members may know to be committed. */
 export type Withheld = {
   readonly index: number;
-  /** The members that are known to know, this one among them. */
+  /** The members known to have learned of the commit, including this one. */
   readonly knowers: Set<MemberId>;
 };
 
 export type RoleState = FollowerState | CandidateState | LeaderState;
 
-/** The first read number is random below this bound: enough are left above it for all reads of a process's life. */
+/** The first read ID is random below this bound, which leaves enough IDs above it for the lifetime of a process. */
 const READ_ID_RANGE = 2 ** 47;
 
 export class Core {
@@ -80,23 +80,25 @@ export class Core {
   state: RoleState;
   configuration: Configuration;
   withheld: Withheld | null = null;
-  /** Index of the newest entry or snapshot that `configuration` accounts for. */
+  /** Index of the latest entry or snapshot that `configuration` reflects. */
   configuredThrough: number;
-  /** The hard state as last given to the disk, and as last reported durable. */
+  /** The hard state last submitted to storage, and the one last reported durable. */
   writtenHardState: HardState;
   durableHardState: HardState;
-  /** Ticks since this member last heard its leader or began its campaign; on a leader, since its last CheckQuorum. */
+  /**
+   * Ticks since the last contact with the leader or the start of the campaign. On a leader, since the last CheckQuorum.
+   */
   electionElapsed = 0;
   electionTimeout: number;
-  /** Ticks since the disk last finished a batch while one is in flight. */
+  /** Ticks since storage last completed a batch, counted only while a batch is in flight. */
   diskStalledTicks = 0;
-  /** Whether the engine holds up what is committed, as the driver sees it. */
+  /** Whether the driver reports that the storage engine blocks committed entries from being applied. */
   isStateStalled = false;
-  /** Number of the newest read confirmation round. Never reset, so no answer fits two rounds. */
+  /** Number of the latest read confirmation round. Never reset, so a response cannot match two rounds. */
   readCounter = 0;
   /**
-   * Number of the next forwarded read. Begins at random: an answer meant for this member's previous life must not be
-   * taken for one of this life's.
+   * ID of the next forwarded read. It starts at a random value, so that a response to a request from before a restart
+   * is not mistaken for a current one.
    */
   nextReadId: number;
   readonly mustReapplyThrough: number;
@@ -105,7 +107,7 @@ export class Core {
     assertValidOptions(options);
     assertValidConfiguration(restored.configuration);
     const { hardState, base, entries, applied } = restored;
-    // Applied implies committed: the state machine may have kept more than the hard state's last commit index.
+    // Applied implies committed, and the state machine may be ahead of the persisted commit index.
     const committed = Math.max(hardState.commit, applied, base.index);
     this.id = options.id;
     this.options = options;
@@ -140,18 +142,20 @@ export class Core {
     return isVoter(this.configuration, this.id);
   }
 
-  /** Whether enough is re-applied after a restart to know the configuration that was acknowledged before it. */
+  /**
+   * Whether the member has reapplied enough entries to know the configuration that it acknowledged before it restarted.
+   */
   get hasReapplied(): boolean {
     return this.log.applied >= this.mustReapplyThrough;
   }
 
-  /** On a leader: whether the last CheckQuorum is so recent that the heartbeats since may not be answered yet. */
+  /** On a leader: whether the last CheckQuorum is so recent that heartbeat responses may not have arrived yet. */
   get isPeriodYoung(): boolean {
     return this.electionElapsed < 2 * this.options.heartbeatTicks;
   }
 
   /**
-   * Whether a write of this member's own log hangs: a leader would accept writes that it cannot keep
+   * Whether a write to this member's log is stalled. A leader in this state would accept writes that it cannot persist
    * (hashicorp/raft#503).
    */
   get isDiskStalled(): boolean {
@@ -159,8 +163,8 @@ export class Core {
   }
 
   /**
-   * Whether this member may campaign: it is a voter by its own configuration, and it has seen no newer configuration
-   * committed. Otherwise it could win by the votes of members that no longer count (etcd-io/etcd#7625).
+   * Whether this member may campaign: it is a voter in its own configuration and knows of no newer committed one.
+   * Otherwise it could win with the votes of members that no longer count (etcd-io/etcd#7625).
    */
   get isPromotable(): boolean {
     return (
@@ -173,7 +177,7 @@ export class Core {
     );
   }
 
-  /** Draws a new random timeout each time, so that split votes do not repeat (section 3.4). */
+  /** Picks a new random timeout each time, so that split votes do not repeat (thesis section 3.4). */
   restartElectionTimer(): void {
     const { electionTicks, random } = this.options;
     this.electionElapsed = 0;

@@ -1,8 +1,8 @@
 /**
- * Campaigns and votes (paper section 5.2, thesis sections 3.4, 3.6.1, 4.2.3 and 9.6).
+ * Campaigns and voting (paper section 5.2; thesis sections 3.4, 3.6.1, 4.2.3 and 9.6).
  *
- * A campaign asks for pre-votes first; only when a quorum would vote for us does the term rise. A transfer skips that:
- * the leader itself wants it.
+ * A campaign starts with a pre-vote, and increments the term only if a quorum would grant its vote. A leadership
+ * transfer skips the pre-vote, because the leader requested the election.
  */
 import { commitKnownTo } from './commit-notice.ts';
 import { votersOf } from './configuration.ts';
@@ -18,7 +18,7 @@ import {
   type VoteResponse,
 } from './types.ts';
 
-/** Starts a campaign if this member may; a repeated wish while one is under way only asks the silent voters again. */
+/** Starts a campaign if this member is eligible. During a campaign, only retries the voters that have not responded. */
 export function campaign(core: Core, reason: ElectionReason): void {
   if (core.state.role === 'Leader' || !core.isPromotable) return;
   if (core.state.role !== 'Follower') {
@@ -28,13 +28,13 @@ export function campaign(core: Core, reason: ElectionReason): void {
   preCampaign(core, reason);
 }
 
-/** Ends a campaign that was not won in time and begins the next one, which has another random timeout. */
+/** Ends a campaign that timed out and starts the next one, with a new random timeout. */
 export function campaignTimedOut(core: Core): void {
   loseElection(core, 'TimedOut');
   if (core.isPromotable) preCampaign(core, 'Timeout');
 }
 
-/** Campaigns at once, without pre-votes, because the leader has chosen this member as its successor (section 3.10). */
+/** Campaigns immediately, without a pre-vote, because the leader chose this member as its successor (section 3.10). */
 export function campaignForTransfer(core: Core): void {
   if (!core.isPromotable) return;
   core.outbox.events.push({ kind: 'ElectionStarted', term: core.term + 1, reason: 'Transfer' });
@@ -42,8 +42,9 @@ export function campaignForTransfer(core: Core): void {
 }
 
 /**
- * Asks the voters that have not answered once more. Requests and answers get lost, and a peer may have refused only
- * because it had not noticed the leader's death yet: without this the candidate would wait a whole election timeout.
+ * Resends the vote request to voters that have not responded. Messages can be lost, and a peer may have ignored the
+ * request only because it had not yet noticed the leader's failure. Without a retry, the candidate would wait a full
+ * election timeout.
  */
 export function askAgain(core: Core, candidate: CandidateState): void {
   if (candidate.role === 'Candidate' && !candidate.votes.has(core.id)) return; // our own vote is not durable yet
@@ -52,7 +53,7 @@ export function askAgain(core: Core, candidate: CandidateState): void {
   }
 }
 
-/** Called when a hard state became durable: only now does our own vote count (etcd-io/etcd#14370). */
+/** Called when a hard state becomes durable. The candidate's own vote counts only from then on (etcd-io/etcd#14370). */
 export function countOwnVote(core: Core): void {
   const { state, durableHardState } = core;
   if (state.role !== 'Candidate' || state.votes.has(core.id)) return;
@@ -61,8 +62,8 @@ export function countOwnVote(core: Core): void {
 }
 
 export function handleVoteRequest(core: Core, request: VoteRequest): void {
-  // The answer to a pre-vote carries the term that was asked for, else the asker would take it for an old one. A
-  // rejection carries ours, so that a candidate of the past catches up (canonical/raft#279).
+  // A granted pre-vote carries the requested term, or the candidate would discard it as stale. A rejection carries our
+  // term, so that a candidate that is behind catches up (canonical/raft#279).
   const isGranted = mayVoteFor(core, request);
   core.outbox.replies.push({
     kind: 'VoteResponse',
@@ -98,9 +99,9 @@ function countResponse(core: Core, response: VoteResponse): void {
 /**
  * Whether this member grants its vote (figure 2, RequestVote 1 and 2).
  *
- * A learner answers too: whoever asks it believes it to be a voter, and it may be one whose promotion it has not
- * applied yet. Were it silent, the voters that promoted it could not elect anyone once their leader dies. A candidate
- * that knows it as a learner never asks it, nor counts its vote.
+ * Learners respond too. The candidate considers this member a voter, and this member may not have applied its own
+ * promotion yet. If it stayed silent, the voters that promoted it could not elect a new leader. A candidate that knows
+ * it as a learner neither requests nor counts its vote.
  */
 function mayVoteFor(core: Core, request: VoteRequest): boolean {
   if (!core.hasReapplied || request.term < core.term) return false;
@@ -112,10 +113,10 @@ function mayVoteFor(core: Core, request: VoteRequest): boolean {
 }
 
 /**
- * Whether this pre-candidate gives up in favour of the one that asks. When a leader's connections break, or all members
- * start, they ask at nearly the same time. Two that get each other's pre-votes would both become candidates, split the
- * votes and wait an election timeout: so one of them steps back. It does not after a timeout: a candidate whose answers
- * never arrive could then hold the other back for ever.
+ * Whether this pre-candidate withdraws in favor of the requester. When the leader's connections break, or all members
+ * start together, they campaign almost simultaneously. Two members that grant each other's pre-votes would both become
+ * candidates, split the vote and wait an election timeout, so one withdraws. This does not apply after a timeout: a
+ * candidate that never receives responses could otherwise block the other forever.
  */
 function yieldsTo(core: Core, request: VoteRequest): boolean {
   const { state, log } = core;
@@ -134,8 +135,8 @@ function preCampaign(core: Core, reason: ElectionReason): void {
 }
 
 /**
- * The requests leave only when term and vote are durable: after a crash this term can then not be campaigned in a second
- * time, with a shorter log, by the votes given to the first.
+ * Vote requests are sent only after the term and vote are durable. Otherwise a member could crash, campaign in the same
+ * term again with a shorter log, and win with the votes granted to its first campaign.
  */
 function startElection(core: Core, reason: ElectionReason): void {
   const candidate = becomeCandidate(core, reason);
@@ -165,12 +166,12 @@ function knownCommit(core: Core): ToldCommit {
 }
 
 /**
- * Votes tell what is committed, because a configuration is not in use before that is known (tikv/raft-rs#411). A member
- * that was removed and knows it does not campaign; with the longest log it refuses its vote to the others too, and they
- * would need that vote for as long as they do not know of the removal.
+ * Vote messages carry the commit index, because a configuration takes effect only when it is known to be committed
+ * (tikv/raft-rs#411). A member that knows it was removed does not campaign. If it has the longest log, it also rejects
+ * the other candidates, which need its vote until they learn of the removal.
  *
- * Safe in any term and configuration: what is committed stays so, and a log with the entry of this index and term has all
- * entries before it too. A leader has no use for it: it commits by counting.
+ * This is safe in any term and configuration: a committed entry stays committed, and a log that has the entry with this
+ * index and term also has all earlier entries. A leader ignores the report, because it commits by counting replicas.
  */
 function learnCommit(core: Core, from: MemberId, told: ToldCommit): void {
   if (told === null || core.state.role === 'Leader' || !core.log.matches(told.index, told.term)) return;
@@ -178,13 +179,13 @@ function learnCommit(core: Core, from: MemberId, told: ToldCommit): void {
   commitKnownTo(core, from, told.index);
 }
 
-/** Counts a voter's first answer; later ones change nothing. */
+/** Records a voter's first response and ignores later ones. */
 function recordVote(core: Core, candidate: CandidateState, voter: MemberId, isGranted: boolean): void {
   if (!candidate.votes.has(voter)) candidate.votes.set(voter, isGranted);
   countVotes(core, candidate);
 }
 
-/** Decides the campaign if it can be decided. Called after every vote and after every change of who counts. */
+/** Ends the campaign if its outcome is decided. Called after every vote and every configuration change. */
 export function countVotes(core: Core, candidate: CandidateState): void {
   const result = voteResult(core.configuration, candidate.votes);
   if (result === 'Lost') loseElection(core, 'Rejected');

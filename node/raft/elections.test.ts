@@ -28,7 +28,7 @@ function answerTo(cluster: Cluster, request: VoteRequest): VoteResponse | undefi
   return cluster.answersTo(request).find((message): message is VoteResponse => message.kind === 'VoteResponse');
 }
 
-test('a member starts as follower and stays one while it hears its leader (5.2)', () => {
+test('a member starts as a follower and remains one while it hears from its leader (5.2)', () => {
   const cluster = new Cluster(THREE);
   assert.equal(cluster.member(1).raft.role, 'Follower');
   cluster.elect(2);
@@ -37,7 +37,7 @@ test('a member starts as follower and stays one while it hears its leader (5.2)'
   assert.equal(cluster.member(1).raft.term, 2);
 });
 
-test('a follower that hears nothing for an election timeout campaigns (5.2)', () => {
+test('a follower campaigns after an election timeout without messages (5.2)', () => {
   const cluster = new Cluster(THREE);
   cluster.isolate(1);
   cluster.tick(9);
@@ -46,7 +46,7 @@ test('a follower that hears nothing for an election timeout campaigns (5.2)', ()
   assert.deepEqual(cluster.eventsOf(1, 'ElectionStarted')[0], { kind: 'ElectionStarted', term: 2, reason: 'Timeout' });
 });
 
-test('election timeouts are spread over one to two times the configured one (3.4)', () => {
+test('election timeouts are spread between one and two times the configured value (3.4)', () => {
   const seen = new Set<number>();
   for (let seed = 1; seed <= 200; seed++) {
     const cluster = new Cluster({ ...THREE, raft: { random: randomFrom(seed) } });
@@ -63,7 +63,7 @@ test('election timeouts are spread over one to two times the configured one (3.4
   );
 });
 
-test('a majority of votes wins, and the leader tells everyone at once (5.2)', () => {
+test('a candidate wins with a majority and immediately notifies all members (5.2)', () => {
   const cluster = new Cluster(FIVE);
   cluster.isLost = ({ from, to }) => [4, 5].includes(from) || [4, 5].includes(to);
   cluster.elect(1);
@@ -71,7 +71,7 @@ test('a majority of votes wins, and the leader tells everyone at once (5.2)', ()
   assert.equal(cluster.member(1).raft.status().hasCommittedInTerm, true);
 });
 
-test('without a majority nobody wins', () => {
+test('a candidate cannot win without a majority', () => {
   const cluster = new Cluster(FIVE);
   cluster.isLost = ({ from, to }) => ![1, 2].includes(from) || ![1, 2].includes(to);
   cluster.tick(200);
@@ -112,7 +112,7 @@ test('a candidate’s own vote counts when it is durable, not when an earlier wr
   assert.equal(member.raft.role, 'Leader');
 });
 
-test('a candidate asks for votes only when its term is durable, so that no term is campaigned in twice', () => {
+test('a candidate requests votes only after its term is durable, so it never campaigns twice in one term', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(2);
   cluster.member(1).isDiskHeld = true;
@@ -144,7 +144,7 @@ test('a member that has not applied a committed configuration does not campaign 
   assert.equal(member.raft.role, 'PreCandidate');
 });
 
-test('a vote is given once a term, first come, first served (figure 2, RequestVote 2)', () => {
+test('a member votes once per term, first come, first served (figure 2, RequestVote 2)', () => {
   const cluster = new Cluster(THREE);
   assert.equal(answerTo(cluster, voteRequest())?.granted, true);
   assert.equal(answerTo(cluster, voteRequest({ from: 3 }))?.granted, false);
@@ -152,7 +152,7 @@ test('a vote is given once a term, first come, first served (figure 2, RequestVo
   assert.equal(answerTo(cluster, voteRequest({ from: 3, term: 3 }))?.granted, true, 'a new term, a new vote');
 });
 
-test('the vote is remembered over a restart (figure 2, persistent state)', () => {
+test('a vote survives a restart (figure 2, persistent state)', () => {
   const cluster = new Cluster(THREE);
   assert.equal(answerTo(cluster, voteRequest())?.granted, true);
   cluster.crash(1);
@@ -160,7 +160,7 @@ test('the vote is remembered over a restart (figure 2, persistent state)', () =>
   assert.equal(answerTo(cluster, voteRequest({ from: 3 }))?.granted, false);
 });
 
-test('no vote leaves before it is durable', () => {
+test('a vote is not sent before it is durable', () => {
   const cluster = new Cluster(THREE);
   cluster.member(1).isDiskHeld = true;
   assert.equal(answerTo(cluster, voteRequest()), undefined);
@@ -171,7 +171,7 @@ test('no vote leaves before it is durable', () => {
   );
 });
 
-test('a vote is refused to whoever lacks the newest entries (5.4.1)', () => {
+test('a candidate that lacks the latest entries is denied the vote (5.4.1)', () => {
   const table = [
     { own: [2, 2], last: [2, 2], granted: false, why: 'shorter log of the same term' },
     { own: [2, 2], last: [3, 2], granted: true, why: 'the same log' },
@@ -187,7 +187,7 @@ test('a vote is refused to whoever lacks the newest entries (5.4.1)', () => {
   }
 });
 
-test('a candidate of an old term is refused, and a pre-candidate is told the term', () => {
+test('a candidate with a stale term is rejected, and a pre-candidate learns the current term', () => {
   const cluster = new Cluster(THREE);
   cluster.giveLog(1, [4]);
   assert.equal(answerTo(cluster, voteRequest({ term: 3, lastIndex: 9, lastTerm: 9 })), undefined);
@@ -195,7 +195,7 @@ test('a candidate of an old term is refused, and a pre-candidate is told the ter
   assert.deepEqual([refusal?.granted, refusal?.term], [false, 4]);
 });
 
-test('a candidate gives up when a leader of its term speaks, and when a majority refuses (5.2)', () => {
+test('a candidate withdraws when it hears from a leader of its term, or a majority rejects it (5.2)', () => {
   const cluster = new Cluster(THREE);
   cluster.isLost = (message) => message.kind === 'VoteRequest' && !message.isPreVote;
   cluster.member(1).raft.campaign('Timeout');
@@ -214,7 +214,7 @@ test('a candidate gives up when a leader of its term speaks, and when a majority
   assert.equal(behind.eventsOf(1, 'ElectionLost')[0]?.why, 'Rejected');
 });
 
-test('any role gives way to a higher term (5.1)', () => {
+test('a member in any role becomes a follower on seeing a higher term (5.1)', () => {
   for (const role of ['Follower', 'Candidate', 'Leader'] as const) {
     const cluster = new Cluster(THREE);
     if (role === 'Candidate') cluster.isLost = (message) => message.kind === 'VoteRequest' && !message.isPreVote;
@@ -226,7 +226,7 @@ test('any role gives way to a higher term (5.1)', () => {
   }
 });
 
-test('two leaders of one term end the process', () => {
+test('two leaders in one term violate an invariant', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   const heartbeat: Message = { kind: 'Heartbeat', from: 2, to: 1, term: 2, commit: 0, readCounter: 0 };
@@ -245,7 +245,7 @@ test('a split vote is resolved by another round (5.2)', () => {
   assert.notEqual(cluster.leader(), null);
 });
 
-test('a member cut off does not raise its term, so it returns without an election (9.6, pre-vote)', () => {
+test('a partitioned member does not increment its term, so it rejoins without an election (9.6, pre-vote)', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.isolate(3);
@@ -256,7 +256,7 @@ test('a member cut off does not raise its term, so it returns without an electio
   assert.deepEqual([cluster.leader()?.id, cluster.member(1).raft.term], [1, 2]);
 });
 
-test('a pre-vote changes neither term nor vote nor timer (9.6)', () => {
+test('a pre-vote does not change the term, the vote or the election timer (9.6)', () => {
   const cluster = new Cluster(THREE);
   assert.equal(answerTo(cluster, voteRequest({ isPreVote: true, term: 7 }))?.granted, true);
   const { term, vote } = cluster.member(1).raft.status();
@@ -276,7 +276,7 @@ test('a granted pre-vote of an earlier campaign does not count', () => {
   assert.equal(cluster.member(1).raft.role, 'Candidate');
 });
 
-test('votes are withheld while a leader is heard, except for its own wish (4.2.3)', () => {
+test('a member does not vote during the leader’s lease, except for a leadership transfer (4.2.3)', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(3);
   const late = { term: 9, lastIndex: 99, lastTerm: 8 };
@@ -288,7 +288,7 @@ test('votes are withheld while a leader is heard, except for its own wish (4.2.3
   assert.equal(answerTo(cluster, voteRequest({ ...late, isTransfer: true }))?.granted, true);
 });
 
-test('a forgotten leader no longer withholds votes, and is followed again when heard', () => {
+test('a follower that forgets its leader can vote, and follows the leader again on its next message', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(3);
   cluster.member(1).raft.forgetLeader(2);
@@ -300,7 +300,7 @@ test('a forgotten leader no longer withholds votes, and is followed again when h
   assert.equal(cluster.member(1).raft.term, 2);
 });
 
-test('when a leader dies, those who saw it elect the next without waiting for a timeout', () => {
+test('followers that detect the leader’s failure elect a new one without waiting for a timeout', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.crash(1);
@@ -313,7 +313,7 @@ test('when a leader dies, those who saw it elect the next without waiting for a 
   assert.equal(cluster.member(2).raft.role, 'Leader');
 });
 
-test('followers that lose their leader in the same moment do not split the votes', () => {
+test('followers that lose their leader simultaneously do not split the vote', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.crash(1);
@@ -329,7 +329,7 @@ test('followers that lose their leader in the same moment do not split the votes
   );
 });
 
-test('members that start in the same moment do not split the votes', () => {
+test('members that start simultaneously do not split the vote', () => {
   const cluster = new Cluster(THREE);
   cluster.crash(1);
   for (const id of [2, 3]) cluster.member(id).raft.campaign('Start');
@@ -337,7 +337,7 @@ test('members that start in the same moment do not split the votes', () => {
   assert.equal(cluster.leader()?.id, 2);
 });
 
-test('of two that lose their leader in the same moment the one with the longer log is elected', () => {
+test('when two followers lose their leader simultaneously, the one with the longer log is elected', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.isLost = ({ to }) => to === 2;
@@ -362,7 +362,7 @@ test('a leader that cannot reach a majority for an election timeout steps down (
   assert.equal(cluster.eventsOf(1, 'SteppedDown')[0]?.why, 'NoQuorum');
 });
 
-test('a leader that a majority can answer stays', () => {
+test('a leader that hears from a majority remains leader', () => {
   const cluster = new Cluster(FIVE);
   cluster.elect(1);
   cluster.isLost = ({ from, to }) => [4, 5].includes(from) || [4, 5].includes(to);
@@ -370,7 +370,7 @@ test('a leader that a majority can answer stays', () => {
   assert.equal(cluster.leader()?.id, 1);
 });
 
-test('a member of an old term that is behind is helped up, and the cluster elects (pre-vote stall)', () => {
+test('a member that is behind learns the current term, and the cluster elects a leader (pre-vote stall)', () => {
   const cluster = new Cluster(THREE);
   cluster.giveLog(2, [4]);
   cluster.crash(3);
@@ -381,7 +381,7 @@ test('a member of an old term that is behind is helped up, and the cluster elect
   assert.equal(cluster.leader()?.id, 2);
 });
 
-test('a leader of a lower term is told, so that a member stuck at a higher one comes back', () => {
+test('a member stuck at a higher term reports it to the leader and rejoins', () => {
   const cluster = new Cluster(THREE);
   cluster.crash(3);
   cluster.elect(1);
@@ -391,7 +391,7 @@ test('a leader of a lower term is told, so that a member stuck at a higher one c
   assert.equal(cluster.member(3).raft.leader, cluster.leader()?.id);
 });
 
-test('a learner neither campaigns nor counts', () => {
+test('a learner does not campaign or count toward quorum', () => {
   const cluster = new Cluster({ voters: [1, 2], learners: [3, 4] });
   cluster.member(3).raft.campaign('Timeout');
   cluster.settle();
@@ -401,12 +401,12 @@ test('a learner neither campaigns nor counts', () => {
   assert.equal(cluster.leader(), null, 'one of two voters and two learners are no quorum');
 });
 
-test('a learner answers a candidate that knows it as a voter', () => {
+test('a learner responds to a candidate that considers it a voter', () => {
   const cluster = new Cluster({ voters: [1, 2], learners: [3] });
   assert.equal(answerTo(cluster, voteRequest({ to: 3 }))?.granted, true);
 });
 
-test('until it has re-applied what it had acknowledged a member neither campaigns nor votes', () => {
+test('a member neither campaigns nor votes until it has reapplied the entries that it acknowledged', () => {
   const cluster = new Cluster(THREE);
   cluster.giveLog(1, [1, 1], { commit: 3 });
   const member = cluster.member(1);
@@ -434,7 +434,7 @@ test('until it has re-applied what it had acknowledged a member neither campaign
   assert.equal(answerTo(cluster, { ...request, term: 3, lastTerm: 2 })?.granted, true);
 });
 
-test('a voter that can be reached again is asked at once', () => {
+test('a candidate immediately requests the vote of a voter that becomes reachable', () => {
   const cluster = new Cluster({ ...THREE, raft: { heartbeatTicks: 5 } });
   cluster.isLost = () => true;
   cluster.member(1).raft.campaign('LeaderLost');
@@ -445,7 +445,7 @@ test('a voter that can be reached again is asked at once', () => {
   assert.equal(cluster.leader()?.id, 1);
 });
 
-test('votes tell what is committed, to whoever has that entry', () => {
+test('vote messages advance the commit index of a member that has the committed entry', () => {
   const cluster = new Cluster(THREE);
   cluster.giveLog(1, [1, 1, 2]);
   const { raft } = cluster.member(1);
@@ -459,7 +459,7 @@ test('votes tell what is committed, to whoever has that entry', () => {
   assert.deepEqual(ask(1, 1)?.committed, { index: 3, term: 1 });
 });
 
-test('whoever is sending a large message is not taken for gone, neither by its followers nor by its leader', () => {
+test('a leader or follower counts as active while it sends a large message', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.isolate(1);
@@ -478,7 +478,7 @@ test('whoever is sending a large message is not taken for gone, neither by its f
   assert.notEqual(cluster.eventsOf(2, 'ElectionStarted').length, 0, 'only the leader holds back a campaign');
 });
 
-test('a leader stays while the only other voter takes long to receive a large message from it', () => {
+test('a leader does not step down while the only other voter slowly receives a large message', () => {
   const cluster = new Cluster({ voters: [1, 2] });
   cluster.elect(1);
   cluster.isLost = ({ from }) => from === 1;

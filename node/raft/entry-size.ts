@@ -1,7 +1,7 @@
-/** What an entry weighs against the limits on messages, windows and the uncommitted tail. */
+/** The size of an entry for the limits on messages, in-flight windows and uncommitted entries. */
 import type { Entry } from './types.ts';
 
-/** Memory that an entry takes beside its data. Counting it keeps a flood of tiny entries within the limits too. */
+/** Per-entry memory overhead. Counting it makes the limits effective against a flood of tiny entries. */
 export const ENTRY_OVERHEAD_BYTES = 32;
 
 export function entrySizeBytes(entry: Entry): number {

@@ -1,4 +1,4 @@
-/** What a follower (and a learner) does with its leader's messages (paper figure 2, AppendEntries; section 7). */
+/** Handles the leader's messages on a follower or learner (paper figure 2, AppendEntries; section 7). */
 import { isBacklogged } from './apply-backlog.ts';
 import { commitTold } from './commit-notice.ts';
 import { isMember } from './configuration.ts';
@@ -10,8 +10,7 @@ export function handleAppendRequest(core: Core, request: AppendRequest): void {
   const { log } = core;
   const { from, previousIndex, previousTerm, entries } = request;
   commitTold(core, request.commit);
-  // Committed entries never change, so an old message needs no comparing: the leader only has to learn how far this log
-  // is.
+  // Committed entries never change, so a stale message needs no comparison. Just report this log's commit index.
   if (previousIndex < log.committed) {
     acknowledge(core, from, log.committed);
     return;
@@ -22,11 +21,11 @@ export function handleAppendRequest(core: Core, request: AppendRequest): void {
   }
   log.overwrite(entries);
   const lastNew = previousIndex + entries.length;
-  // An empty append that only moves the commit index needs no answer at once, which would wake the leader for nothing:
-  // the answer waits for the next one or for a tick. It is not left out, because an earlier acknowledgement may have
-  // been lost.
+  // An empty append that only advances the commit index needs no immediate response, which would wake the leader for
+  // nothing. Defer the response until the next one or the next tick. It cannot be dropped, because an earlier
+  // acknowledgement may have been lost.
   const isQuiet = entries.length === 0 && request.commit > log.committed;
-  // The commit index stops at the new entries: what follows them here may conflict with the leader's log (figure 2,
+  // Commit no further than the new entries: later local entries may conflict with the leader's log (figure 2,
   // AppendEntries 5).
   log.commitTo(Math.min(request.commit, lastNew));
   if (isQuiet && core.state.role === 'Follower') keepQuiet(core.state, lastNew);
@@ -44,8 +43,8 @@ export function handleHeartbeat(core: Core, heartbeat: Heartbeat): void {
   const { log, outbox } = core;
   log.commitTo(heartbeat.commit);
   commitTold(core, heartbeat.commit);
-  // The leader takes an answer as proof that we durably know a committed configuration, so the answer waits until we do
-  // (commit-notice.ts).
+  // The leader treats the response as proof that we durably know of a committed configuration, so the response must
+  // wait until we do (commit-notice.ts).
   const isKnown = log.lastCommittedConfiguration <= core.durableHardState.commit;
   (isKnown ? outbox.messages : outbox.replies).push({
     kind: 'HeartbeatResponse',
@@ -56,11 +55,11 @@ export function handleHeartbeat(core: Core, heartbeat: Heartbeat): void {
   });
 }
 
-/** Restarts the log at a snapshot whose content is staged and verified, if the snapshot is still wanted. */
+/** Resets the log to a staged and verified snapshot, if the snapshot is still needed. */
 export function handleInstallSnapshot(core: Core, { from, snapshot }: InstallSnapshot): void {
   const { log } = core;
   if (snapshot.index <= log.committed || !isMember(snapshot.configuration, core.id)) {
-    // A snapshot without this member was taken before it was added: installed, it would look like a removal.
+    // A snapshot without this member predates its addition. Installing it would look like a removal.
     acknowledge(core, from, log.committed);
     return;
   }
@@ -77,31 +76,31 @@ export function handleInstallSnapshot(core: Core, { from, snapshot }: InstallSna
 }
 
 /**
- * Tells a leader of an earlier term that its term is over. Otherwise this member could never come back: nobody who
- * hears that leader would vote for it, and it would go on ignoring that leader. The answer carries nothing that a
- * leader of our own term could act on.
+ * Notifies a leader of an earlier term that its term is over. Otherwise this member could never rejoin: it would keep
+ * ignoring that leader, and the leader's followers would never vote for it. The response carries nothing that a leader
+ * of the current term could act on.
  */
 export function answerOldLeader(core: Core, leader: MemberId): void {
   showLife(core, leader);
 }
 
 /**
- * Notes that part of a message of the leader has come. The leader's heartbeats wait behind that message, and without an answer
- * to any of them it would take this member for gone, and step down if its quorum needs it. One answer a tick is enough.
+ * Records that part of a message from the leader has arrived. Heartbeats are queued behind that message. Without any
+ * response, the leader would consider this member inactive, and step down if it needs this member for a quorum. One
+ * response per tick is enough.
  */
 export function hearPartOfMessage(core: Core, leader: MemberId): void {
   if (core.electionElapsed > 0) showLife(core, leader);
   core.electionElapsed = 0;
 }
 
-/** Sends an answer to no heartbeat in particular: it confirms no read. */
+/** Sends an unsolicited heartbeat response, which confirms no read. */
 function showLife(core: Core, to: MemberId): void {
   core.outbox.messages.push({ kind: 'HeartbeatResponse', from: core.id, to, term: core.term, readCounter: 0 });
 }
 
 /**
- * Stops believing in a leader whose stream ended without a goodbye. Only the leader that is followed counts: a late
- * report about an earlier one says nothing of the present one.
+ * Forgets the leader after its stream closed without a goodbye frame. A late report about a previous leader is ignored.
  */
 export function forgetLeader(core: Core, leader: MemberId): void {
   if (core.state.role === 'Follower' && leader !== NO_MEMBER && core.state.leader === leader) loseLeader(core);
@@ -112,8 +111,8 @@ function keepQuiet(state: FollowerState, index: number): void {
 }
 
 /**
- * Acknowledges the log through `index`. The answer leaves once everything accepted so far is durable, and it is held
- * back while too much of that waits to be applied.
+ * Acknowledges the log through `index`. The response is sent once all accepted entries are durable, and is deferred
+ * while the apply backlog is too large.
  */
 function acknowledge(core: Core, to: MemberId, index: number): void {
   const { state } = core;
@@ -136,7 +135,7 @@ function acknowledge(core: Core, to: MemberId, index: number): void {
   });
 }
 
-/** Refuses an append. The hint skips every index here that cannot agree, its term being above the leader's there. */
+/** Rejects an append. The hint skips all local entries that cannot match because their term is above the leader's. */
 function refuse(core: Core, { from, previousIndex, previousTerm }: AppendRequest): void {
   const { log } = core;
   const hint = log.conflictHint(Math.min(previousIndex, log.lastIndex), previousTerm);

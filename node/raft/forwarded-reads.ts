@@ -1,13 +1,13 @@
 /**
- * Reads of a follower, which asks its leader for the read index: all reads of one turn go in one request. A request is
- * given up after an election timeout, because it or its answer may be lost.
+ * A follower's reads that wait for a read index from the leader. All reads of one iteration share one request. A
+ * request expires after an election timeout, because it or its response may be lost.
  */
 
 type Request = { readonly readId: number; readonly requestIds: readonly number[]; ticks: number };
 
 export class ForwardedReads {
   #waiting: number[] = [];
-  /** Requests in the order in which they were sent, so the oldest is first. */
+  /** Sent requests, oldest first. */
   #sent: Map<number, Request> = new Map();
 
   get hasWaiting(): boolean {
@@ -18,20 +18,20 @@ export class ForwardedReads {
     this.#waiting.push(requestId);
   }
 
-  /** Puts all waiting reads into one request, under this number. */
+  /** Groups all waiting reads into one request with this ID. */
   send(readId: number): void {
     this.#sent.set(readId, { readId, requestIds: this.#waiting, ticks: 0 });
     this.#waiting = [];
   }
 
-  /** Removes and returns the reads that this answer is for; undefined when nobody waits for it any more. */
+  /** Removes and returns the reads of this request; undefined if the request is no longer pending. */
   answer(readId: number): readonly number[] | undefined {
     const request = this.#sent.get(readId);
     this.#sent.delete(readId);
     return request?.requestIds;
   }
 
-  /** Removes and returns the reads that have waited too long. */
+  /** Removes and returns the reads that have timed out. */
   expire(timeoutTicks: number): readonly number[] {
     const expired: number[] = [];
     for (const request of this.#sent.values()) {
@@ -43,7 +43,7 @@ export class ForwardedReads {
     return expired;
   }
 
-  /** Removes and returns all reads, because the leader that they were sent to is gone. */
+  /** Removes and returns all reads. Called when the leader is lost. */
   drop(): readonly number[] {
     const dropped = [...this.#sent.values()].flatMap((request) => request.requestIds);
     dropped.push(...this.#waiting);

@@ -1,12 +1,12 @@
-/** The window of AppendRequests that a follower has not answered yet, limited by number and by bytes. */
+/** The window of unacknowledged AppendRequests to a follower, limited by count and by bytes. */
 
-/** The arrays are shortened once this many slots at their front are free. */
+/** The arrays are compacted once this many leading slots are free. */
 const COMPACT_AFTER = 64;
 
 export class Inflights {
   readonly #maxMessages: number;
   readonly #maxBytes: number;
-  /** Last index and bytes of each message, oldest at `#head`. */
+  /** Last index and size of each message; the oldest is at `#head`. */
   #lastIndexes: number[] = [];
   #bytes: number[] = [];
   #head = 0;
@@ -21,10 +21,7 @@ export class Inflights {
     return this.#lastIndexes.length - this.#head;
   }
 
-  /**
-   * Whether the window takes no more. One message may pass the byte limit, so that an entry larger than it is not stuck
-   * for ever.
-   */
+  /** One message may exceed the byte limit, so that an entry larger than the limit can still be sent. */
   get isFull(): boolean {
     return this.count >= this.#maxMessages || this.#totalBytes >= this.#maxBytes;
   }
@@ -35,10 +32,7 @@ export class Inflights {
     this.#totalBytes += sizeBytes;
   }
 
-  /**
-   * Frees the slots of all messages through `index`: an acknowledgement stands for everything before it, so lost
-   * answers free their slots too.
-   */
+  /** Frees the slots of all messages through `index`. Acknowledgements are cumulative, so this covers lost ones too. */
   freeThrough(index: number): void {
     while (this.#head < this.#lastIndexes.length && (this.#lastIndexes[this.#head] as number) <= index) {
       this.#totalBytes -= this.#bytes[this.#head] as number;

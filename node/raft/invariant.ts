@@ -1,6 +1,6 @@
 /**
- * Thrown when an invariant is broken. It ends the process, because going on could acknowledge what is lost; so the core
- * never catches it and never corrects the value instead.
+ * Thrown when an invariant is violated. It terminates the process, because continuing could acknowledge lost writes.
+ * The core never catches it and never repairs the offending value.
  */
 
 export class InvariantBroken extends Error {
@@ -10,7 +10,7 @@ export class InvariantBroken extends Error {
   }
 }
 
-/** @param describe called only when broken, so that a check on a hot path costs no string */
+/** @param describe called only on failure, so that a check on a hot path builds no string */
 export function assert(condition: boolean, describe: string | (() => string)): asserts condition {
   if (!condition) throw new InvariantBroken(typeof describe === 'string' ? describe : describe());
 }

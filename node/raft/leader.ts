@@ -1,4 +1,4 @@
-/** A leader's duties: know its followers' progress, commit, and question its own authority (paper section 5.3, 5.4). */
+/** The leader's duties: track follower progress, commit entries, and run CheckQuorum (paper sections 5.3 and 5.4). */
 import { noticeAnswered } from './commit-notice.ts';
 import type { Core, LeaderState } from './core.ts';
 import { assert } from './invariant.ts';
@@ -16,7 +16,7 @@ export function tickLeader(core: Core, leader: LeaderState): void {
     stepDown(core, leader, 'DiskStalled');
     return;
   }
-  // A leader without another voter to hand over to stays: there is nobody who would do better.
+  // If no other voter can take over, stepping down would not help.
   if (core.isStateStalled && nominateSuccessor(core, leader)) {
     stepDown(core, leader, 'StateStalled');
     return;
@@ -50,10 +50,10 @@ export function handleHeartbeatResponse(core: Core, leader: LeaderState, respons
   if (peer === undefined) return;
   peer.isRecentlyActive = true;
   if (peer.isHeartbeatOut) {
-    // The peer is reachable, so if it still owes us an answer, the request or the answer may be lost.
+    // The peer is reachable, so an outstanding request or its response may have been lost.
     peer.isHeartbeatOut = false;
     peer.suspectLoss(core.log.lastIndex);
-    // The request to campaign may be lost too, or it came before the peer had applied that it votes.
+    // TimeoutNow may also have been lost, or may have arrived before the peer applied its promotion to voter.
     finishTransferIfCaughtUp(core, leader, peer);
   }
   noticeAnswered(peer, response.readCounter);
@@ -63,22 +63,22 @@ export function handleHeartbeatResponse(core: Core, leader: LeaderState, respons
 }
 
 /**
- * Advances the commit index if a quorum allows it. Called after any acknowledgement, our own disk's included, and after
- * any change of who counts.
+ * Advances the commit index as far as a quorum has acknowledged. Called after every acknowledgement, including the
+ * local disk's, and after every configuration change.
  */
 export function commitIfQuorum(core: Core, leader: LeaderState): void {
   const { log, configuration } = core;
   const acknowledged = (voter: MemberId): number =>
     voter === core.id ? log.durableIndex : (leader.peers.get(voter)?.match ?? 0);
   const index = committedIndex(configuration, acknowledged);
-  // Entries of earlier terms commit only under one of our own (section 5.4.2, figure 8).
+  // Entries from earlier terms commit only through an entry of the current term (section 5.4.2, figure 8).
   if (index <= log.committed || log.termAt(index) !== core.term) return;
-  // Never trust one way of counting with somebody's data (openraft#1802).
+  // Cross-check with an independent count, because a bug here loses data (openraft#1802).
   assert(
     configuration.voters.length > 0 && hasQuorum(configuration, (voter) => acknowledged(voter) >= index),
     () => `commit ${index} is not backed by a quorum of ${JSON.stringify(configuration)}`,
   );
-  // `uncommittedBytes` holds only proposals of this term: no entry of an earlier leader, nor our own first one.
+  // `uncommittedBytes` counts only this term's proposals, not earlier leaders' entries or our initial empty entry.
   leader.uncommittedBytes -= log.sizeBytes(Math.max(log.committed, leader.firstIndex), index);
   log.commitTo(index);
 }
@@ -92,14 +92,14 @@ function handleAcknowledgement(core: Core, leader: LeaderState, peer: Progress, 
   if (!isNews && !(peer.state === 'Probe' && index === peer.match)) return;
   if (peer.state === 'Replicate') peer.inflights.freeThrough(index);
   else if (peer.state === 'Probe') peer.becomeReplicate();
-  else if (peer.match >= core.log.base.index) peer.becomeReplicate(); // far enough to go on from our log
+  else if (peer.match >= core.log.base.index) peer.becomeReplicate(); // caught up enough to continue from our log
   if (isNews) commitIfQuorum(core, leader);
   finishTransferIfCaughtUp(core, leader, peer);
 }
 
 /**
- * Steps back to where the logs may agree. The follower names the highest position where they might, and ours cannot
- * agree at any index whose term is above the follower's there, so each probe skips a whole term.
+ * Backs up to where the logs may match. The follower reports the highest position that might match. Our entries with a
+ * term above the follower's term at that position cannot match, so each probe skips a whole term.
  */
 function handleRefusal(core: Core, peer: Progress, response: AppendResponse): void {
   const { hintIndex, hintTerm } = response;
@@ -108,8 +108,8 @@ function handleRefusal(core: Core, peer: Progress, response: AppendResponse): vo
 }
 
 /**
- * Whether a majority was heard of since the last check. A leader that cannot reach one for an election timeout steps
- * aside (section 6.2).
+ * Whether a quorum has been active since the last check. A leader that cannot reach a quorum for an election timeout
+ * steps down (section 6.2).
  */
 function checkQuorum(core: Core, leader: LeaderState): boolean {
   const isActive = hasQuorum(

@@ -5,7 +5,7 @@ import { Cluster } from './testing/cluster.ts';
 
 const THREE = { voters: [1, 2, 3] };
 
-test('leadership goes to a voter that is up to date, at once', () => {
+test('leadership transfers immediately to an up-to-date voter', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   assert.equal(cluster.member(1).raft.transferLeadership(2), true);
@@ -14,7 +14,7 @@ test('leadership goes to a voter that is up to date, at once', () => {
   assert.equal(cluster.eventsOf(1, 'SteppedDown')[0]?.why, 'Transferred');
 });
 
-test('a successor that lags catches up first', () => {
+test('a lagging successor catches up before the transfer', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.isolate(2);
@@ -26,7 +26,7 @@ test('a successor that lags catches up first', () => {
   assert.equal(cluster.leader()?.id, 2);
 });
 
-test('a successor that has missed the last message gets it at once, not after a heartbeat', () => {
+test('a successor that missed the last append receives it without waiting for a heartbeat', () => {
   const cluster = new Cluster({ ...THREE, raft: { heartbeatTicks: 5, electionTicks: 50 } });
   cluster.elect(1);
   cluster.tick(6);
@@ -39,7 +39,7 @@ test('a successor that has missed the last message gets it at once, not after a 
   assert.equal(cluster.leader()?.id, 3);
 });
 
-test('a successor that did not hear the word to campaign gets it again', () => {
+test('a lost TimeoutNow is resent to the successor', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.isLost = (message) => message.kind === 'TimeoutNow';
@@ -64,7 +64,7 @@ test('a voter that has not applied its promotion yet can still be the successor'
   assert.equal(cluster.leader()?.id, 3);
 });
 
-test('proposals are refused meanwhile, and resume when the transfer times out', () => {
+test('proposals are rejected during a transfer, and resume when it times out', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.isolate(2);
@@ -79,14 +79,14 @@ test('proposals are refused meanwhile, and resume when the transfer times out', 
   assert.equal(cluster.propose(1, 'x').accepted, true);
 });
 
-test('a transfer does not start towards a learner, a stranger, oneself, or from a follower', () => {
+test('a transfer cannot start on a follower, or target a learner, an unknown member or the leader itself', () => {
   const cluster = new Cluster({ voters: [1, 2, 3], learners: [4] });
   cluster.elect(1);
   for (const to of [1, 4, 9]) assert.equal(cluster.member(1).raft.transferLeadership(to), false);
   assert.equal(cluster.member(2).raft.transferLeadership(3), false);
 });
 
-test('a second wish replaces the first', () => {
+test('a second transfer request replaces the first', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.isolate(2);
@@ -110,14 +110,14 @@ test('a transfer ends when its target is removed', () => {
   assert.equal(cluster.eventsOf(1, 'TransferAborted')[0]?.to, 2);
 });
 
-test('a learner that is told to campaign does not', () => {
+test('a learner ignores TimeoutNow', () => {
   const cluster = new Cluster({ voters: [1, 2], learners: [3] });
   cluster.elect(1);
   cluster.answersTo({ kind: 'TimeoutNow', from: 1, to: 3, term: 2 });
   assert.equal(cluster.member(3).raft.role, 'Follower');
 });
 
-test('a peer that answers is known to be there at every moment, and one that does not is not for long', () => {
+test('a responsive peer always counts as present, and a silent peer soon stops counting', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   const { raft } = cluster.member(1);

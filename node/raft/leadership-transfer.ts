@@ -1,11 +1,11 @@
-/** Handing leadership to a chosen voter (thesis section 3.10), with a deadline of one election timeout. */
+/** Leadership transfer to a chosen voter (thesis section 3.10), limited to one election timeout. */
 import type { Core, LeaderState } from './core.ts';
 import type { Progress } from './progress.ts';
 import type { MemberId } from './types.ts';
 
 /**
- * Begins to hand leadership to `to`. New proposals are refused until the transfer ends, so that the successor can catch
- * up. False when `to` cannot lead. Another transfer under way gives place to this one.
+ * Starts a leadership transfer to `to`, replacing any transfer in progress. Proposals are rejected until the transfer
+ * ends, so that the successor can catch up. Returns false if `to` cannot lead.
  */
 export function startTransfer(core: Core, leader: LeaderState, to: MemberId): boolean {
   const peer = leader.peers.get(to);
@@ -14,15 +14,14 @@ export function startTransfer(core: Core, leader: LeaderState, to: MemberId): bo
   abortTransfer(core, leader);
   leader.transfer = { to, ticksLeft: core.options.electionTicks };
   finishTransferIfCaughtUp(core, leader, peer);
-  // Writes are refused until the successor has everything, so what was lost on the way is found out at once, not by the
-  // next heartbeat.
+  // Writes are rejected until the successor has caught up, so detect lost messages now instead of at the next
+  // heartbeat.
   peer.suspectLoss(core.log.lastIndex);
   return true;
 }
 
 /**
- * Ends the transfer, and proposals resume. Without a bound of its own a transfer can hang for ever
- * (hashicorp/raft#696).
+ * Aborts the transfer and resumes proposals. Without its own timeout, a transfer can hang forever (hashicorp/raft#696).
  */
 export function abortTransfer(core: Core, leader: LeaderState): void {
   if (leader.transfer === null) return;
@@ -41,8 +40,8 @@ export function finishTransferIfCaughtUp(core: Core, leader: LeaderState, peer: 
 }
 
 /**
- * Asks the best voter to campaign at once, because this leader must go: that spares the cluster an election timeout.
- * The message is only a hint: if it is lost, followers time out as usual. False when no other voter is there.
+ * Asks the most up-to-date voter to campaign immediately, because this leader must step down. This saves the cluster an
+ * election timeout. If the message is lost, followers time out as usual. Returns false if no other voter is reachable.
  */
 export function nominateSuccessor(core: Core, leader: LeaderState): boolean {
   let best: Progress | null = null;

@@ -16,7 +16,7 @@ function holding(entries: readonly Entry[]): LogEntries {
 
 const range = (from: number, to: number): number[] => Array.from({ length: to - from + 1 }, (_, n) => from + n);
 
-test('packed entries are what they were, whatever their size, term and kind', () => {
+test('packing preserves entries of any size, term and kind', () => {
   const entries = [
     ...range(1, 2000).map((index) => entryOf(index)),
     entryOf(2001, { data: new Uint8Array(200_000).fill(7) }),
@@ -38,7 +38,7 @@ test('packed entries are what they were, whatever their size, term and kind', ()
   assert.equal(held.lastIndex, 2004);
 });
 
-test('memory that is used again does not change entries that were handed out', () => {
+test('reusing a block does not change entries that were already returned', () => {
   const held = holding(range(1, 600).map((index) => entryOf(index)));
   held.pack(600);
   const taken = held.at(7)!;
@@ -50,7 +50,7 @@ test('memory that is used again does not change entries that were handed out', (
   assert.equal(held.at(600), undefined);
 });
 
-test('entries go from both ends', () => {
+test('entries can be dropped from both ends', () => {
   const held = holding(range(1, 1000).map((index) => entryOf(index)));
   held.pack(700);
   held.truncateFrom(900);
@@ -69,7 +69,7 @@ test('entries go from both ends', () => {
   assert.deepEqual(held.at(901), entryOf(901));
 });
 
-test('entries of many terms take no more memory than they weigh', () => {
+test('entries of many terms use no more memory than their accounted size', () => {
   const terms = 4096;
   const held = holding(range(1, terms).map((index) => entryOf(index, { term: index, data: new Uint8Array(0) })));
   const before = process.memoryUsage().arrayBuffers;
@@ -87,7 +87,7 @@ const wasteful: Readonly<Record<string, (index: number) => Uint8Array>> = {
 };
 
 for (const [what, dataOf] of Object.entries(wasteful)) {
-  test(`${what} take little more memory than their data`, async () => {
+  test(`${what} use little more memory than their data`, async () => {
     const before = await bufferBytes();
     const held = new LogEntries(0);
     let dataBytes = 0;
@@ -103,7 +103,7 @@ for (const [what, dataOf] of Object.entries(wasteful)) {
 }
 
 async function bufferBytes(): Promise<number> {
-  // Buffers are freed once their finalizers have run, in a later turn.
+  // Buffers are freed by their finalizers, in a later event loop iteration.
   for (let n = 0; n < 3; n += 1) {
     exposeCollector()();
     await new Promise(setImmediate);

@@ -1,21 +1,21 @@
 /**
- * The entries that a log holds in memory. What is applied is kept for followers that lag, and only as bytes, in large pieces
- * of memory that are used again and again. As objects these entries would be a good part of all that V8 has to look
- * through in a collection, and each of them would move to the old generation to die there.
+ * In-memory storage for log entries. Applied entries are retained for lagging followers, packed as bytes into large
+ * reusable blocks. As objects, they would be a large share of the heap that V8 scans in a garbage collection, and each
+ * would be promoted to the old generation before it is freed.
  */
 import { ENTRY_OVERHEAD_BYTES, entrySizeBytes } from './entry-size.ts';
 import type { Entry, EntryKind } from './types.ts';
 
 export class LogEntries {
-  /** Older entries, block by block. The first block may begin with entries that are forgotten. */
+  /** Older entries, packed into blocks. The first block may start with entries that were already dropped. */
   #packed: Block[] = [];
-  /** The other entries, in their order up to `lastIndex`. */
+  /** The unpacked entries, in order, through `lastIndex`. */
   #recent: Entry[] = [];
   #firstIndex: number;
   #lastIndex: number;
   #free: Block[] = [];
 
-  /** @param lastIndex the index after which the first entry comes */
+  /** @param lastIndex the index just before the first entry */
   constructor(lastIndex: number) {
     this.#firstIndex = lastIndex + 1;
     this.#lastIndex = lastIndex;
@@ -30,7 +30,7 @@ export class LogEntries {
     this.#lastIndex = entry.index;
   }
 
-  /** Undefined where there is no such entry. */
+  /** Returns undefined if there is no such entry. */
   at(index: number): Entry | undefined {
     return this.#isRecent(index) ? this.#recent[index - this.#firstRecent] : this.#blockOf(index)?.at(index);
   }
@@ -43,7 +43,7 @@ export class LogEntries {
     return this.#isRecent(index) ? this.at(index)?.kind : this.#blockOf(index)?.kindAt(index);
   }
 
-  /** The entries from `index` through at most `through`: as many as fit in `maxBytes`, but at least one. */
+  /** Returns as many entries from `index` to `through` as fit in `maxBytes`, but at least one. */
   slice(index: number, maxBytes: number, through: number): readonly Entry[] {
     const first = this.#firstRecent;
     const entries: Entry[] = [];
@@ -57,7 +57,7 @@ export class LogEntries {
     return entries;
   }
 
-  /** Keeps the entries through `index` as bytes from here on. */
+  /** Packs the entries through `index` into blocks. */
   pack(index: number): void {
     const count = index + 1 - this.#firstRecent;
     if (count <= 0) return;
@@ -65,7 +65,7 @@ export class LogEntries {
     this.#recent.splice(0, count);
   }
 
-  /** Forgets the entries through `index`. A block goes when all its entries do. */
+  /** Drops the entries through `index`. A block is released once all of its entries are dropped. */
   dropThrough(index: number): void {
     const kept = this.#packed.findIndex((block) => block.lastIndex > index);
     const gone = this.#packed.splice(0, kept === -1 ? this.#packed.length : kept);
@@ -77,7 +77,7 @@ export class LogEntries {
     this.#firstIndex = index + 1;
   }
 
-  /** Forgets the entries from `index` on, of which none is packed. */
+  /** Drops the entries from `index` onward. None of them may be packed. */
   truncateFrom(index: number): void {
     this.#recent.length = index - this.#firstRecent;
     this.#lastIndex = index - 1;
@@ -116,34 +116,36 @@ export class LogEntries {
 }
 
 const BLOCK_BYTES = 64 * 1024;
-/** A block is full of the smallest entries when they weigh as much as it does: the log is limited by their weight. */
+/**
+ * Enough slots that the accounted size of the smallest entries fills a block, because the log is limited by that size.
+ */
 const ENTRIES_PER_BLOCK = BLOCK_BYTES / ENTRY_OVERHEAD_BYTES;
-/** 16 MiB, as much as a log is long before it is cut. */
+/** 16 MiB, the size that the log reaches before it is truncated. */
 const MAX_FREE_BLOCKS = 256;
 /**
- * The log is limited by the weight of its entries, so no memory is kept of which they use less than this share. With a
- * larger one, blocks of entries as usual as 13 KiB would be trimmed, and a trimmed block is not used again.
+ * The log is limited by the accounted size of its entries, so buffers with a lower utilization than this are not
+ * retained. A higher threshold would trim blocks that hold common 13 KiB entries, and trimmed blocks are not reused.
  */
 const LEAST_USED_SHARE = 2 / 3;
 
-/** Large data as it is, or a copy where it would keep other memory from being freed. The `slice` of a Buffer is no copy. */
+/** Returns `data`, or a copy if it would pin a much larger buffer. Note that `Buffer.slice` does not copy. */
 function ownMemoryOf(data: Uint8Array): Uint8Array {
   return data.length >= LEAST_USED_SHARE * data.buffer.byteLength ? data : new Uint8Array(data);
 }
 
-/** The data of entries, one after the other. */
+/** The data of consecutive entries, stored contiguously. */
 class Block {
   firstIndex = 0;
-  /** Where entries of another term begin: nearly always all are of one. */
+  /** The indexes at which the term changes. A block almost always has a single term. */
   #terms: { readonly from: number; readonly term: number }[] = [];
   #count = 0;
   #data: Uint8Array;
-  /** Whether the memory is that of one large entry, and not used again after it. */
+  /** Whether the block wraps the buffer of a single large entry. Such a block is not reused. */
   readonly #isOfOne: boolean;
   #ends: Uint32Array;
   readonly #kinds: EntryKind[] = [];
 
-  /** @param large the data of the one large entry that the block will hold */
+  /** @param large the data of the single large entry that the block will hold */
   constructor(large: Uint8Array | null = null) {
     this.#data = large ?? new Uint8Array(BLOCK_BYTES);
     this.#isOfOne = large !== null;
@@ -158,7 +160,7 @@ class Block {
     return this.firstIndex + this.#count - 1;
   }
 
-  /** Begins the block anew with this entry, which must fit. */
+  /** Resets the block and adds this entry, which must fit. */
   begin(entry: Entry): void {
     this.firstIndex = entry.index;
     this.#terms = [];
@@ -166,7 +168,7 @@ class Block {
     this.add(entry);
   }
 
-  /** False when the entry has no room here. */
+  /** Returns false if the entry does not fit. */
   add({ term, index, kind, data }: Entry): boolean {
     const start = this.#startOf(this.#count);
     const end = start + data.length;
@@ -179,7 +181,7 @@ class Block {
     return true;
   }
 
-  /** Gives up the room that is left because the next entry was too large for it. */
+  /** Releases the space that is left over because the next entry did not fit. */
   trim(): void {
     const usedBytes = this.#startOf(this.#count);
     if (usedBytes + this.#count * ENTRY_OVERHEAD_BYTES >= LEAST_USED_SHARE * this.#data.length) return;
@@ -187,7 +189,7 @@ class Block {
     this.#ends = this.#ends.slice(0, this.#count);
   }
 
-  /** The data are a copy where the block's memory is used again. */
+  /** Copies the data if the block's memory can be reused. */
   at(index: number): Entry {
     const n = index - this.firstIndex;
     const [start, end] = [this.#startOf(n), this.#ends[n]];

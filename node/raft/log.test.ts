@@ -4,7 +4,7 @@ import { InvariantBroken } from './invariant.ts';
 import { Log } from './log.ts';
 import { entryOf } from './testing/cluster.ts';
 
-/** A log after base 0, one term an entry, all of it durable. */
+/** Builds a fully durable log after base 0, with one entry per element of `terms`. */
 function logOf(terms: readonly number[], committed = 0, maxApplyingBytes = 1 << 20): Log {
   const entries = terms.map((term, i) => entryOf(term, i + 1));
   return new Log({ index: 0, term: 0 }, entries, committed, 0, maxApplyingBytes);
@@ -12,35 +12,35 @@ function logOf(terms: readonly number[], committed = 0, maxApplyingBytes = 1 << 
 
 const termsOf = (log: Log) => log.slice(log.firstIndex, Number.MAX_SAFE_INTEGER).map((entry) => entry.term);
 
-test('entries that are there already stay, and so does what follows them', () => {
+test('overwriting with matching entries keeps them and the entries after them', () => {
   const log = logOf([1, 1, 2]);
   log.overwrite([entryOf(1, 1), entryOf(1, 2)]);
   assert.deepEqual(termsOf(log), [1, 1, 2]);
 });
 
-test('a conflict removes the tail from there on', () => {
+test('a conflict truncates the log from the conflicting entry onward', () => {
   const log = logOf([1, 1, 2, 2]);
   log.overwrite([entryOf(1, 2), entryOf(3, 3)]);
   assert.deepEqual(termsOf(log), [1, 1, 3]);
   assert.equal(log.durableIndex, 2);
 });
 
-test('a conflict with a committed entry ends the process', () => {
+test('a conflict with a committed entry violates an invariant', () => {
   const log = logOf([1, 1, 2], 2);
   assert.throws(() => log.overwrite([entryOf(3, 2)]), InvariantBroken);
 });
 
-test('a hole or a falling term ends the process', () => {
+test('an index gap or a decreasing term violates an invariant', () => {
   const log = logOf([1, 3]);
   assert.throws(() => log.append([entryOf(3, 4)]), InvariantBroken);
   assert.throws(() => log.append([entryOf(2, 3)]), InvariantBroken);
 });
 
-test('a commit index beyond the log ends the process: acknowledged entries were lost', () => {
+test('a commit index beyond the log violates an invariant, because acknowledged entries were lost', () => {
   assert.throws(() => logOf([1]).commitTo(2), /were lost/);
 });
 
-test('a finished write proves nothing about entries that replaced its own (ABA)', () => {
+test('a completed write does not mark the entries that replaced its own as durable (ABA)', () => {
   const log = logOf([1]);
   log.append([entryOf(2, 2), entryOf(2, 3)]);
   const first = log.startWrite(null);
@@ -56,7 +56,7 @@ test('a finished write proves nothing about entries that replaced its own (ABA)'
   assert.equal(log.durableIndex, 3);
 });
 
-test('the last token of several batches stands for all of them', () => {
+test('the last token of several batches covers all of them', () => {
   const log = logOf([]);
   log.append([entryOf(1, 1)]);
   log.startWrite({ term: 1, vote: 2, commit: 0 });
@@ -67,7 +67,7 @@ test('the last token of several batches stands for all of them', () => {
   assert.equal(log.hasWritesInFlight, false);
 });
 
-test('only committed entries that are durable are handed out, once', () => {
+test('takeCommitted returns only durable committed entries, each once', () => {
   const log = logOf([1]);
   log.append([entryOf(1, 2)]);
   log.commitTo(2);
@@ -83,7 +83,7 @@ test('only committed entries that are durable are handed out, once', () => {
   assert.equal(log.takeCommitted().length, 0);
 });
 
-test('what is handed out for applying is bounded, but one entry always passes', () => {
+test('takeCommitted bounds the bytes being applied, but always allows one entry', () => {
   const log = logOf([1, 1, 1], 3, 1);
   assert.equal(log.takeCommitted().length, 1);
   assert.equal(log.takeCommitted().length, 0);
@@ -91,7 +91,7 @@ test('what is handed out for applying is bounded, but one entry always passes', 
   assert.equal(log.takeCommitted()[0]?.index, 2);
 });
 
-test('a snapshot restarts the log, holds back applying until it is installed, and drops old writes', () => {
+test('a snapshot resets the log, blocks applying until it is installed, and invalidates earlier writes', () => {
   const log = logOf([1, 1, 2, 2, 2], 2);
   assert.equal(log.takeCommitted().length, 2);
   log.append([entryOf(2, 6)]);
@@ -112,7 +112,7 @@ test('a snapshot restarts the log, holds back applying until it is installed, an
   assert.equal(log.takeCommitted()[0]?.index, 5);
 });
 
-test('a cut keeps the position before the first entry', () => {
+test('log truncation retains the position before the first entry', () => {
   const log = logOf([1, 2, 3], 3);
   log.takeCommitted();
   log.appliedTo(2);
@@ -125,14 +125,14 @@ test('a cut keeps the position before the first entry', () => {
   assert.throws(() => log.slice(2, 1), InvariantBroken);
 });
 
-test('a hint skips every index whose term is too high', () => {
+test('a conflict hint skips every index whose term is too high', () => {
   const log = logOf([1, 3, 3, 4, 4, 5, 5, 5, 6]);
   assert.deepEqual(log.conflictHint(8, 3), { index: 3, term: 3 });
   assert.deepEqual(log.conflictHint(8, 2), { index: 1, term: 1 });
   assert.deepEqual(log.conflictHint(12, 2), { index: 12, term: 0 });
 });
 
-test('an applied index before the log or above commit is refused at start', () => {
+test('the constructor rejects an applied index below the base or above the commit index', () => {
   const base = { index: 5, term: 1 };
   assert.throws(() => new Log(base, [], 5, 4, 1), /before the log's base/);
   assert.throws(() => new Log(base, [], 5, 6, 1), /above commit/);

@@ -1,10 +1,10 @@
 /**
- * The replicated log in memory: every entry that is not cut yet, and how far it is handed to the disk, durable,
- * committed, handed out for applying, and applied.
+ * The in-memory replicated log: all entries that have not been truncated, and cursors for the entries that are
+ * submitted to storage, durable, committed, being applied, and applied.
  *
  *   base.index <= applied <= applying <= committed <= lastIndex, and durable <= handedOut <= lastIndex
  *
- * An accepted snapshot restarts the log at its index at once; until it is installed nothing is applied.
+ * An accepted snapshot immediately resets the log to its index. Nothing is applied until the snapshot is installed.
  */
 import { entrySizeBytes, totalSizeBytes } from './entry-size.ts';
 import { assert } from './invariant.ts';
@@ -18,18 +18,19 @@ import {
   type SnapshotMetadata,
 } from './types.ts';
 
-/** One batch given to the disk and not yet reported durable. */
+/** A batch that was submitted to storage and is not yet reported durable. */
 type Write = {
   readonly token: AppendToken;
   readonly hardState: HardState | null;
   /**
-   * The last index that this write proves durable. Lowered when the log is truncated meanwhile: the bytes on disk are
-   * then not the entries that stand at those indexes now (the ABA problem of acknowledged appends in etcd-io/raft).
+   * The last index that this write makes durable. It is lowered if the log's tail is truncated in the meantime, because
+   * the bytes on disk are then no longer the entries at those indexes (the ABA problem of append acknowledgements in
+   * etcd-io/raft).
    */
   through: number;
 };
 
-/** A run of committed entries that were handed out for applying and are not reported applied. */
+/** A batch of committed entries that was handed to the state machine and is not yet reported applied. */
 type Apply = { readonly lastIndex: number; readonly sizeBytes: number };
 
 export class Log {
@@ -48,7 +49,7 @@ export class Log {
   #sequence = 0;
   #applies: Apply[] = [];
   #applyingBytes = 0;
-  /** The size of committed entries that were not handed out for applying yet. */
+  /** Size of the committed entries that have not yet been handed to the state machine. */
   #waitingBytes = 0;
   readonly #maxApplyingBytes: number;
 
@@ -92,11 +93,11 @@ export class Log {
   get committed(): number {
     return this.#committed;
   }
-  /** Index of the last committed Configuration entry that the log still holds or has held; 0 when none. */
+  /** Index of the last committed Configuration entry that the log holds or once held; 0 if none. */
   get lastCommittedConfiguration(): number {
     return this.#lastCommittedConfiguration;
   }
-  /** Index of the last entry that was handed out for applying. */
+  /** Index of the last entry handed to the state machine. */
   get applying(): number {
     return this.#applying;
   }
@@ -113,12 +114,12 @@ export class Log {
   get hasWritesInFlight(): boolean {
     return this.#writes.length > 0;
   }
-  /** Whether there are entries or a snapshot that the disk has not been given yet. */
+  /** Whether any entries or a snapshot have yet to be submitted to storage. */
   get hasUnwritten(): boolean {
     return this.#handedOut < this.lastIndex || (this.#snapshot !== null && !this.#isSnapshotHandedOut);
   }
 
-  /** The term of the entry at `index`; undefined where the log has been cut or does not reach yet. */
+  /** The term of the entry at `index`; undefined if it was truncated or does not exist yet. */
   termAt(index: number): number | undefined {
     return index === this.#base.index ? this.#base.term : this.#entries.termAt(index);
   }
@@ -133,13 +134,16 @@ export class Log {
     return entry as Entry;
   }
 
-  /** Whether a log that ends there is no older than this: the later term wins, then the longer log (section 3.6.1). */
+  /**
+   * Whether a log with this last entry is at least as up-to-date as this one: compares term, then index (section
+   * 3.6.1).
+   */
   isUpToDate(lastIndex: number, lastTerm: number): boolean {
     const ownTerm = this.lastTerm;
     return lastTerm > ownTerm || (lastTerm === ownTerm && lastIndex >= this.lastIndex);
   }
 
-  /** Adds entries at the end; the first must follow on what is there. */
+  /** Appends entries. The first must directly follow the last entry in the log. */
   append(entries: readonly Entry[]): void {
     let index = this.lastIndex;
     let term = this.lastTerm;
@@ -153,8 +157,8 @@ export class Log {
   }
 
   /**
-   * Takes over a leader's entries (figure 3.1, AppendEntries 3 and 4). What is already there stays: a delayed message
-   * must not cut off what a later one brought. Only a real conflict removes the tail.
+   * Merges a leader's entries into the log (figure 3.1, AppendEntries 3 and 4). Matching entries are kept, so a delayed
+   * message cannot remove entries from a later one. Only a conflict truncates the tail.
    */
   overwrite(entries: readonly Entry[]): void {
     let known = 0;
@@ -171,8 +175,8 @@ export class Log {
   }
 
   /**
-   * The entries from `index` through at most `lastIndex`: as many as fit in `maxBytes`, but at least one. Those that are
-   * not applied yet are shared, not copied.
+   * Returns as many entries from `index` to `through` as fit in `maxBytes`, but at least one. Unapplied entries are
+   * shared, not copied.
    */
   slice(index: number, maxBytes: number, through: number = this.lastIndex): readonly Entry[] {
     assert(index > this.#base.index, () => `entry ${index} is cut (base ${this.#base.index})`);
@@ -187,9 +191,9 @@ export class Log {
   }
 
   /**
-   * Where this log may agree with another of which only one entry's position is known: the highest index not above
-   * `index` with a term not above `term`. Skips a whole diverged tail at once, on either side (section 5.3 of the Raft
-   * paper, at most one probe per term). Term 0 when the position is out of reach.
+   * Finds where this log may match another log, given one position in that log: the highest index <= `index` whose term
+   * is <= `term`. This skips a whole divergent tail on either side, so at most one probe per term is needed (paper
+   * section 5.3). Returns term 0 if the position is outside the log.
    */
   conflictHint(index: number, term: number): Position {
     for (let at = index; at > 0; at--) {
@@ -217,13 +221,13 @@ export class Log {
     this.#committed = index;
   }
 
-  /** Restarts the log after the snapshot. Entries that conflict with it must not survive (hashicorp/raft#697). */
+  /** Resets the log to the snapshot. Entries that conflict with it must not survive (hashicorp/raft#697). */
   restore(snapshot: SnapshotMetadata): void {
     assert(
       snapshot.index > this.#committed,
       () => `snapshot ${snapshot.index} is not ahead of commit ${this.#committed}`,
     );
-    // The snapshot replaces everything after the committed prefix, so no write that is under way may prove more than
+    // The snapshot replaces everything after the committed prefix, so in-flight writes must not mark anything beyond
     // that prefix durable.
     this.#forgetWritesAbove(this.#committed);
     this.#base = { index: snapshot.index, term: snapshot.term };
@@ -235,7 +239,7 @@ export class Log {
     this.#isSnapshotHandedOut = false;
   }
 
-  /** Takes everything that the disk has not been given yet, as the next batch. */
+  /** Starts the next batch, with everything that has not yet been submitted to storage. */
   startWrite(hardState: HardState | null): {
     readonly entries: readonly Entry[];
     readonly snapshot: SnapshotMetadata | null;
@@ -255,7 +259,7 @@ export class Log {
     return { entries, snapshot, token };
   }
 
-  /** Marks this batch and all before it as durable. Returns the newest hard state among them. */
+  /** Marks this batch and all earlier ones as durable. Returns the latest hard state among them. */
   finishWrite(token: AppendToken): HardState | null {
     assert(token.sequence <= this.#sequence, () => `batch ${token.sequence} was never handed out`);
     let hardState: HardState | null = null;
@@ -270,9 +274,9 @@ export class Log {
   }
 
   /**
-   * The next committed entries to apply, and only durable ones: after a crash a store that ran ahead of its own log
-   * could not be told from one whose log was lost. At most `maxApplyingBytes` are out at a time, until `appliedTo`
-   * makes room.
+   * Returns the next committed entries to apply. Only durable entries qualify: after a crash, a store that is ahead of
+   * its log would be indistinguishable from one that lost its log. At most `maxApplyingBytes` are outstanding until
+   * `appliedTo` frees capacity.
    */
   takeCommitted(): readonly Entry[] {
     const through = Math.min(this.#committed, this.#durable);
@@ -288,7 +292,7 @@ export class Log {
   }
 
   /**
-   * Notes that everything through `index` is applied. Late reports, from before a snapshot's installation, are void.
+   * Records that all entries through `index` are applied. Ignores late reports from before a snapshot was installed.
    */
   appliedTo(index: number): void {
     assert(
@@ -302,7 +306,7 @@ export class Log {
     this.#entries.pack(index);
   }
 
-  /** Forgets entries through `index`. */
+  /** Drops the entries through `index`. */
   compact(index: number): void {
     assert(index <= this.#applied, () => `cut at ${index} is above applied ${this.#applied}`);
     if (index <= this.#base.index) return;
@@ -331,7 +335,7 @@ export class Log {
 
   #becomeDurable(write: Write): void {
     const { token, through } = write;
-    // The entry that is reported durable must be the one that was handed out under this token.
+    // The entry reported durable must be the one that was submitted with this token.
     if (through === token.lastIndex && through >= this.#base.index) {
       assert(this.matches(through, token.lastTerm), () => `durable entry ${through} is not of term ${token.lastTerm}`);
     }

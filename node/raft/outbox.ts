@@ -1,9 +1,9 @@
-/** What a turn has produced so far, until the driver takes it. */
+/** Accumulates the output of an iteration until the driver takes it. */
 import type { MemberId, Message, RaftEvent, ReadReady } from './types.ts';
 
 const NOTHING: readonly never[] = Object.freeze([]);
 
-/** A list that is handed over whole: taking it leaves a fresh one, and taking an empty one costs no allocation. */
+/** A list that is taken as a whole and then starts empty again. Taking an empty list does not allocate. */
 export class Outgoing<T> {
   #items: T[] | null = null;
 
@@ -25,9 +25,9 @@ export class Outgoing<T> {
 }
 
 export class Outbox {
-  /** Messages that may leave at once, because they depend on nothing unsaved. */
+  /** Messages that can be sent immediately, because they depend on no unpersisted state. */
   readonly messages: Outgoing<Message> = new Outgoing();
-  /** Messages that promise something that must be durable first: votes, acknowledged entries, a term campaigned in. */
+  /** Messages that must wait until state is durable: votes, append acknowledgements and vote requests. */
   readonly replies: Outgoing<Message> = new Outgoing();
   readonly reads: Outgoing<ReadReady> = new Outgoing();
   readonly droppedReads: Outgoing<number> = new Outgoing();

@@ -10,7 +10,7 @@ function peerAt(next: number): Progress {
   return new Progress({ id: 2, isLearner: false, isRecentlyActive: true, next }, LIMITS);
 }
 
-test('the window is full by messages or by bytes, and one large message fits', () => {
+test('the in-flight window is limited by count and bytes, but admits one large message', () => {
   const byMessages = new Inflights(2, 1000);
   byMessages.add(1, 1);
   assert.equal(byMessages.isFull, false);
@@ -23,7 +23,7 @@ test('the window is full by messages or by bytes, and one large message fits', (
   assert.equal(byBytes.isFull, false);
 });
 
-test('an acknowledgement frees everything before it', () => {
+test('an acknowledgement frees all earlier in-flight messages', () => {
   const inflights = new Inflights(1000, 1_000_000);
   for (let index = 1; index <= 500; index++) inflights.add(index, 2);
   for (let index = 3; index <= 450; index += 3) inflights.freeThrough(index);
@@ -32,7 +32,7 @@ test('an acknowledgement frees everything before it', () => {
   assert.equal(inflights.count, 0);
 });
 
-test('a refusal of another message than the probe under way is stale', () => {
+test('a rejection that does not match the current probe is ignored', () => {
   const peer = peerAt(8);
   peer.refuse(5, 4);
   assert.equal(peer.next, 8);
@@ -40,7 +40,7 @@ test('a refusal of another message than the probe under way is stale', () => {
   assert.equal(peer.next, 4);
 });
 
-test('a refusal while replicating goes back to where the logs are known to agree, unless it is old', () => {
+test('a rejection in Replicate resets progress to the match index, unless it is stale', () => {
   const peer = peerAt(2);
   peer.acknowledge(5);
   peer.becomeReplicate();
@@ -52,7 +52,7 @@ test('a refusal while replicating goes back to where the logs are known to agree
   assert.equal(peer.next, 6);
 });
 
-test('next never falls to match or below, whatever a hint says', () => {
+test('next stays above match regardless of the hint', () => {
   const peer = peerAt(8);
   peer.acknowledge(4);
   peer.next = 8;

@@ -1,51 +1,52 @@
 /**
- * A follower as its leader sees it: how far its log agrees, what to send next and whether to wait.
+ * The leader's view of a follower: how far its log matches, what to send next, and whether to pause.
  *
- * In state Probe the leader does not know where the logs agree and sends one message at a time. In Replicate they
- * agree, so messages are pipelined and `next` runs ahead of the answers (thesis section 10.2.2). In Snapshot the
- * leader's log no longer reaches back far enough, and nothing is sent until the follower has the snapshot.
+ * - Probe: the match point is unknown, so the leader sends one message at a time.
+ * - Replicate: the logs match, so messages are pipelined and `next` runs ahead of the responses (thesis section
+ *   10.2.2).
+ * - Snapshot: the leader has truncated entries that the follower needs. Replication pauses until the follower has the
+ *   snapshot.
  */
 import { Inflights } from './inflights.ts';
 import type { MemberId, PeerProgress, RaftOptions } from './types.ts';
 
-/** A heartbeat that tells a follower of a configuration's commit; its answer, or a later one's, proves that it knows. */
+/**
+ * A heartbeat that notifies a follower of a committed configuration. A response to it or a later one confirms receipt.
+ */
 export type CommitNotice = { readonly counter: number; readonly commit: number };
 
 export class Progress {
   readonly id: MemberId;
   isLearner: boolean;
-  /** Index of the last entry that the follower durably has and that is equal to the leader's. */
+  /** Index of the last entry that is durable on the follower and matches the leader's log. */
   match = 0;
   /** Index of the first entry that the next message will carry; always above `match`. */
   next: number;
   state: PeerProgress['state'] = 'Probe';
-  /** Whether the follower was heard of since the last CheckQuorum. */
+  /** Whether the follower has been active since the last CheckQuorum. */
   isRecentlyActive: boolean;
-  /** Whether the follower was heard of between the last CheckQuorum and the one before. */
+  /** Whether the follower was active in the previous CheckQuorum period. */
   #wasActive = false;
   /**
-   * In Probe: whether a message is unanswered, so that nothing more is sent. An answer ends the pause or, if that was
-   * lost, the answer to the next periodic heartbeat.
+   * In Probe: whether a message is outstanding, which pauses sending. Its response ends the pause. If that is lost, the
+   * response to the next periodic heartbeat does.
    */
   isPaused = false;
   /**
-   * Whether a periodic heartbeat is unanswered. Only its answer may end the pause or make a nudge due; answers to
-   * heartbeats of read rounds may not.
+   * Whether a periodic heartbeat is outstanding. Only its response may end the pause or set `isNudgeDue`; responses to
+   * read confirmation heartbeats may not.
    */
   isHeartbeatOut = false;
-  /** Whether an empty AppendRequest is due even with nothing new to send, to find out whether messages were lost. */
+  /** Whether to send an empty AppendRequest, even without new entries, to detect lost messages. */
   isNudgeDue = false;
-  /** The highest commit index that a message may already have told the follower. */
+  /** The highest commit index sent to the follower. */
   sentCommit = 0;
-  /**
-   * Requests at the follower wait for the commit of entries through this index, so the news of that commit goes out at
-   * once.
-   */
+  /** Requests on the follower are waiting for this index to commit, so the commit index is sent without delay. */
   awaitedCommit = 0;
-  /** The follower durably knows that entries through here are committed. Followed for Configuration entries only. */
+  /** The commit index that the follower durably knows. Tracked only for Configuration entries. */
   knownCommit = 0;
   notice: CommitNotice | null = null;
-  /** The highest read counter that the follower has answered in this leadership. */
+  /** The highest read counter that the follower has acknowledged in this term. */
   readCounter = 0;
   readonly inflights: Inflights;
 
@@ -57,22 +58,22 @@ export class Progress {
     this.inflights = new Inflights(options.maxInflightMessages, options.maxInflightBytes);
   }
 
-  /** Begins the time until the next CheckQuorum, after one has counted this follower. */
+  /** Starts a new CheckQuorum period, after the check has counted this follower. */
   beginPeriod(): void {
     this.#wasActive = this.isRecentlyActive;
     this.isRecentlyActive = false;
   }
 
   /**
-   * Whether the follower counts as reachable for everything but CheckQuorum itself: right after one, nobody has had
-   * time for an answer yet, so an answer before it counts too.
-   * @param isPeriodYoung whether the time since the last CheckQuorum is too short for a heartbeat and its answer
+   * Whether the follower counts as reachable for purposes other than CheckQuorum. Right after a check, no follower has
+   * had time to respond, so activity in the previous period counts too.
+   * @param isPeriodYoung whether less than a heartbeat round trip has passed since the last CheckQuorum
    */
   isPresent(isPeriodYoung: boolean): boolean {
     return this.isRecentlyActive || (isPeriodYoung && this.#wasActive);
   }
 
-  /** Notes that the follower durably has everything through `index`. False when that is not news. */
+  /** Records that the follower has persisted all entries through `index`. Returns false if this was already known. */
   acknowledge(index: number): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -82,8 +83,8 @@ export class Progress {
   }
 
   /**
-   * Notes that the follower refused a message that followed on `refusedIndex`, and that its log may agree at
-   * `hintIndex`. One that is stale changes nothing: answers can be reordered and repeated.
+   * Records that the follower rejected the append that followed `refusedIndex`, and that its log may match at
+   * `hintIndex`. Stale rejections are ignored, because responses can be reordered or duplicated.
    */
   refuse(refusedIndex: number, hintIndex: number): void {
     if (this.state === 'Snapshot') return;
@@ -97,7 +98,7 @@ export class Progress {
     this.isPaused = false;
   }
 
-  /** Makes the next output ask again, because what was last sent, or the answer to it, may be lost. */
+  /** Makes the next output retry, because the last message or its response may have been lost. */
   suspectLoss(lastIndex: number): void {
     this.isPaused = false;
     this.isNudgeDue = this.match < lastIndex;
@@ -115,21 +116,18 @@ export class Progress {
     this.#enter('Snapshot', this.match + 1);
   }
 
-  /** Goes on after a snapshot: probes at its index, which is above `match` until the follower has acknowledged it. */
+  /** Resumes after a snapshot by probing at its index, which is above `match` until the follower acknowledges it. */
   becomeProbeAfter(index: number): void {
     this.#enter('Probe', Math.max(this.match, index) + 1);
     this.isPaused = true;
   }
 
-  /**
-   * Whether news of the commit index would let the follower apply more: it has been sent entries beyond what it knows
-   * to be committed.
-   */
+  /** Whether sending the commit index would let the follower apply more of the entries that it has been sent. */
   isCommitDue(committed: number): boolean {
     return committed > this.sentCommit && this.sentCommit < this.next - 1;
   }
 
-  /** Whether a request at the follower waits for the news that `isCommitDue` is about. */
+  /** Whether a request on the follower is waiting for a commit index that has not been sent yet. */
   get isCommitAwaited(): boolean {
     return this.awaitedCommit > this.sentCommit;
   }

@@ -1,4 +1,4 @@
-/** What a leader takes into its log, and why it may refuse. Nothing is ever dropped without a reason. */
+/** Admission of proposals on the leader. A proposal is never dropped silently: every rejection has a reason. */
 import { isBacklogged } from './apply-backlog.ts';
 import type { Core, LeaderState } from './core.ts';
 import { entrySizeBytes } from './entry-size.ts';
@@ -22,15 +22,16 @@ export function propose(core: Core, data: readonly Uint8Array[]): Proposed {
     entries.push(entry);
     sizeBytes += entrySizeBytes(entry);
   }
-  // With nothing uncommitted any size passes: a proposal above the limit could otherwise never be made.
+  // With no uncommitted entries, accept any size. Otherwise a proposal above the limit could never succeed.
   const isOverLimit = leader.uncommittedBytes + sizeBytes > core.options.maxUncommittedBytes;
   if (leader.uncommittedBytes > 0 && isOverLimit) return refused('UncommittedLimit');
   return append(core, leader, entries);
 }
 
 /**
- * Appends a change of the configuration. There is one at a time, and only from a configuration that this leader knows
- * to be the last: a second change, judged by the first one's predecessor, would be wrong when its turn comes.
+ * Appends a configuration change. Only one may be pending, and the leader must know that its configuration is the
+ * latest. A second change validated against the configuration before the first would be wrong by the time it is
+ * applied.
  */
 export function proposeConfiguration(core: Core, data: Uint8Array): Proposed {
   const { state: leader } = core;
@@ -44,8 +45,8 @@ export function proposeConfiguration(core: Core, data: Uint8Array): Proposed {
 }
 
 /**
- * Leaves a joint configuration as soon as it is in use, whoever leads then (section 4.3). Called every turn, because an
- * aborted transfer or the first commit of the term can make it possible later.
+ * Proposes leaving a joint configuration as soon as it is applied, on whichever member leads then (section 4.3). Called
+ * in every iteration, because an aborted transfer or the term's first commit can unblock it later.
  */
 export function leaveJointIfDue(core: Core, leader: LeaderState): void {
   if (core.configuration.leaving === null || leader.transfer !== null) return;
@@ -56,8 +57,8 @@ export function leaveJointIfDue(core: Core, leader: LeaderState): void {
 const LEAVE_JOINT = new Uint8Array(0);
 
 /**
- * Whether this leader has committed an entry of its own term. Until then it does not know what is committed (paper
- * section 8; Ongaro's single-server bug of 2015).
+ * Whether this leader has committed an entry of its own term. Until then, it does not know the true commit index (paper
+ * section 8; Ongaro's single-server membership bug of 2015).
  */
 export function hasCommittedInTerm(core: Core, leader: LeaderState): boolean {
   return core.log.committed >= leader.firstIndex;
@@ -68,8 +69,8 @@ function isConfigurationPending(core: Core, leader: LeaderState): boolean {
 }
 
 /**
- * Appends a Configuration entry whatever the uncommitted limit says: a change of members may be what an overloaded
- * cluster needs.
+ * Appends a Configuration entry regardless of the uncommitted limit, because an overloaded cluster may need a
+ * membership change.
  */
 function appendConfiguration(core: Core, leader: LeaderState, data: Uint8Array): Proposed {
   const index = core.log.lastIndex + 1;

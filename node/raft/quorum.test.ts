@@ -15,17 +15,17 @@ test('an entry on two of three voters is committed', () => {
   assert.equal(committedIndex(quorumOf(1, 2, 3), acknowledged({ 1: 7, 2: 7 })), 7);
 });
 
-test('an entry on two of four voters is not', () => {
+test('an entry on two of four voters is not committed', () => {
   assert.equal(committedIndex(quorumOf(1, 2, 3, 4), acknowledged({ 1: 7, 2: 7, 3: 4 })), 4);
 });
 
-test('a joint configuration commits what both halves have (thesis 4.3)', () => {
+test('a joint configuration commits only entries that both majorities have (thesis 4.3)', () => {
   const joint = { voters: [1, 2, 3], leaving: [3, 4, 5] };
   assert.equal(committedIndex(joint, acknowledged({ 1: 9, 2: 9, 3: 9 })), 0);
   assert.equal(committedIndex(joint, acknowledged({ 1: 9, 2: 9, 3: 9, 4: 6 })), 6);
 });
 
-test('committedIndex is the highest index that every naive majority count allows', () => {
+test('committedIndex agrees with a naive majority count', () => {
   fc.assert(
     fc.property(quorums(), acknowledgements(), (quorum, indexes) => {
       const of = (voter: MemberId) => indexes[voter] as number;
@@ -41,7 +41,7 @@ test('committedIndex is the highest index that every naive majority count allows
   );
 });
 
-test('an election is won by a majority of each half and lost as soon as one half cannot grant it', () => {
+test('an election is won with both majorities, and lost as soon as either is out of reach', () => {
   const joint = { voters: [1, 2, 3], leaving: [3, 4, 5] };
   const votes = (granted: MemberId[], rejected: MemberId[] = []) =>
     new Map([...granted.map((id) => [id, true] as const), ...rejected.map((id) => [id, false] as const)]);
@@ -51,7 +51,7 @@ test('an election is won by a majority of each half and lost as soon as one half
   assert.equal(voteResult(quorumOf(1), votes([1])), 'Won');
 });
 
-test('voteResult agrees with trying every way that the missing votes could fall', () => {
+test('voteResult agrees with an exhaustive enumeration of the missing votes', () => {
   const ballots = fc.array(fc.constantFrom(true, false, undefined), { minLength: 9, maxLength: 9 });
   fc.assert(
     fc.property(quorums(), ballots, (quorum, ballot) => {

@@ -1,7 +1,7 @@
-/** Quorums of one configuration, or of two while it changes (thesis section 4.3). Pure. */
+/** Quorum calculations for simple and joint configurations (thesis section 4.3). */
 import type { Configuration, MemberId } from './types.ts';
 
-/** The part of a configuration that quorums are taken of; learners are not in it. */
+/** The voter sets of a configuration. */
 export type Quorum = Pick<Configuration, 'voters' | 'leaving'>;
 
 /** Highest log index that each voter has made durable; 0 when it has acknowledged nothing. */
@@ -10,15 +10,15 @@ export type Acknowledged = (voter: MemberId) => number;
 export type VoteResult = 'Won' | 'Lost' | 'Pending';
 
 /**
- * Highest log index that a quorum has acknowledged; in a joint configuration, that both halves have.
- * An empty half agrees with anything.
+ * Highest log index that a quorum has acknowledged. A joint configuration requires a majority of both voter sets. An
+ * empty set imposes no constraint.
  */
 export function committedIndex(quorum: Quorum, acknowledged: Acknowledged): number {
   const current = majorityIndex(quorum.voters, acknowledged);
   return quorum.leaving === null ? current : Math.min(current, majorityIndex(quorum.leaving, acknowledged));
 }
 
-/** The outcome of an election: won once a majority of each half has granted, lost once one half can no longer grant. */
+/** An election is won with a majority of each voter set, and lost as soon as either majority is out of reach. */
 export function voteResult(quorum: Quorum, votes: ReadonlyMap<MemberId, boolean>): VoteResult {
   const current = majorityVote(quorum.voters, votes);
   if (quorum.leaving === null) return current;
@@ -28,8 +28,8 @@ export function voteResult(quorum: Quorum, votes: ReadonlyMap<MemberId, boolean>
 }
 
 /**
- * Whether a majority of each half says yes, by plain counting: for yes-or-no questions, and the second opinion on
- * every advance of the commit index.
+ * Whether a majority of each voter set agrees, by simple counting. Also used to cross-check every advance of the commit
+ * index.
  */
 export function hasQuorum(quorum: Quorum, agrees: (voter: MemberId) => boolean): boolean {
   return hasMajority(quorum.voters, agrees) && (quorum.leaving === null || hasMajority(quorum.leaving, agrees));
@@ -43,8 +43,8 @@ function hasMajority(voters: readonly MemberId[], agrees: (voter: MemberId) => b
 }
 
 /**
- * The highest value that more than half of the voters reach. It counts instead of sorting, which saves an allocation
- * for each acknowledgement.
+ * The highest index that a majority of the voters has reached. Counts instead of sorting, to avoid an allocation per
+ * acknowledgement.
  */
 function majorityIndex(voters: readonly MemberId[], acknowledged: Acknowledged): number {
   if (voters.length === 0) return Number.MAX_SAFE_INTEGER;

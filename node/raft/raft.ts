@@ -1,6 +1,7 @@
 /**
  * The Raft core of one member (Ongaro and Ousterhout 2014; Ongaro's thesis; semantics of etcd-io/raft with asynchronous
- * storage writes). No I/O, no clock, no randomness but what it is given: calls go in, `takeOutput` says what to do.
+ * storage writes). It does no I/O, reads no clock, and uses only the injected random source. The driver calls its
+ * methods, and `takeOutput` returns the resulting work.
  */
 
 import { applyConfiguration } from './apply-configuration.ts';
@@ -52,7 +53,7 @@ import { NO_MEMBER } from './types.ts';
 export class Raft implements RaftCore {
   readonly #core: Core;
 
-  /** @throws InvariantBroken when the options or the restored state contradict themselves */
+  /** @throws InvariantBroken if the options or the restored state are inconsistent */
   constructor(options: RaftOptions, restored: RestoredState) {
     this.#core = new Core(options, restored);
   }
@@ -137,7 +138,7 @@ export class Raft implements RaftCore {
     if (state.role !== 'Leader') return;
     const progress = state.peers.get(peer);
     if (progress?.state !== 'Replicate') return;
-    // What was pipelined to the peer is probably lost. The answer to its next heartbeat tells when it is back.
+    // Pipelined messages to the peer are probably lost. Its next heartbeat response shows that it is back.
     progress.becomeProbe();
     progress.isPaused = true;
   }
@@ -153,7 +154,7 @@ export class Raft implements RaftCore {
     const { state, log } = this.#core;
     if (state.role !== 'Leader') return;
     const progress = state.peers.get(peer);
-    if (progress?.state !== 'Snapshot') return; // the follower acknowledged the snapshot before this report came
+    if (progress?.state !== 'Snapshot') return; // the follower acknowledged the snapshot before this report
     progress.becomeProbeAfter(outcome === 'Installed' ? log.base.index : 0);
   }
 
@@ -250,19 +251,19 @@ function tickFollower(core: Core, state: FollowerState): void {
 }
 
 /**
- * Adopts the higher term of a message, which ends whatever role this member has; there are three exceptions. False when
- * the message is to be ignored.
+ * Adopts a message's higher term and becomes a follower, with three exceptions. Returns false if the message must be
+ * ignored.
  */
 function stepNewTerm(core: Core, message: Message): boolean {
   switch (message.kind) {
     case 'VoteRequest':
-      // While the leader is heard nobody disturbs it (the lease of section 4.2.3), unless it wants to hand over itself.
+      // Ignore vote requests while the leader's lease holds (section 4.2.3), except for a leadership transfer.
       if (!message.isTransfer && hearsLeader(core)) return false;
-      // A pre-vote changes nothing here: neither term nor vote.
+      // A pre-vote changes neither the term nor the vote.
       if (!message.isPreVote) adoptTerm(core, message.term, NO_MEMBER, message.from);
       return true;
     case 'VoteResponse':
-      // A granted pre-vote carries the term asked for, which nobody is in yet.
+      // A granted pre-vote carries the requested term, which no member has entered yet.
       if (!(message.isPreVote && message.granted)) adoptTerm(core, message.term, NO_MEMBER, message.from);
       return true;
     case 'AppendRequest':
@@ -317,7 +318,7 @@ function stepSameTerm(core: Core, message: Message): void {
 
 function stepOldTerm(core: Core, message: Message): void {
   if (message.kind === 'AppendRequest' || message.kind === 'Heartbeat') answerOldLeader(core, message.from);
-  // The sender of the pre-vote is behind and must learn the term, or it asks for ever (canonical/raft#279).
+  // The pre-candidate is behind and must learn the term, or it retries forever (canonical/raft#279).
   else if (message.kind === 'VoteRequest' && message.isPreVote) handleVoteRequest(core, message);
 }
 
@@ -327,8 +328,9 @@ function hearsLeader(core: Core): boolean {
 }
 
 /**
- * The next batch for the disk. A new commit index alone is not worth a write, because it can be learned again; the
- * commit of a configuration is (commit-notice.ts). Replies that wait for nothing leave with the messages.
+ * Builds the next batch for storage. A new commit index alone does not justify a write, because it can be learned
+ * again, unless it commits a configuration (commit-notice.ts). Replies with no write to wait for are sent with the
+ * other messages.
  */
 function takeAppend(core: Core): AppendToLog | null {
   const { log, outbox } = core;

@@ -1,4 +1,4 @@
-/** Many random runs; a failing one is run again by the two variables in its name. */
+/** Randomized runs. To replay a failure, set the two environment variables in the test's title. */
 import { test } from 'node:test';
 import { RandomRun } from './testing/random-run.ts';
 

@@ -1,14 +1,14 @@
 /**
- * Linearizable reads on the leader without writing to the log (thesis section 6.4).
+ * ReadIndex: linearizable reads on the leader without writing to the log (thesis section 6.4).
  *
- * Reads that wait together share one confirmation round. A round has a number, and its heartbeats carry it; a follower
- * that answers that number or a higher one was still ours after the round began. A read never joins a round that is
- * under way: its heartbeats may have been answered before the read arrived (etcd-io/etcd#20418).
+ * Waiting reads share one confirmation round. Each round has a number, which its heartbeats carry. A response with that
+ * number or a higher one proves that the follower still followed this leader after the round began. A read never joins
+ * a round in progress, because the responses may predate the read (etcd-io/etcd#20418).
  */
 import type { MemberId } from './types.ts';
 
 export type Read = {
-  /** The member that answers the client: a follower, or the leader itself for a read of its own. */
+  /** The member that responds to the client: a follower, or the leader for its own reads. */
   readonly from: MemberId;
   readonly requestId: number;
 };
@@ -28,7 +28,7 @@ export class ReadRounds {
     return this.#round;
   }
 
-  /** Whether reads wait and no round is under way. */
+  /** Whether reads are waiting and no round is in progress. */
   get isRoundDue(): boolean {
     return this.#round === null && this.#waiting.length > 0;
   }
@@ -46,7 +46,7 @@ export class ReadRounds {
     this.#round = null;
   }
 
-  /** Every read that has no answer yet. */
+  /** All reads that are not yet confirmed. */
   unanswered(): readonly Read[] {
     return this.#round === null ? this.#waiting : [...this.#round.reads, ...this.#waiting];
   }

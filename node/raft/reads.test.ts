@@ -14,7 +14,7 @@ function answerOf({ from, to, term, readCounter }: Heartbeat): HeartbeatResponse
 
 const answered = (cluster: Cluster) => cluster.answeredReads.map(({ requestId, index }) => [requestId, index]);
 
-test('a read is answered with the commit index once a quorum has confirmed the leader', () => {
+test('a read returns the commit index once a quorum has confirmed the leader', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.member(1).raft.readIndex(7);
@@ -25,14 +25,14 @@ test('a read is answered with the commit index once a quorum has confirmed the l
   assert.deepEqual(answered(cluster), [[7, 2]]);
 });
 
-test('all reads of a turn share one round', () => {
+test('all reads of one iteration share a confirmation round', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   for (const requestId of [1, 2, 3]) cluster.member(1).raft.readIndex(requestId);
   assert.equal(cluster.outputOf(1).filter(isHeartbeat).length, 2);
 });
 
-test('a read that arrives while a round is under way joins only the next one', () => {
+test('a read that arrives during a round waits for the next round', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   const { raft } = cluster.member(1);
@@ -54,7 +54,7 @@ test('a read that arrives while a round is under way joins only the next one', (
   ]);
 });
 
-test('the answer of a learner does not confirm', () => {
+test('a learner’s response does not confirm a read', () => {
   const cluster = new Cluster({ voters: [1, 2, 3], learners: [4, 5] });
   cluster.elect(1);
   cluster.isLost = ({ from, to }) => [2, 3].includes(from) || [2, 3].includes(to);
@@ -66,7 +66,7 @@ test('the answer of a learner does not confirm', () => {
   assert.deepEqual(answered(cluster), [[1, 2]], 'the next heartbeats carry the same round');
 });
 
-test('a single voter answers at once', () => {
+test('a single voter confirms reads immediately', () => {
   const cluster = new Cluster({ voters: [1], learners: [2] });
   cluster.elect(1);
   cluster.member(1).raft.readIndex(1);
@@ -74,7 +74,7 @@ test('a single voter answers at once', () => {
   assert.deepEqual(answered(cluster), [[1, 2]]);
 });
 
-test('in a joint configuration both halves must confirm', () => {
+test('a read in a joint configuration requires both majorities', () => {
   const cluster = new Cluster({ voters: [1], learners: [2, 3] });
   cluster.elect(1);
   cluster.changeTo(1, { voters: [2, 3], learners: [] });
@@ -87,7 +87,7 @@ test('in a joint configuration both halves must confirm', () => {
   assert.deepEqual(answered(cluster), []);
 });
 
-test('a follower asks its leader, one question for all reads of a turn', () => {
+test('a follower forwards all reads of one iteration in one request', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.propose(1, 'x');
@@ -106,7 +106,7 @@ test('a follower asks its leader, one question for all reads of a turn', () => {
   ]);
 });
 
-test('a learner reads too', () => {
+test('a learner serves linearizable reads', () => {
   const cluster = new Cluster({ voters: [1, 2], learners: [3] });
   cluster.elect(1);
   cluster.member(3).raft.readIndex(1);
@@ -114,7 +114,7 @@ test('a learner reads too', () => {
   assert.deepEqual(cluster.answeredReads, [{ member: 3, requestId: 1, index: 2 }]);
 });
 
-test('without a leader, and when it is lost, reads are dropped and not forgotten', () => {
+test('reads are reported as dropped when there is no leader or the leader is lost', () => {
   const cluster = new Cluster(THREE);
   cluster.member(2).raft.readIndex(1);
   cluster.settle();
@@ -134,7 +134,7 @@ test('without a leader, and when it is lost, reads are dropped and not forgotten
   ]);
 });
 
-test('a question that was lost is dropped after an election timeout', () => {
+test('a forwarded read whose request is lost is dropped after an election timeout', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.isLost = (message) => message.kind === 'ReadIndexRequest';
@@ -146,7 +146,7 @@ test('a question that was lost is dropped after an election timeout', () => {
   assert.deepEqual(cluster.droppedReads, [{ member: 2, requestId: 1 }]);
 });
 
-test('no read shows a removal that those who stay could not go on with', () => {
+test('a read does not expose a removal before the remaining members can continue on their own', () => {
   const cluster = new Cluster({ voters: [1, 2, 3, 4] });
   cluster.elect(1);
   cluster.isLost = (message) =>

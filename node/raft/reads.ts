@@ -1,4 +1,4 @@
-/** Linearizable reads on any member (thesis section 6.4): the leader confirms, followers ask it. */
+/** Linearizable reads on any member (thesis section 6.4). The leader confirms them; followers forward them to it. */
 import { isWithholding } from './commit-notice.ts';
 import { votersOf } from './configuration.ts';
 import type { Core, FollowerState, LeaderState } from './core.ts';
@@ -16,23 +16,23 @@ export function addRead(core: Core, requestId: number): void {
 }
 
 /**
- * Begins a confirmation round for the reads that wait, if none is under way; else they share the next one.
+ * Starts a confirmation round for the waiting reads. If a round is in progress, they wait for the next one.
  *
- * The read index is the commit index at the moment when the round begins. Before this leader has committed in its term
- * that index may be too low, so reads are held (etcd-io/etcd#7331). They are also held while too few members know of a
- * committed configuration: a follower that knows would show it, and whoever reads there that a member is removed may
- * destroy that member.
+ * The read index is the commit index at the start of the round. That index may be too low until this leader has
+ * committed in its term, so reads wait until then (etcd-io/etcd#7331). They also wait while too few members know of a
+ * committed configuration: a follower that knows would expose it, and a client that sees a member's removal may destroy
+ * that member.
  */
 export function startReadRound(core: Core, leader: LeaderState): void {
   if (!leader.reads.isRoundDue || !hasCommittedInTerm(core, leader) || isWithholding(core)) return;
   core.readCounter++;
   leader.reads.start(core.readCounter, core.log.committed);
   confirmReads(core, leader);
-  if (leader.reads.inFlight === null) return; // a single voter needs nobody's word
+  if (leader.reads.inFlight === null) return; // a single voter needs no confirmation
   for (const voter of votersOf(core.configuration)) sendHeartbeat(core, leader, voter);
 }
 
-/** Answers the round under way once a quorum has answered its heartbeats; learners do not count. */
+/** Completes the current round once a quorum has responded to its heartbeats. Learners do not count. */
 export function confirmReads(core: Core, leader: LeaderState): void {
   const round = leader.reads.inFlight;
   if (round === null) return;

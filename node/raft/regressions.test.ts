@@ -1,4 +1,4 @@
-/** What has hurt the users of other Raft implementations, one test each; the name says where it was seen. */
+/** Regression tests for bugs found in other Raft implementations. Each title cites its source. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { InvariantBroken } from './invariant.ts';
@@ -21,14 +21,14 @@ test('a single member acknowledges nothing before it is durable (etcd#14370)', (
   assert.deepEqual([member.raft.status().commit, member.state.index], [3, 3]);
 });
 
-test('a leader that was paused does not answer a later read from old confirmations (etcd#20418, raft#397)', () => {
+test('a paused leader does not confirm a later read with stale heartbeat responses (etcd#20418, raft#397)', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   const old = cluster.member(1);
   old.raft.readIndex(1);
   const heartbeats = cluster.outputOf(1).filter((message): message is Heartbeat => message.kind === 'Heartbeat');
   const answers = heartbeats.flatMap((message) => [...cluster.answersTo(message)]);
-  // Member 1 is paused here, with the answers in its socket, while another leads and writes.
+  // Member 1 is paused with the responses still in its socket, while a new leader accepts writes.
   cluster.isolate(1);
   for (const id of [2, 3]) cluster.member(id).raft.forgetLeader(1);
   cluster.member(2).raft.campaign('LeaderLost');
@@ -49,7 +49,7 @@ test('a leader that was paused does not answer a later read from old confirmatio
   assert.deepEqual(cluster.droppedReads, [{ member: 1, requestId: 2 }]);
 });
 
-test('an answer meant for this member’s previous life is not taken for this one’s', () => {
+test('a read response from before a restart is not mistaken for a current one', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.member(2).raft.readIndex(1);
@@ -71,7 +71,7 @@ test('an answer meant for this member’s previous life is not taken for this on
 
 test('a new leader holds reads until it has committed in its term (etcd#7331)', () => {
   const cluster = new Cluster(THREE);
-  cluster.giveLog(1, [1, 1]); // both entries were committed by the leader before, which this one does not know
+  cluster.giveLog(1, [1, 1]); // the previous leader committed both entries, which this member does not know
   cluster.giveLog(2, [1, 1]);
   cluster.isLost = (message) => message.kind === 'AppendRequest';
   cluster.elect(1);
@@ -83,7 +83,7 @@ test('a new leader holds reads until it has committed in its term (etcd#7331)', 
   assert.deepEqual(cluster.answeredReads, [{ member: 1, requestId: 1, index: 4 }]);
 });
 
-test('a leader whose disk hangs steps down, and does not campaign until it moves (hashicorp/raft#503)', () => {
+test('a leader with a stalled disk steps down, and does not campaign until the disk recovers (hashicorp/raft#503)', () => {
   const cluster = new Cluster({ ...THREE, raft: { diskStallTicks: 15 } });
   cluster.elect(1);
   cluster.tick(100);
@@ -107,7 +107,7 @@ test('a leader whose disk hangs steps down, and does not campaign until it moves
   assert.equal(member.raft.role, 'PreCandidate');
 });
 
-test('a leader that cannot apply makes way for another voter, and does not campaign until it can', () => {
+test('a leader that cannot apply steps down for another voter, and does not campaign until it recovers', () => {
   const cluster = new Cluster(THREE);
   const { raft } = cluster.elect(1);
   cluster.tick(5);
@@ -122,7 +122,7 @@ test('a leader that cannot apply makes way for another voter, and does not campa
   assert.equal(raft.role, 'PreCandidate');
 });
 
-test('a leader that cannot apply stays while no other voter is there', () => {
+test('a leader that cannot apply remains leader while no other voter is reachable', () => {
   const cluster = new Cluster({ voters: [1], learners: [2] });
   const { raft } = cluster.elect(1);
   for (let n = 0; n < 20; n++) raft.tick(true);
@@ -150,7 +150,7 @@ test('a snapshot leaves no conflicting suffix behind (hashicorp/raft#697)', () =
   assert.equal(cluster.member(3).state.digest, cluster.member(1).state.digest);
 });
 
-test('a transfer that hangs ends by itself, whatever else keeps the leader alive (hashicorp/raft#696)', () => {
+test('a stuck transfer times out even while other traffic keeps the leader active (hashicorp/raft#696)', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.isLost = (message) => message.kind === 'TimeoutNow';
@@ -164,7 +164,7 @@ test('a transfer that hangs ends by itself, whatever else keeps the leader alive
   assert.equal(cluster.propose(1, 'x').accepted, true);
 });
 
-test('a leader that is heard but hears nobody makes way (openraft#2080, Cloudflare 2020)', () => {
+test('a leader that can send but not receive steps down (openraft#2080, Cloudflare 2020)', () => {
   const cluster = new Cluster({ voters: [1, 2, 3, 4, 5] });
   cluster.elect(1);
   cluster.isLost = ({ to }) => to === 1;
@@ -176,7 +176,7 @@ test('a leader that is heard but hears nobody makes way (openraft#2080, Cloudfla
   assert.equal(leader.state.index, leader.raft.status().lastIndex);
 });
 
-test('a member that only some can reach does not unseat the leader again and again (Cloudflare 2020)', () => {
+test('a partially partitioned member does not repeatedly depose the leader (Cloudflare 2020)', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.isLost = ({ from, to }) => [from, to].includes(1) && [from, to].includes(3);
@@ -184,7 +184,7 @@ test('a member that only some can reach does not unseat the leader again and aga
   assert.deepEqual([cluster.leader()?.id, cluster.member(1).raft.term], [1, 2]);
 });
 
-test('an acknowledgement beyond the leader’s log ends the process instead of being counted (openraft#1802)', () => {
+test('an acknowledgement beyond the leader’s log violates an invariant and is not counted (openraft#1802)', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   const lie: Message = {
@@ -200,7 +200,7 @@ test('an acknowledgement beyond the leader’s log ends the process instead of b
   assert.throws(() => cluster.member(1).step(lie), InvariantBroken);
 });
 
-test('a second change of membership is refused with a reason, never silently void (raft#80)', () => {
+test('a second membership change is rejected with a reason, not silently ignored (raft#80)', () => {
   const cluster = new Cluster({ voters: [1, 2, 3], learners: [4, 5] });
   cluster.elect(1);
   assert.equal(cluster.changeTo(1, { voters: [1, 2, 3, 4], learners: [5] }).accepted, true);
@@ -214,7 +214,7 @@ test('a second change of membership is refused with a reason, never silently voi
   assert.equal(cluster.changeTo(1, { voters: [1, 2, 3, 4, 5], learners: [] }).accepted, true);
 });
 
-test('a new leader refuses a change while one of its predecessor may be pending (raft#43)', () => {
+test('a new leader rejects a change while its predecessor’s change may be pending (raft#43)', () => {
   const cluster = new Cluster({ voters: [1, 2, 3], learners: [4] });
   cluster.elect(1);
   cluster.changeTo(1, { voters: [1, 2, 3, 4], learners: [] });
@@ -230,12 +230,12 @@ test('a new leader refuses a change while one of its predecessor may be pending 
   });
 });
 
-test('a change that is not left yet refuses the next (JointConfiguration)', () => {
+test('a change is rejected until the joint configuration is left (JointConfiguration)', () => {
   const cluster = new Cluster({ voters: [1, 2, 3], learners: [4, 5] });
   cluster.elect(1);
   cluster.changeTo(1, { voters: [1, 4, 5], learners: [] });
   const member = cluster.member(1);
-  // Entries are applied by hand, so that the core has had no turn to propose leaving the joint configuration.
+  // Apply entries manually, so that the core gets no iteration in which to propose leaving the joint configuration.
   member.isApplyHeld = true;
   cluster.settle();
   member.apply();
@@ -245,7 +245,7 @@ test('a change that is not left yet refuses the next (JointConfiguration)', () =
   });
 });
 
-test('no change before the leader has committed in its term (the single-server bug, Ongaro 2015)', () => {
+test('a change is rejected until the leader has committed in its term (the single-server bug, Ongaro 2015)', () => {
   const cluster = new Cluster({ voters: [1, 2, 3, 4] });
   cluster.isLost = (message) => message.kind === 'AppendRequest';
   cluster.elect(1);
@@ -258,7 +258,7 @@ test('no change before the leader has committed in its term (the single-server b
   assert.equal(cluster.changeTo(1, { voters: [1, 2, 3], learners: [] }).accepted, true);
 });
 
-test('a removed member that returns with a higher term unseats nobody (hashicorp/raft#524)', () => {
+test('a removed member that returns with a higher term does not depose the leader (hashicorp/raft#524)', () => {
   const cluster = new Cluster({ voters: [1, 2, 3, 4] });
   cluster.elect(1);
   cluster.crash(4);

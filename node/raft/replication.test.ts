@@ -26,7 +26,7 @@ test('a proposal is appended, replicated, committed by a majority and applied ev
   assert.equal(new Set([1, 2, 3].map((id) => cluster.member(id).state.digest)).size, 1);
 });
 
-test('all that is proposed in one turn travels in one message a peer', () => {
+test('all proposals of one iteration are sent in one message per peer', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   for (const text of ['a', 'b', 'c']) cluster.propose(1, text);
@@ -40,7 +40,7 @@ test('all that is proposed in one turn travels in one message a peer', () => {
   );
 });
 
-test('a commit index rides on the next entries, and has a message of its own only when idle', () => {
+test('the commit index is piggybacked on the next entries, and sent separately only when idle', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   const leader = cluster.member(1);
@@ -70,7 +70,7 @@ test('a commit index rides on the next entries, and has a message of its own onl
   );
 });
 
-test('the news of a commit that nobody waits for can be held back', () => {
+test('a commit index that no request awaits can be deferred', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   const { raft } = cluster.member(1);
@@ -98,7 +98,7 @@ test('the news of a commit that nobody waits for can be held back', () => {
   assert.equal(raft.isCommitHeld, false);
 });
 
-test('the answer to the news of a commit waits for the next one, or for a tick', () => {
+test('the response to a commit-only append is deferred until the next response or tick', () => {
   const cluster = new Cluster(THREE);
   cluster.giveLog(1, [1, 1]);
   const news = appendRequest({ previousIndex: 3, commit: 2 });
@@ -118,7 +118,7 @@ test('the answer to the news of a commit waits for the next one, or for a tick',
   );
 });
 
-test('a tick says whether there is something to carry out', () => {
+test('tick returns whether there is output to process', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   for (const id of [1, 2]) {
@@ -130,7 +130,7 @@ test('a tick says whether there is something to carry out', () => {
   }
 });
 
-test('an AppendRequest that does not match is refused and changes nothing (figure 2, AppendEntries 2)', () => {
+test('a mismatched AppendRequest is rejected and changes nothing (figure 2, AppendEntries 2)', () => {
   const cluster = new Cluster(THREE);
   cluster.giveLog(1, [1, 1]);
   const refusal = answerTo(cluster, appendRequest({ previousIndex: 3, previousTerm: 2, entries: [entryOf(2, 4)] }));
@@ -138,7 +138,7 @@ test('an AppendRequest that does not match is refused and changes nothing (figur
   assert.deepEqual(cluster.termsOf(1), [1, 1]);
 });
 
-test('a conflicting tail is replaced, an equal one kept (figure 2, AppendEntries 3 and 4)', () => {
+test('a conflicting tail is replaced, and a matching one is kept (figure 2, AppendEntries 3 and 4)', () => {
   const cluster = new Cluster(THREE);
   cluster.giveLog(1, [1, 1, 1]);
   const equal = answerTo(cluster, appendRequest({ entries: [entryOf(1, 2)] }));
@@ -148,14 +148,14 @@ test('a conflicting tail is replaced, an equal one kept (figure 2, AppendEntries
   assert.deepEqual(cluster.termsOf(1), [1, 2]);
 });
 
-test('the commit index never passes the last entry that the message vouches for (figure 2, AppendEntries 5)', () => {
+test('a follower’s commit index never exceeds the last entry that the message covers (figure 2, AppendEntries 5)', () => {
   const cluster = new Cluster(THREE);
   cluster.giveLog(1, [1, 1, 1]);
   answerTo(cluster, appendRequest({ entries: [entryOf(1, 2)], commit: 4 }));
   assert.equal(cluster.member(1).raft.status().commit, 2);
 });
 
-test('an acknowledgement leaves only when the entries are durable', () => {
+test('an acknowledgement is sent only after the entries are durable', () => {
   const cluster = new Cluster(THREE);
   cluster.member(1).isDiskHeld = true;
   assert.equal(answerTo(cluster, appendRequest({ entries: [entryOf(2, 2)] })), undefined);
@@ -171,7 +171,7 @@ test('an acknowledgement leaves only when the entries are durable', () => {
   );
 });
 
-test('a follower of figure 7 ends with its leader’s log, whatever it held', () => {
+test('every follower log in figure 7 converges to the leader’s log', () => {
   const leaderLog = [1, 1, 1, 4, 4, 5, 5, 6, 6, 6];
   const followers = {
     a: [1, 1, 1, 4, 4, 5, 5, 6, 6],
@@ -193,7 +193,7 @@ test('a follower of figure 7 ends with its leader’s log, whatever it held', ()
   }
 });
 
-test('a diverged log is found again with one probe a term, not one an entry (5.3)', () => {
+test('repairing a divergent log takes one probe per term, not one per entry (5.3)', () => {
   const table = [
     { leader: [3, 3, 3, 5, 5, 5, 5, 5], follower: [1, 1, 1, 2, 2] },
     { leader: [3, 3, 3, 3, 3, 3, 3, 7], follower: [3, 3, 4, 4, 5, 5, 5, 6] },
@@ -214,15 +214,15 @@ test('a diverged log is found again with one probe a term, not one an entry (5.3
   }
 });
 
-test('an entry of an earlier term is not committed by counting, only under one of the own term (figure 8)', () => {
+test('an entry of an earlier term commits only through an entry of the current term (figure 8)', () => {
   const cluster = new Cluster({ voters: [1, 2, 3, 4, 5] });
-  // (c) S1 leads term 4; its entry of term 2 is on S1, S2 and S3; S5 has one of term 3 there.
+  // (c) S1 leads term 4. Its entry of term 2 is on S1, S2 and S3; S5 has an entry of term 3 at that index.
   cluster.giveLog(1, [2], { term: 3 });
   cluster.giveLog(2, [2], { term: 3 });
   cluster.giveLog(3, [], { term: 3 });
   cluster.giveLog(4, [], { term: 3 });
   cluster.giveLog(5, [3], { term: 3 });
-  // Only the entry of term 2 reaches S3; the new leader's own entry reaches nobody.
+  // Only the entry of term 2 reaches S3. The new leader's own entry reaches no member.
   cluster.isLost = (message) =>
     [message.from, message.to].includes(5) || (isAppend(message) && message.entries.some(({ term }) => term === 4));
   cluster.elect(1);
@@ -253,7 +253,7 @@ test('an entry of an earlier term is not committed by counting, only under one o
   assert.deepEqual(cluster.termsOf(3).slice(0, 1), [3]);
 });
 
-test('an own-term entry commits what lies before it (5.4.2)', () => {
+test('committing an entry of the current term commits all earlier entries (5.4.2)', () => {
   const cluster = new Cluster(THREE);
   cluster.giveLog(1, [2, 2]);
   cluster.elect(1);
@@ -263,7 +263,7 @@ test('an own-term entry commits what lies before it (5.4.2)', () => {
   );
 });
 
-test('a follower’s entries do not count before they are durable there, the leader’s own neither (10.2.1)', () => {
+test('entries count toward commit only once durable, on followers and on the leader (10.2.1)', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   for (const id of [1, 3]) cluster.member(id).isDiskHeld = true;
@@ -279,7 +279,7 @@ test('a follower’s entries do not count before they are durable there, the lea
   assert.equal(cluster.member(1).state.index, 3);
 });
 
-test('replication is pipelined within the window and goes on as answers come (10.2.2)', () => {
+test('replication is pipelined up to the window size and continues as responses arrive (10.2.2)', () => {
   const cluster = new Cluster({ ...THREE, raft: { maxInflightMessages: 3, maxEntriesBytesPerMessage: 1 } });
   cluster.elect(1);
   for (let i = 0; i < 10; i++) cluster.propose(1, `value ${i}`);
@@ -302,7 +302,7 @@ test('replication is pipelined within the window and goes on as answers come (10
   assert.equal(more[0]?.entries.length, 1);
 });
 
-test('messages lost on the way are noticed and sent again', () => {
+test('lost messages are detected and resent', () => {
   const cluster = new Cluster({ ...THREE, raft: { maxInflightMessages: 2 } });
   cluster.elect(1);
   cluster.isLost = (message) => isAppend(message) && message.to === 3;
@@ -315,7 +315,7 @@ test('messages lost on the way are noticed and sent again', () => {
   assert.equal(cluster.member(3).raft.status().commit, 8);
 });
 
-test('a peer reported unreachable is probed again once it answers a heartbeat', () => {
+test('a peer reported unreachable is probed again once it responds to a heartbeat', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   const { raft } = cluster.member(1);
@@ -331,7 +331,7 @@ test('a peer reported unreachable is probed again once it answers a heartbeat', 
   assert.equal(raft.status().peers[1]?.match, 3);
 });
 
-test('a repeated or reordered AppendRequest does no harm', () => {
+test('a duplicated or reordered AppendRequest is harmless', () => {
   const cluster = new Cluster(THREE);
   const older = appendRequest({ entries: [entryOf(2, 2)], commit: 1 });
   const newer = appendRequest({ entries: [entryOf(2, 2), entryOf(2, 3)], commit: 3 });
@@ -341,7 +341,7 @@ test('a repeated or reordered AppendRequest does no harm', () => {
   assert.deepEqual(cluster.termsOf(1), [2, 2]);
 });
 
-test('a leader refuses more uncommitted bytes than its limit, and takes one entry of any size', () => {
+test('a leader rejects proposals above the uncommitted limit, but accepts a single entry of any size', () => {
   const cluster = new Cluster({ ...THREE, raft: { maxUncommittedBytes: 100 } });
   cluster.elect(1);
   cluster.isolate(1);
@@ -354,7 +354,7 @@ test('a leader refuses more uncommitted bytes than its limit, and takes one entr
   assert.equal(cluster.propose(1, 'y').accepted, true);
 });
 
-test('a leader takes nothing while more than its limit is committed and not applied', () => {
+test('a leader rejects proposals while its unapplied entries exceed the limit', () => {
   const cluster = new Cluster({ ...THREE, raft: { maxUnappliedBytes: 100 } });
   cluster.elect(1);
   const leader = cluster.member(1);
@@ -367,7 +367,7 @@ test('a leader takes nothing while more than its limit is committed and not appl
   assert.equal(cluster.propose(1, 'y').accepted, true);
 });
 
-test('a follower that cannot apply closes its leader’s window, follows on, and catches up once it can', () => {
+test('a follower that cannot apply closes the leader’s window, keeps following, and catches up later', () => {
   const cluster = new Cluster({ ...THREE, raft: { maxUnappliedBytes: 100, maxInflightMessages: 4 } });
   const leader = cluster.elect(1);
   const follower = cluster.member(2);
@@ -386,7 +386,7 @@ test('a follower that cannot apply closes its leader’s window, follows on, and
   assert.equal(follower.state.index, lastIndex);
 });
 
-test('a follower whose backlog is needed for a quorum slows the cluster down and does not stop it', () => {
+test('a backlogged follower that is needed for quorum slows the cluster but does not stop it', () => {
   const cluster = new Cluster({ voters: [1, 2], raft: { maxUnappliedBytes: 1 } });
   const leader = cluster.elect(1);
   const follower = cluster.member(2);
@@ -401,14 +401,14 @@ test('a follower whose backlog is needed for a quorum slows the cluster down and
   assert.deepEqual([leader.state.index, follower.state.index], [lastIndex, lastIndex]);
 });
 
-test('a proposal is refused with a reason wherever it cannot be kept', () => {
+test('a proposal that cannot be accepted is rejected with a reason', () => {
   const cluster = new Cluster(THREE);
   assert.deepEqual(cluster.propose(1, 'x'), { accepted: false, reason: 'NotLeader' });
   cluster.elect(1);
   assert.deepEqual(cluster.propose(2, 'x'), { accepted: false, reason: 'NotLeader' });
 });
 
-test('committed entries are handed out in portions', () => {
+test('committed entries are returned in bounded batches', () => {
   const cluster = new Cluster({ voters: [1], raft: { maxCommittedBytesPerOutput: 80 } });
   cluster.elect(1);
   const { raft } = cluster.member(1);
@@ -422,7 +422,7 @@ test('committed entries are handed out in portions', () => {
   assert.equal(raft.status().applied, 12);
 });
 
-test('a commit index alone is not written, but it travels with the next batch', () => {
+test('a new commit index alone is not persisted until the next batch', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.propose(1, 'x');
@@ -435,7 +435,7 @@ test('a commit index alone is not written, but it travels with the next batch', 
   assert.equal(cluster.member(1).disk.hardState.commit, 3);
 });
 
-test('a follower that can be reached again gets what it has missed at once, not after a heartbeat', () => {
+test('a follower that becomes reachable receives missed entries without waiting for a heartbeat', () => {
   const cluster = new Cluster({ voters: [1, 2], raft: { heartbeatTicks: 5, electionTicks: 50 } });
   const { raft } = cluster.elect(1);
   cluster.isolate(2);
@@ -455,7 +455,7 @@ test('a follower that can be reached again gets what it has missed at once, not 
   );
 });
 
-test('a probe carries no large entry: it is repeated at each heartbeat, which a slow line would not bear', () => {
+test('a probe omits large entries, because resending them on every heartbeat would saturate a slow link', () => {
   const cluster = new Cluster(THREE);
   cluster.elect(1);
   cluster.isLost = ({ to, kind }) => to === 3 && kind === 'AppendRequest';

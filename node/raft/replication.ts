@@ -1,6 +1,6 @@
 /**
- * What a leader sends to bring its followers up to date. It sends once a turn, when the driver takes the output: all
- * that was proposed in the turn travels in one message to each peer, together with a commit index that moved meanwhile.
+ * Log replication from the leader. Messages are built once per iteration, when the driver takes the output, so each
+ * peer gets the iteration's proposals and the latest commit index in one message.
  */
 import { isNoticeDue } from './commit-notice.ts';
 import type { Core, LeaderState } from './core.ts';
@@ -10,8 +10,8 @@ import type { Entry, MemberId } from './types.ts';
 
 /**
  * Sends every follower the entries and the commit index that it lacks.
- * @param mayHoldCommit whether news of a commit that nobody is known to wait for may stay behind until there are
- * entries to send
+ * @param mayHoldCommit whether a commit index that no request is known to await may be deferred until there are entries
+ * to send
  */
 export function replicate(core: Core, leader: LeaderState, mayHoldCommit: boolean): void {
   leader.isCommitHeld = false;
@@ -21,7 +21,7 @@ export function replicate(core: Core, leader: LeaderState, mayHoldCommit: boolea
   }
 }
 
-/** Notes that requests at `member` wait for entries through `index`: the news of their commit goes out at once. */
+/** Records that requests on `member` are waiting for `index` to commit, so that the commit is sent without delay. */
 export function awaitCommit(core: Core, member: MemberId, index: number): void {
   const peer = core.state.role === 'Leader' ? core.state.peers.get(member) : undefined;
   if (peer !== undefined) peer.awaitedCommit = Math.max(peer.awaitedCommit, index);
@@ -30,7 +30,7 @@ export function awaitCommit(core: Core, member: MemberId, index: number): void {
 export function sendHeartbeat(core: Core, leader: LeaderState, to: MemberId): void {
   const peer = leader.peers.get(to);
   if (peer === undefined) return;
-  // The heartbeat names no commit beyond what is known to agree: the rest of the follower's log may conflict with ours.
+  // Cap the commit index at `match`, because the rest of the follower's log may conflict with ours.
   const commit = Math.min(peer.match, core.log.committed);
   if (isNoticeDue(core, peer)) peer.notice = { counter: ++core.readCounter, commit };
   core.outbox.messages.push({
@@ -44,7 +44,10 @@ export function sendHeartbeat(core: Core, leader: LeaderState, to: MemberId): vo
   peer.sentCommit = Math.max(peer.sentCommit, commit);
 }
 
-/** Sends a heartbeat at once to every follower that must learn of a committed configuration, which waits for that. */
+/**
+ * Immediately sends a heartbeat to every follower that must learn of a committed configuration before it can be
+ * applied.
+ */
 export function sendCommitNotices(core: Core, leader: LeaderState): void {
   for (const peer of leader.peers.values()) if (isNoticeDue(core, peer)) sendHeartbeat(core, leader, peer.id);
 }
@@ -56,13 +59,19 @@ export function broadcastHeartbeat(core: Core, leader: LeaderState): void {
   }
 }
 
-/** Asks anew for everything that a broken connection lost: entries, heartbeats of read rounds, news of a commit. */
+/**
+ * Resends everything that a broken connection may have lost: entries, read confirmation heartbeats and the commit
+ * index.
+ */
 export function greet(core: Core, leader: LeaderState, to: MemberId): void {
   leader.peers.get(to)?.suspectLoss(core.log.lastIndex);
   sendHeartbeat(core, leader, to);
 }
 
-/** A probe is repeated at each heartbeat, and heartbeats overtake what is large: repeated, that would fill a slow line. */
+/**
+ * A probe is resent on every heartbeat, and heartbeats overtake large messages, so large probes would saturate a slow
+ * link.
+ */
 const MAX_PROBE_BYTES = 64 * 1024;
 
 function probe(core: Core, peer: Progress): void {
@@ -109,8 +118,8 @@ function send(core: Core, peer: Progress, entries: readonly Entry[]): void {
 }
 
 /**
- * Asks the driver to send the peer a snapshot, because the log no longer reaches back to what the peer needs. It asks
- * once, and only if the peer is there to get it.
+ * Asks the driver to send a snapshot if the entries that the peer needs were truncated. It asks only once, and only if
+ * the peer is active.
  */
 function needsSnapshot(core: Core, peer: Progress): boolean {
   if (peer.next > core.log.base.index) return false;

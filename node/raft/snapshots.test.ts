@@ -1,10 +1,10 @@
-/** Followers for which the log no longer reaches back (paper section 7, thesis chapter 5). */
+/** Snapshots for followers that need truncated entries (paper section 7, thesis chapter 5). */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster, entryOf } from './testing/cluster.ts';
 import type { AppendResponse, InstallSnapshot } from './types.ts';
 
-/** Member 3 is away while the others write and cut their logs. */
+/** Member 3 is unreachable while the others write and truncate their logs. */
 function clusterWithLaggard(): Cluster {
   const cluster = new Cluster({ voters: [1, 2, 3] });
   cluster.elect(1);
@@ -18,7 +18,7 @@ function clusterWithLaggard(): Cluster {
   return cluster;
 }
 
-test('a follower too far behind gets a snapshot, asked for once, then the log', () => {
+test('a follower that is too far behind receives one snapshot, then log entries', () => {
   const cluster = clusterWithLaggard();
   cluster.heal();
   cluster.tick(5);
@@ -30,13 +30,13 @@ test('a follower too far behind gets a snapshot, asked for once, then the log', 
   assert.equal(cluster.member(1).raft.status().peers[1]?.state, 'Replicate');
 });
 
-test('a snapshot is not asked for while nobody is there to get it', () => {
+test('no snapshot is requested for an inactive follower', () => {
   const cluster = clusterWithLaggard();
   cluster.tick(50);
   assert.deepEqual(cluster.snapshotsNeeded, []);
 });
 
-test('a snapshot that failed is asked for again after the next heartbeat', () => {
+test('a failed snapshot is requested again after the next heartbeat', () => {
   const cluster = clusterWithLaggard();
   cluster.isLost = (message) => message.kind === 'InstallSnapshot';
   cluster.tick(3);
@@ -46,7 +46,7 @@ test('a snapshot that failed is asked for again after the next heartbeat', () =>
   assert.equal(cluster.member(3).state.index, 7);
 });
 
-test('while a snapshot is under way nothing is sent but heartbeats', () => {
+test('only heartbeats are sent to a follower during a snapshot transfer', () => {
   const cluster = clusterWithLaggard();
   cluster.heal();
   const leader = cluster.member(1);
@@ -82,14 +82,14 @@ function install(cluster: Cluster, index: number, term: number, voters = [1, 2, 
   return cluster.answersTo(message).find((answer): answer is AppendResponse => answer.kind === 'AppendResponse');
 }
 
-test('a snapshot behind the commit index is of no use', () => {
+test('a snapshot behind the commit index is ignored', () => {
   const cluster = new Cluster({ voters: [1, 2, 3] });
   cluster.giveLog(1, [1, 1], { commit: 3 });
   assert.equal(install(cluster, 2, 1)?.index, 3);
   assert.deepEqual(cluster.termsOf(1), [1, 1]);
 });
 
-test('a snapshot of a position that the log has only moves the commit index', () => {
+test('a snapshot that matches an entry in the log only advances the commit index', () => {
   const cluster = new Cluster({ voters: [1, 2, 3] });
   cluster.giveLog(1, [1, 1, 1]);
   assert.equal(install(cluster, 3, 1)?.index, 3);
@@ -102,7 +102,7 @@ test('a snapshot taken before this member was added is not installed', () => {
   assert.deepEqual(cluster.configurationOf(1), CONFIGURATION);
 });
 
-test('a snapshot’s configuration is in use at once, its acknowledgement waits for the disk', () => {
+test('a snapshot’s configuration takes effect immediately, but its acknowledgement waits until it is durable', () => {
   const cluster = new Cluster({ voters: [1, 2, 3] });
   cluster.member(1).isDiskHeld = true;
   assert.equal(install(cluster, 5, 2, [1, 2]), undefined);

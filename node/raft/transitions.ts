@@ -1,4 +1,4 @@
-/** The ways from one role to another (paper figure 4, with pre-candidates), one function each. */
+/** Role transitions (paper figure 4, plus the pre-candidate role), one function each. */
 import { withheldAfter } from './commit-notice.ts';
 import { membersOf } from './configuration.ts';
 import type { CandidateState, Core, LeaderState } from './core.ts';
@@ -11,7 +11,7 @@ import { type ElectionReason, EntryKind, type MemberId, NO_MEMBER, type RaftEven
 type LossReason = Extract<RaftEvent, { kind: 'ElectionLost' }>['why'];
 type StepDownReason = Extract<RaftEvent, { kind: 'SteppedDown' }>['why'];
 
-/** Enters a higher term that a message told of, whatever this member was (paper figure 2, rules for all servers). */
+/** Adopts a higher term from a message, in any role (paper figure 2, rules for all servers). */
 export function adoptTerm(core: Core, term: number, leader: MemberId, from: MemberId): void {
   assert(term > core.term, () => `term would fall from ${core.term} to ${term}`);
   const { state } = core;
@@ -23,7 +23,7 @@ export function adoptTerm(core: Core, term: number, leader: MemberId, from: Memb
   becomeFollower(core, leader);
 }
 
-/** Follows the leader of this term, which has just been heard. */
+/** Follows the current term's leader after receiving a message from it. */
 export function followLeader(core: Core, leader: MemberId): void {
   const { state } = core;
   assert(state.role !== 'Leader', () => `two leaders in term ${core.term}: ${core.id} and ${leader}`);
@@ -39,7 +39,7 @@ export function followLeader(core: Core, leader: MemberId): void {
   core.electionElapsed = 0;
 }
 
-/** Stops believing in the leader; the term stays, and the leader may be heard again. */
+/** Forgets the leader. The term is unchanged, and a later message from the leader restores it. */
 export function loseLeader(core: Core): void {
   const { state } = core;
   if (state.role !== 'Follower' || state.leader === NO_MEMBER) return;
@@ -58,7 +58,7 @@ export function loseElection(core: Core, why: LossReason): void {
   becomeFollower(core, NO_MEMBER);
 }
 
-/** Begins to ask whether an election could be won. It disturbs nobody: neither term nor vote change (section 9.6). */
+/** Starts a pre-vote. It does not disrupt the cluster, because neither term nor vote changes (section 9.6). */
 export function becomePreCandidate(core: Core, reason: ElectionReason): CandidateState {
   return becomeCandidateOf(core, 'PreCandidate', reason);
 }
@@ -86,9 +86,10 @@ export function becomeLeader(core: Core): void {
   };
   core.state = leader;
   core.electionElapsed = 0;
-  // Peers begin as inactive, or a dead one would be counted; the living have until the first CheckQuorum to answer.
+  // Peers start as inactive, so that a dead peer is not counted. Live peers have until the first CheckQuorum to
+  // respond.
   trackPeers(core, leader, false);
-  // Only an entry of the own term commits by counting, so every leader starts with one (section 6.4).
+  // Only entries of the current term commit by counting replicas, so every leader appends one first (section 6.4).
   log.append([{ term: core.term, index: leader.firstIndex, kind: EntryKind.Normal, data: EMPTY }]);
   core.outbox.events.push({ kind: 'ElectionWon', term: core.term });
   core.announceRole();
@@ -97,9 +98,9 @@ export function becomeLeader(core: Core): void {
 const EMPTY = new Uint8Array(0);
 
 /**
- * Brings the peers into line with the configuration; who stays keeps its progress.
+ * Updates the tracked peers to match the configuration. Remaining peers keep their progress.
  *
- * @param isRecentlyActive what is assumed of new peers, until the next CheckQuorum
+ * @param isRecentlyActive the initial value for new peers, until the next CheckQuorum
  */
 export function trackPeers(core: Core, leader: LeaderState, isRecentlyActive: boolean): void {
   const members = new Set(membersOf(core.configuration));
@@ -137,7 +138,7 @@ function becomeCandidateOf(core: Core, role: CandidateState['role'], reason: Ele
   return state;
 }
 
-/** Drops this member's own reads. Followers drop theirs themselves, when they see the leader change. */
+/** Drops the leader's own reads. Followers drop their forwarded reads when they see the leader change. */
 function endLeadership(core: Core, leader: LeaderState, why: StepDownReason): void {
   core.withheld = withheldAfter(core, leader);
   for (const read of leader.reads.unanswered()) {

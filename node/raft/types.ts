@@ -1,10 +1,9 @@
 /**
- * What goes into the Raft core and what comes out of it, as plain values.
- * Semantics follow etcd-io/raft with asynchronous storage writes: nothing that needs to be durable is
- * acknowledged before the driver reports it so.
+ * Inputs and outputs of the Raft core, as plain values. The semantics follow etcd-io/raft with asynchronous storage
+ * writes: state that must be durable is not acknowledged until the driver reports it durable.
  */
 
-/** A member's number, chosen when it is added and never used again. 0 means none. */
+/** A member's ID, assigned when the member is added and never reused. 0 means none. */
 export type MemberId = number;
 export const NO_MEMBER: MemberId = 0;
 
@@ -12,8 +11,8 @@ export const EntryKind = { Normal: 0, Configuration: 1 } as const;
 export type EntryKind = (typeof EntryKind)[keyof typeof EntryKind];
 
 /**
- * One entry of the replicated log. `data` is opaque to the core; a Normal entry with empty data is a new
- * leader's first entry (thesis section 6.4), a Configuration entry with empty data leaves a joint configuration.
+ * An entry of the replicated log. `data` is opaque to the core. An empty Normal entry is a new leader's first entry
+ * (thesis section 6.4); an empty Configuration entry leaves a joint configuration.
  */
 export type Entry = {
   readonly term: number;
@@ -22,12 +21,15 @@ export type Entry = {
   readonly data: Uint8Array;
 };
 
-/** The place of one entry. It also names all entries before it: logs that agree there are equal up to there (paper section 5.3). */
+/**
+ * Identifies an entry, and with it all earlier entries: logs that match here are identical up to here (paper section
+ * 5.3).
+ */
 export type Position = { readonly index: number; readonly term: number };
 
 /**
- * Who votes and who learns (thesis chapter 4). `leaving` is the old half of a joint configuration (section 4.3), null
- * outside of one. Lists are sorted and without repeats; a learner is in neither half of the voters.
+ * Voters and learners (thesis chapter 4). `leaving` is the outgoing voter set of a joint configuration (section 4.3),
+ * and null otherwise. Lists are sorted and have no duplicates. A learner is in neither voter set.
  */
 export type Configuration = {
   readonly voters: readonly MemberId[];
@@ -35,10 +37,10 @@ export type Configuration = {
   readonly learners: readonly MemberId[];
 };
 
-/** What must be durable before a message that depends on it leaves (thesis figure 3.1, "persistent state"). */
+/** State that must be durable before a dependent message is sent (thesis figure 3.1, "persistent state"). */
 export type HardState = { readonly term: number; readonly vote: MemberId; readonly commit: number };
 
-/** Position and configuration that a snapshot of the state machine stands for. */
+/** The log position and configuration of a state machine snapshot. */
 export type SnapshotMetadata = {
   readonly index: number;
   readonly term: number;
@@ -55,12 +57,12 @@ export type AppendRequest = Addressed & {
   readonly commit: number;
 };
 
-/** `index` is the last index that now matches, or when rejected the `previousIndex` that did not. */
+/** `index` is the last matching index or, in a rejection, the `previousIndex` that did not match. */
 export type AppendResponse = Addressed & {
   readonly kind: 'AppendResponse';
   readonly index: number;
   readonly rejected: boolean;
-  /** The highest position where the follower's log may agree with the leader's. 0 when not rejected or unknown. */
+  /** The highest position where the follower's log may match the leader's. 0 if not rejected or unknown. */
   readonly hintIndex: number;
   readonly hintTerm: number;
 };
@@ -71,7 +73,7 @@ export type VoteRequest = Addressed & {
   readonly isPreVote: boolean;
   readonly lastIndex: number;
   readonly lastTerm: number;
-  /** Whether the leader itself wished for this campaign: its lease then does not make followers withhold votes. */
+  /** Whether the leader requested this campaign. If so, followers vote despite the leader's lease. */
   readonly isTransfer: boolean;
   readonly committed: ToldCommit;
 };
@@ -83,10 +85,10 @@ export type VoteResponse = Addressed & {
   readonly committed: ToldCommit;
 };
 
-/** The last entry that the sender of a vote or of the wish for one knows to be committed. Null from older versions, which do not say. */
+/** The last entry that the sender of a vote request or response knows to be committed. Null from older versions. */
 export type ToldCommit = Position | null;
 
-/** `readCounter` is the highest confirmation round that this heartbeat stands for (thesis section 6.4). */
+/** `readCounter` is the latest read confirmation round that this heartbeat covers (thesis section 6.4). */
 export type Heartbeat = Addressed & {
   readonly kind: 'Heartbeat';
   readonly commit: number;
@@ -96,12 +98,12 @@ export type Heartbeat = Addressed & {
 export type HeartbeatResponse = Addressed & { readonly kind: 'HeartbeatResponse'; readonly readCounter: number };
 
 /**
- * Stepped by the receiving driver itself, once every chunk of the snapshot is there and verified; the content
+ * The receiving driver steps this message itself, after it has received and verified all chunks. The snapshot's content
  * never passes through the core.
  */
 export type InstallSnapshot = Addressed & { readonly kind: 'InstallSnapshot'; readonly snapshot: SnapshotMetadata };
 
-/** A follower asks its leader for a read index. `requestId` is the asking core's own, drawn so that it fits no earlier life's. */
+/** A follower's request for a read index. The follower picks `requestId` so that it does not repeat after a restart. */
 export type ReadIndexRequest = Addressed & { readonly kind: 'ReadIndexRequest'; readonly requestId: number };
 export type ReadIndexResponse = Addressed & {
   readonly kind: 'ReadIndexResponse';
@@ -109,7 +111,7 @@ export type ReadIndexResponse = Addressed & {
   readonly index: number;
 };
 
-/** Tells the chosen successor to campaign at once (thesis section 3.10). */
+/** Asks the transfer target to campaign immediately (thesis section 3.10). */
 export type TimeoutNow = Addressed & { readonly kind: 'TimeoutNow' };
 
 export type Message =
@@ -125,25 +127,25 @@ export type Message =
   | TimeoutNow;
 
 /**
- * What the driver has to make durable, as one batch, in the order handed out. Entries replace everything in the log
- * from the first one's index on. When all of it and all before it is durable: send `replies` to the peers, then hand
- * `token` to `Raft.appended`; the last token of several batches written together stands for all of them.
+ * A batch that the driver must persist, in output order. Its entries replace the log from the first entry's index
+ * onward. Once this batch and all earlier ones are durable, send `replies` to the peers, then pass `token` to
+ * `Raft.appended`. If several batches are written together, the last token covers them all.
  *
- * A new commit index alone makes no batch, unless it commits a configuration; it travels with the next one. A batch without hard state, entries and
- * snapshot needs no write: its replies only wait for the batches before it.
+ * A new commit index alone does not produce a batch unless it commits a configuration; it is written with the next
+ * batch. A batch with no hard state, entries or snapshot needs no write: its replies only wait for the earlier batches.
  */
 export type AppendToLog = {
   readonly hardState: HardState | null;
   readonly entries: readonly Entry[];
-  /** Set when a staged snapshot has to be installed first; the log then restarts at its index + 1. */
+  /** Set if a staged snapshot must be installed first. The log then restarts at the snapshot's index + 1. */
   readonly snapshot: SnapshotMetadata | null;
   readonly replies: readonly Message[];
   readonly token: AppendToken;
 };
 
 /**
- * Names what was made durable. `sequence` is the core's own count of batches: it remembers what each still proves when
- * the log was truncated and grew again meanwhile (ABA). The rest is for checks and logs.
+ * Identifies a persisted batch. The core uses `sequence`, its batch counter, to track which entries the batch still
+ * covers if the log's tail was replaced in the meantime (ABA). The other fields are for assertions and logging.
  */
 export type AppendToken = {
   readonly lastIndex: number;
@@ -154,24 +156,24 @@ export type AppendToken = {
 
 export type ReadReady = { readonly requestId: number; readonly index: number };
 
-/** Everything that the core wants done, in the order of the fields. */
+/** The work that the driver must perform, in field order. */
 export type Output = {
-  /** To be sent to peers at once; none of them depends on something not yet durable. */
+  /** Send these immediately. They depend on no unpersisted state. */
   readonly messages: readonly Message[];
   readonly append: AppendToLog | null;
   /**
-   * Entries that are committed, and durable here: apply them in order, then report with `Raft.appliedTo`. A leader's
-   * Configuration entries come only when so many members know them to be committed that those who stay can go on
-   * without it (commit-notice.ts).
+   * Entries that are committed and locally durable. Apply them in order, then call `Raft.appliedTo`. On a leader, a
+   * Configuration entry appears only after enough members know of its commit for the remaining members to continue
+   * without the leader (commit-notice.ts).
    */
   readonly committed: readonly Entry[];
-  /** Reads that may be answered once `index` is applied here. */
+  /** Reads that can be served once `index` is applied locally. */
   readonly reads: readonly ReadReady[];
-  /** Reads that will get no answer (leadership lost, no leader): ask again or refuse. */
+  /** Reads that will not complete because leadership was lost or there is no leader. Retry or reject them. */
   readonly droppedReads: readonly number[];
-  /** Followers that are too far behind for the log: stream a snapshot, then call `Raft.reportSnapshot`. */
+  /** Followers that need truncated entries. Stream a snapshot to each, then call `Raft.reportSnapshot`. */
   readonly snapshotsNeeded: readonly MemberId[];
-  /** What an observer may want to count or log. */
+  /** Events for metrics and logging. */
   readonly events: readonly RaftEvent[];
 };
 
@@ -195,21 +197,21 @@ export type RaftEvent =
     }
   | { readonly kind: 'TransferAborted'; readonly to: MemberId };
 
-/** Why the core does not take a proposal. Nothing of it was appended. */
+/** Why the core rejected a proposal. None of its entries were appended. */
 export type Refusal =
-  | 'NotLeader' // this member does not lead; perhaps nobody does
-  | 'LeadershipTransfer' // leadership is being handed over: ask again shortly
-  | 'UncommittedLimit' // too many bytes wait for a quorum: back off
-  | 'UnappliedLimit' // too many committed bytes wait to be applied here: back off
+  | 'NotLeader' // this member is not the leader, and there may be none
+  | 'LeadershipTransfer' // a leadership transfer is in progress: retry shortly
+  | 'UncommittedLimit' // too many bytes are uncommitted: back off
+  | 'UnappliedLimit' // too many committed bytes are not yet applied locally: back off
   | 'ConfigurationPending' // an earlier change is not applied yet
-  | 'JointConfiguration' // a joint configuration is not left yet
+  | 'JointConfiguration' // the cluster is still in a joint configuration
   | 'NotCommittedInTerm'; // a new leader must commit in its term first (the single-server bug, Ongaro 2015)
 
 export type Proposed =
   | { readonly accepted: true; readonly term: number; readonly firstIndex: number }
   | { readonly accepted: false; readonly reason: Refusal };
 
-/** One peer as its leader sees it. */
+/** The leader's view of one peer. */
 export type PeerProgress = {
   readonly id: MemberId;
   readonly match: number;
@@ -249,112 +251,122 @@ export type RaftOptions = {
   readonly maxInflightBytes: number;
   readonly maxUncommittedBytes: number;
   /**
-   * A leader whose own append is not durable after so many ticks steps down, and does not campaign until its disk
-   * moves.
+   * A leader whose own append is not durable after this many ticks steps down, and does not campaign until its disk
+   * makes progress.
    */
   readonly diskStallTicks: number;
   /**
-   * Size of entries that may be committed and not yet applied. Above it a leader takes no proposals and a follower
-   * acknowledges nothing, so that its leader's window closes: what waits in memory stays bounded. Elections and
-   * heartbeats go on.
+   * Limit on the size of committed but unapplied entries, which bounds memory use. Above it, a leader rejects proposals
+   * and a follower stops acknowledging, which closes the leader's window. Elections and heartbeats continue.
    */
   readonly maxUnappliedBytes: number;
-  /** Size of committed entries that one output hands out at most; more follow after `applied`. */
+  /** Maximum size of the committed entries in one output. More follow after `appliedTo`. */
   readonly maxCommittedBytesPerOutput: number;
   /** The core's only source of randomness: numbers uniform in [0, 1). */
   readonly random: () => number;
   /**
-   * What the state machine is going to make of this Configuration entry, the next one after those whose outcome
-   * `applyConfiguration` has told. The present configuration when the entry is void.
+   * Predicts the configuration that the state machine will produce from this entry, which is the first Configuration
+   * entry not yet reported through `applyConfiguration`. Returns the current configuration if the entry is a no-op.
    */
   readonly configurationAfter: (entry: Entry) => Configuration;
 };
 
-/** What a restarted member had made durable. `base` is the position just before the first entry. */
+/** The durable state from which a member restarts. `base` is the position just before the first entry. */
 export type RestoredState = {
   readonly hardState: HardState;
   readonly base: { readonly index: number; readonly term: number };
   readonly entries: readonly Entry[];
   readonly configuration: Configuration;
   /**
-   * Index of the entry that made `configuration`. It may be above `applied`: older Configuration entries that are
-   * then applied once more must not bring the older configuration back.
+   * Index of the entry that produced `configuration`. It may be above `applied`, in which case reapplying older
+   * Configuration entries must not restore an older configuration.
    */
   readonly configurationIndex: number;
   /** Index of the last applied entry. It may be above the hard state's commit index: applied implies committed. */
   readonly applied: number;
   /**
-   * Until `applied` reaches this index the member neither campaigns nor votes: it may not yet know the
-   * configuration that it acknowledged before the restart. Not above what `hardState.commit` or `applied` prove.
+   * The member neither campaigns nor votes until `applied` reaches this index, because it may not yet know the
+   * configuration that it acknowledged before the restart. Must not exceed the greater of `hardState.commit` and
+   * `applied`.
    */
   readonly mustReapplyThrough: number;
 };
 
 /**
- * The core of one member. Every call is synchronous and touches nothing outside; after any number of calls the
- * driver takes the `Output` and carries it out.
+ * The Raft core of one member. All methods are synchronous and have no external side effects. After any number of
+ * calls, the driver takes the `Output` and processes it.
  */
 export interface RaftCore {
-  /** The parts of `status()` that the driver looks at in every turn. */
+  /** The fields of `status()` that the driver reads in every iteration. */
   readonly role: Role;
   readonly term: number;
   readonly leader: MemberId;
   step(message: Message): void;
   /**
-   * Counts one tick. True when there is something to carry out; most ticks only count.
-   * @param isStateStalled whether committed entries cannot be applied here, and have not been for long: a leader then
-   * steps
-   *   down if another voter is there, and does not campaign meanwhile
+   * Advances the clock by one tick. Returns true if there is output to process, which is rare.
+   * @param isStateStalled whether this member has long been unable to apply committed entries. A leader then steps down
+   * if another voter is reachable, and the member does not campaign until it recovers.
    */
   tick(isStateStalled?: boolean): boolean;
-  /** Tells that part of a message has come from this member: until it is whole, its sender is not to be taken for gone. */
+  /**
+   * Reports that part of a message from this member has arrived, so that the sender counts as active during the
+   * transfer.
+   */
   heard(from: MemberId): void;
   /** Proposes Normal entries: all are appended, or none. */
   propose(data: readonly Uint8Array[]): Proposed;
   proposeConfiguration(data: Uint8Array): Proposed;
   /**
-   * Tells the outcome of the applied Configuration entry at `index`: the present configuration when the entry turned
-   * out void. Ignored when a newer one is already in use (re-applied after a restart, or overtaken by a snapshot).
-   * Until this is called that entry counts as pending, even if `applied` has passed it.
+   * Reports the result of applying the Configuration entry at `index`; pass the current configuration if it was a
+   * no-op. Ignored if a newer configuration is already in effect (when reapplying after a restart, or after a
+   * snapshot). The entry counts as pending until this call, even if `applied` has passed it.
    */
   applyConfiguration(index: number, configuration: Configuration): void;
-  /** Asks for a read index. The next confirmation round answers, in `Output.reads` or `Output.droppedReads`. */
+  /**
+   * Requests a read index. The result of the next confirmation round appears in `Output.reads` or
+   * `Output.droppedReads`.
+   */
   readIndex(requestId: number): void;
   /**
-   * On the leader: hands leadership to `to`. After an election timeout without success comes the event
-   * `TransferAborted`. False when the transfer cannot start.
+   * On the leader: transfers leadership to `to`. Emits `TransferAborted` if the transfer does not succeed within an
+   * election timeout. Returns false if it cannot start.
    */
   transferLeadership(to: MemberId): boolean;
-  /** Tells that the stream from this leader ended without a goodbye: its lease no longer withholds votes here. */
+  /**
+   * Reports that the leader's stream closed without a goodbye frame. Its lease no longer stops this member from voting.
+   */
   forgetLeader(leader: MemberId): void;
   /**
-   * Begins a campaign with pre-votes, unless this member leads, is a learner or is not ready. While a campaign is under
-   * way it asks silent voters again.
+   * Starts a campaign with a pre-vote, unless this member is the leader, a learner or not ready. During a campaign, it
+   * retries the voters that have not responded.
    */
   campaign(reason: Exclude<ElectionReason, 'Transfer'>): void;
-  /** On the leader: tells that what was on its way to this peer is probably lost. */
+  /** On the leader: reports that in-flight messages to this peer are probably lost. */
   reportUnreachable(peer: MemberId): void;
-  /** Tells that messages reach this peer again. What it was sent before may be lost, and goes out again at once. */
+  /** Reports that this peer is reachable again. Messages that may have been lost are resent immediately. */
   reportReachable(peer: MemberId): void;
-  /** On the leader: ends what `snapshotsNeeded` began; until then, or the peer's own acknowledgement, nothing is sent to it. */
+  /**
+   * On the leader: reports the outcome of a snapshot requested by `snapshotsNeeded`. Replication to the peer is paused
+   * until this call or the peer's acknowledgement.
+   */
   reportSnapshot(peer: MemberId, outcome: 'Installed' | 'Failed'): void;
-  /** Tells that this batch and all before it are durable. */
+  /** Reports that this batch and all earlier ones are durable. */
   appended(token: AppendToken): void;
-  /** Tells that everything through `index` is applied. */
+  /** Reports that all entries through `index` are applied. */
   appliedTo(index: number): void;
-  /** Drops entries through `index` from memory; the driver has cut them from disk. Never above applied. */
+  /** Drops entries through `index` from memory after the driver truncated them on disk. `index` must be applied. */
   compact(index: number): void;
-  /** Entries from `index` on, for inspection; bounded by `maxBytes`, at least one. */
+  /** Returns entries from `index` onward for inspection: up to `maxBytes`, but at least one. */
   entriesFrom(index: number, maxBytes: number): readonly Entry[];
   /**
-   * On the leader: tells that requests at this follower wait for the commit of what was proposed so far; the news of
-   * that commit is never held back.
+   * On the leader: reports that requests on this follower are waiting for the proposals so far to commit, so that the
+   * commit index is sent without delay.
    */
   awaitCommit(member: MemberId): void;
   /**
-   * Takes what is to be done; null when there is nothing.
-   * @param mayHoldCommit leaves out messages that would only tell a follower of a commit: they ride with the next
-   *   entries. The caller asks again without it before long, if `isCommitHeld` says that there are any.
+   * Takes the pending work; null if there is none.
+   * @param mayHoldCommit defers messages that would only advance a follower's commit index until the next entries are
+   * sent. If `isCommitHeld` is then true, the caller must soon call again without this flag.
    */
   takeOutput(mayHoldCommit?: boolean): Output | null;
   readonly isCommitHeld: boolean;

@@ -19,18 +19,18 @@ test('a larger change goes through a joint configuration (thesis 4.3)', () => {
   assert.deepEqual(leaveJoint(joint), of([1, 2, 3]));
 });
 
-test('a voter that will learn is no learner while it still votes in the old half', () => {
+test('a demoted voter does not become a learner while it is in the outgoing voter set', () => {
   const joint = enterConfiguration(of([1, 2, 3]), { voters: [4, 5], learners: [1, 6] });
   assert.deepEqual(joint, { voters: [4, 5], leaving: [1, 2, 3], learners: [6] });
 });
 
-test('a joint configuration refuses the next change until it is left', () => {
+test('a change is rejected until the joint configuration is left', () => {
   const joint = { voters: [1, 2, 3], leaving: [1], learners: [] };
   assert.throws(() => enterConfiguration(joint, { voters: [1], learners: [] }), InvariantBroken);
   assert.throws(() => leaveJoint(of([1])), InvariantBroken);
 });
 
-test('whatever the change, the result is valid and its majorities overlap with those before', () => {
+test('every change yields a valid configuration whose majorities overlap with the previous ones', () => {
   const ids = fc.uniqueArray(fc.integer({ min: 1, max: 6 }), { minLength: 1, maxLength: 6 });
   fc.assert(
     fc.property(ids, ids, (before, after) => {

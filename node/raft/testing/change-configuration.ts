@@ -1,4 +1,4 @@
-/** Changes of the configuration as a state machine makes them, for tests of the core (thesis chapter 4). */
+/** Computes configuration changes as a state machine would, for tests of the core (thesis chapter 4). */
 import { assertValidConfiguration } from '../configuration.ts';
 import { assert } from '../invariant.ts';
 import type { Configuration, MemberId } from '../types.ts';
@@ -6,11 +6,11 @@ import type { Configuration, MemberId } from '../types.ts';
 export type Target = { readonly voters: readonly MemberId[]; readonly learners: readonly MemberId[] };
 
 /**
- * The configuration to enter on the way to `target`. A change of at most one voter is safe in one step: any two
- * majorities overlap (section 4.1). Anything larger goes through a joint configuration (section 4.3).
+ * The next configuration on the way to `target`. Changing at most one voter is safe in one step, because any two
+ * majorities overlap (section 4.1). Larger changes go through a joint configuration (section 4.3).
  *
- * A voter that becomes a learner stays out of the learners until the joint configuration is left, because until then it
- * still votes in the old half.
+ * A demoted voter becomes a learner only after the joint configuration is left, because it votes in the outgoing set
+ * until then.
  */
 export function enterConfiguration(current: Configuration, target: Target): Configuration {
   assert(current.leaving === null, 'a joint configuration must be left before the next change');
@@ -23,7 +23,7 @@ export function enterConfiguration(current: Configuration, target: Target): Conf
   return next;
 }
 
-/** The new half alone: what the empty Configuration entry stands for. */
+/** Drops the outgoing voter set, which is the effect of an empty Configuration entry. */
 export function leaveJoint(joint: Configuration): Configuration {
   assert(joint.leaving !== null, 'only a joint configuration can be left');
   return { voters: joint.voters, leaving: null, learners: joint.learners };

@@ -1,4 +1,4 @@
-/** The five properties of figure 3 of the Raft paper, and what clients are promised, checked as a run goes on. */
+/** Checks the five safety properties in figure 3 of the Raft paper, and the guarantees to clients, during a run. */
 import assert from 'node:assert/strict';
 import { membersOf, votersOf } from '../configuration.ts';
 import type { Configuration, Entry, MemberId } from '../types.ts';
@@ -28,18 +28,18 @@ export class Checker {
     }
   }
 
-  /** State machine safety: the same entry, the same state, everywhere. */
+  /** State machine safety: all members have the same state after applying the same index. */
   applied(member: TestMember, entry: Entry): void {
     const { digest } = member.state;
     const expected = this.#digests.get(entry.index);
     assert.ok(
       expected === undefined || expected === digest,
-      `member ${member.id} applied another entry ${entry.index}`,
+      `member ${member.id} applied a different entry at ${entry.index}`,
     );
     this.#digests.set(entry.index, digest);
   }
 
-  /** Called after every step of a member: what it now holds to be committed is on the disks of a quorum. */
+  /** Checks after every step that the entries a member considers committed are on the disks of a quorum. */
   stepped(member: TestMember, all: ReadonlyMap<MemberId, TestMember>): void {
     const { commit, firstIndex, role, configuration } = member.raft.status();
     const before = this.#commits.get(member.id) ?? 0;
@@ -59,7 +59,7 @@ export class Checker {
     this.#commits.delete(member.id);
   }
 
-  /** Log matching: entries of one index and term are preceded by equal logs. */
+  /** Log matching: logs that have an entry with the same index and term are identical up to that entry. */
   assertLogsMatch(members: Iterable<TestMember>): void {
     const logs = [...members].map(({ disk }) => disk);
     for (const [i, one] of logs.entries()) {
@@ -88,7 +88,7 @@ function at(disk: DiskLog, index: number): Entry {
 }
 
 function assertEqualEntries(one: Entry, other: Entry): void {
-  if (one !== other) assert.deepEqual(one, other, `one index and term, two entries at ${one.index}`);
+  if (one !== other) assert.deepEqual(one, other, `two different entries with the same term at index ${one.index}`);
 }
 
 function assertOnQuorum(configuration: Configuration, entry: Entry, all: ReadonlyMap<MemberId, TestMember>): void {

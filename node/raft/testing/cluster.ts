@@ -1,6 +1,6 @@
 /**
- * Members in one process, with a network and disks that a test controls. `settle` carries everything out until nothing
- * moves; a randomized run takes single steps instead.
+ * An in-process cluster whose network and disks are controlled by the test. `settle` runs it until it is idle; a
+ * randomized run takes single steps instead.
  */
 import assert from 'node:assert/strict';
 import {
@@ -48,9 +48,9 @@ export class Cluster {
   readonly answeredReads: { readonly member: MemberId; readonly requestId: number; readonly index: number }[] = [];
   readonly droppedReads: { readonly member: MemberId; readonly requestId: number }[] = [];
   readonly snapshotsNeeded: { readonly from: MemberId; readonly to: MemberId }[] = [];
-  /** Messages on their way, in the order sent. */
+  /** In-flight messages, in the order sent. */
   network: Message[] = [];
-  /** Answers whether a message is lost on its way; nothing is by default. */
+  /** Decides whether to drop a message. By default, none is dropped. */
   isLost: (message: Message) => boolean = () => false;
   readonly #options: ClusterOptions;
   readonly #random: () => number;
@@ -70,7 +70,7 @@ export class Cluster {
     for (const id of [...options.voters, ...(options.learners ?? [])]) this.add(id, initialMemberDisk(this.#initial));
   }
 
-  /** A member with an empty log that knows no configuration yet, unless given a disk. */
+  /** Adds a member. Unless a disk is given, it has an empty log and no configuration. */
   add(id: MemberId, disk: Disk = emptyDisk()): TestMember {
     const options: TestOptions = { ...DEFAULTS, random: this.#random, ...this.#options.raft, id };
     const member = new TestMember(disk, options, {
@@ -99,7 +99,7 @@ export class Cluster {
     return [...this.members.values()].filter((member) => member.isUp);
   }
 
-  /** Carries out what this member alone wants done, and returns what it sent instead of delivering it. */
+  /** Processes this member's output, and returns the messages that it sent instead of delivering them. */
   outputOf(id: MemberId): readonly Message[] {
     const member = this.member(id);
     for (let hasMoved = true; hasMoved; ) {
@@ -110,13 +110,13 @@ export class Cluster {
     return this.network.splice(0);
   }
 
-  /** Steps one message into its receiver and returns what that sends in answer. */
+  /** Delivers one message and returns the receiver's responses. */
   answersTo(message: Message): readonly Message[] {
     this.member(message.to).step(message);
     return this.outputOf(message.to);
   }
 
-  /** Restarts a member with this log after the founding entry, one term an entry. */
+  /** Restarts a member with a log that has one entry per element of `terms`, after the bootstrap entry. */
   giveLog(id: MemberId, terms: readonly number[], hardState: Partial<HardState> = {}): void {
     const member = this.member(id);
     if (member.isUp) this.crash(id);
@@ -126,7 +126,7 @@ export class Cluster {
     member.start();
   }
 
-  /** The terms of a member's log after the founding entry. */
+  /** The terms of a member's entries after the bootstrap entry. */
   termsOf(id: MemberId): readonly number[] {
     const { raft } = this.member(id);
     return raft.entriesFrom(raft.status().firstIndex, Number.MAX_SAFE_INTEGER).map((entry) => entry.term);
@@ -164,12 +164,12 @@ export class Cluster {
   }
 
   /**
-   * Goes on until nothing moves: takes outputs, lets disks and state machines finish unless they are held, delivers or
-   * loses messages.
+   * Runs until the cluster is idle: takes outputs, completes writes and applies unless they are held, and delivers or
+   * drops messages.
    */
   settle(): void {
     for (let steps = 0; ; steps++) {
-      assert.ok(steps < 10_000, 'the members never come to rest');
+      assert.ok(steps < 10_000, 'the cluster never becomes idle');
       let hasMoved = false;
       for (const member of this.up()) {
         while (member.collect()) hasMoved = true;
@@ -186,8 +186,8 @@ export class Cluster {
 
   deliver(message: Message): void {
     const receiver = this.members.get(message.to);
-    // The receiver may have crashed since the snapshot was sent, and lost its content. A driver would not have handed
-    // the message to the core without that content.
+    // The receiver may have crashed and lost the snapshot's content since it was sent. A driver would not pass the
+    // message to the core without that content.
     const isIncomplete = message.kind === 'InstallSnapshot' && !receiver?.staged.has(message.snapshot.index);
     if (receiver === undefined || !receiver.isUp || isIncomplete || this.isLost(message)) {
       if (message.kind === 'InstallSnapshot') this.#reportSnapshot(message, 'Failed');
@@ -203,7 +203,7 @@ export class Cluster {
     member.crash();
   }
 
-  /** Loses all messages from or to these members. */
+  /** Partitions these members from the rest. */
   isolate(...ids: readonly MemberId[]): void {
     this.isLost = ({ from, to }) => ids.includes(from) !== ids.includes(to);
   }

@@ -1,6 +1,6 @@
 /**
- * One core with a disk and a state machine, as a driver would run it, but each step by hand: take the output, finish a
- * write, apply, checkpoint, crash. A crash loses every write that was not finished and every apply since the checkpoint.
+ * A core with a disk and a state machine. The test drives each step: take the output, finish a write, apply,
+ * checkpoint, crash. A crash loses all unfinished writes and everything applied since the checkpoint.
  */
 import { Raft } from '../raft.ts';
 import type {
@@ -22,17 +22,17 @@ export type Disk = {
   hardState: HardState;
   base: Position;
   entries: Entry[];
-  /** The newest configuration in use and the entry that made it, which is committed. */
+  /** The latest applied configuration, and the index of the committed entry that produced it. */
   configuration: { readonly configuration: Configuration; readonly index: number };
   /** The applied state as of the last checkpoint. */
   checkpoint: State;
 };
 
-/** Options of a core that a test may choose. What the state machine decides is the member's own. */
+/** The core options that a test may set. The member's state machine supplies `configurationAfter`. */
 export type TestOptions = Omit<RaftOptions, 'configurationAfter'>;
 
 export type Observer = {
-  /** Called after every call of the core, which may then hold more to be committed than before. */
+  /** Called after every call to the core, which may have advanced the commit index. */
   stepped(member: TestMember): void;
   sent(message: Message): void;
   happened(member: TestMember, event: RaftEvent): void;
@@ -51,7 +51,7 @@ export class TestMember {
   state: State;
   writes: AppendToLog[] = [];
   committed: Entry[] = [];
-  /** Content of a snapshot that the core was offered, by index. */
+  /** Contents of the snapshots offered to the core, by index. */
   readonly staged: Map<number, State> = new Map();
   /** While set, `Cluster.settle` leaves the disk's writes unfinished. */
   isDiskHeld = false;
@@ -105,7 +105,7 @@ export class TestMember {
     this.observer.stepped(this);
   }
 
-  /** Takes what the core wants done; true when there was anything. */
+  /** Takes the core's output. Returns false if there was none. */
   collect(mayHoldCommit = false): boolean {
     const output = this.raft.takeOutput(mayHoldCommit);
     if (output === null) return false;
@@ -157,7 +157,7 @@ export class TestMember {
     this.disk.checkpoint = this.state;
   }
 
-  /** Cuts the log at `index`, which must be within the checkpoint. */
+  /** Truncates the log through `index`, which the checkpoint must cover. */
   cut(index: number): void {
     const { disk } = this;
     if (index > disk.checkpoint.index || index <= disk.base.index) return;
@@ -169,7 +169,7 @@ export class TestMember {
 
   #install(index: number): void {
     const state = this.staged.get(index);
-    if (state === undefined) throw new Error(`member ${this.id} was told to install a snapshot that is not there`);
+    if (state === undefined) throw new Error(`member ${this.id} must install a snapshot that is not staged`);
     this.disk.base = { index: state.index, term: state.term };
     this.disk.entries = [];
     this.disk.checkpoint = state;

@@ -1,7 +1,7 @@
 /**
- * One cluster under random faults: messages lost, repeated and reordered, disks and state machines that lag, crashes
- * that lose what was not durable, transfers, log cuts and changes of membership. The checker watches every step; then
- * the faults stop and the cluster must make progress.
+ * Runs a cluster under random faults: dropped, duplicated and reordered messages, slow disks and state machines,
+ * crashes that lose unsynced state, leadership transfers, log truncation and membership changes. The checker validates
+ * every step. Then the faults stop, and the cluster must make progress.
  */
 import assert from 'node:assert/strict';
 import type { MemberId } from '../types.ts';
@@ -14,12 +14,12 @@ const ALL: readonly MemberId[] = [1, 2, 3, 4, 5, 6];
 export class RandomRun {
   readonly #random: () => number;
   readonly cluster: Cluster;
-  /** The commit index that the answer to each read must cover, by the number of the read. */
+  /** The minimum read index for each read, by request ID. */
   readonly #reads: Map<number, number> = new Map();
   #nextRequest = 1;
   readonly #crashRate: number;
   readonly #lossRate: number;
-  /** The probability that a member carries out at once what a message has caused. */
+  /** The probability that a member processes its output immediately after a message. */
   readonly #diligence: number;
 
   constructor(seed: number) {
@@ -59,8 +59,8 @@ export class RandomRun {
   }
 
   /**
-   * Stops the faults: all members are up, nothing is lost. Soon all have applied the same, and a write and a read
-   * succeed.
+   * Stops the faults: starts all members and drops no messages. All members must then converge, and a write and a read
+   * must succeed.
    */
   recover(): void {
     const cluster = this.cluster;
@@ -117,7 +117,7 @@ export class RandomRun {
     member.raft.readIndex(requestId);
   }
 
-  /** Checks that reads are linearizable: an answer covers all that was committed anywhere when the read began. */
+  /** Checks linearizability: a read index covers everything that was committed on any member when the read began. */
   #checkReads(): void {
     for (const { requestId, index } of this.cluster.answeredReads.splice(0)) {
       const mustSee = this.#reads.get(requestId) ?? 0;
@@ -133,7 +133,7 @@ export class RandomRun {
     this.cluster.changeTo(member.id, { voters, learners: members.filter((id) => !voters.includes(id)) });
   }
 
-  /** Delivers some messages: usually in order, as a stream does, sometimes from anywhere, sometimes lost or twice. */
+  /** Delivers messages, usually in order like a stream, but sometimes reordered, dropped or duplicated. */
   #deliverSome(): void {
     const { network } = this.cluster;
     if (network.length === 0) return;

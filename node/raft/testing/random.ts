@@ -1,6 +1,6 @@
-/** Randomness that a seed replays. */
+/** Seeded, reproducible randomness. */
 
-/** Numbers that are uniform in [0, 1) (mulberry32). */
+/** Returns a generator of uniform numbers in [0, 1) (mulberry32). */
 export function randomFrom(seed: number): () => number {
   let state = seed >>> 0;
   return () => {

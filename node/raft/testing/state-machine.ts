@@ -1,4 +1,4 @@
-/** What the tests replicate: a digest of everything applied, and the configuration. */
+/** The replicated test state: a digest of all applied entries, and the configuration. */
 import { type Configuration, type Entry, EntryKind } from '../types.ts';
 import { enterConfiguration, leaveJoint, type Target } from './change-configuration.ts';
 
@@ -28,7 +28,7 @@ export function configurationAfter({ configuration }: State, entry: Entry): Conf
   return change(configuration, entry.data) ?? configuration;
 }
 
-/** The configuration after the change; null when the change is void. */
+/** The configuration after the change; null if the change is a no-op. */
 function change(current: Configuration, data: Uint8Array): Configuration | null {
   if (data.length === 0) return current.leaving === null ? null : leaveJoint(current);
   if (current.leaving !== null) return null;
