@@ -12,7 +12,7 @@ export type Kinds<Options = Record<string, unknown>> = { readonly [Name in keyof
 
 export const textOrBytes: Kind = {
   isMet: (value) => typeof value === 'string' || isBuffer(value),
-  wanted: 'text or bytes (a Uint8Array); write other values as text, with String(…) or JSON.stringify(…)',
+  wanted: 'a string or a Uint8Array; convert other values with String(…) or JSON.stringify(…)',
 };
 export const text: Kind = { isMet: (value) => typeof value === 'string', wanted: 'text' };
 /** Revisions, lease ids, limits: all travel as digits, so digits may come as text, too. */
@@ -27,7 +27,7 @@ export const duration: Kind = {
 export const seconds: Kind = { isMet: (value) => typeof value === 'number', wanted: 'a number of seconds' };
 export const timeOfDay: Kind = {
   isMet: (value) => typeof value === 'string' || Object.prototype.toString.call(value) === '[object Date]',
-  wanted: 'a Date, or a text such as 2026-12-18T14:05:00Z',
+  wanted: 'a Date or an RFC 3339 string such as 2026-12-18T14:05:00Z',
 };
 export const flag: Kind = {
   isMet: (value) => value === null || typeof value === 'boolean',
@@ -55,7 +55,8 @@ export function checkOptions(options: object, kinds: Kinds): void {
   for (const [name, value] of Object.entries(options)) {
     const kind = Object.hasOwn(kinds, name) ? kinds[name] : undefined;
     if (value === undefined || (kind === undefined && SHARED.has(name))) continue;
-    if (kind === undefined) throw invalid(`unknown option '${name}'; this call takes ${Object.keys(kinds).join(', ')}`);
+    if (kind === undefined)
+      throw invalid(`unknown option '${name}'; this call accepts ${Object.keys(kinds).join(', ')}`);
     checkArgument(`the option '${name}'`, value, kind);
   }
 }

@@ -46,7 +46,8 @@ const codes: readonly (readonly [refusal: RegExp, code: ApiErrorCode])[] = [
   [/server stopped/, 'stopping'],
 ];
 
-const ROOT_STAYS = 'root and its role must stay while every call needs a user; quorate auth disable ends that';
+const ROOT_STAYS =
+  'the root user and the root role are required while authentication is enabled; run quorate auth disable first';
 
 async function inWordsOfHttpApi(response: Response): Promise<Response> {
   if (response.ok) return response;

@@ -78,7 +78,7 @@ export function isBetweenRuns(status: ApiStatus | null): boolean {
 /** Decides the next step from how the founders look. */
 export async function nextBootstrapStep(founders: readonly InitialMemberView[]): Promise<BootstrapStep> {
   const views = founders.map((founder) =>
-    isBetweenRuns(founder.status) ? { ...founder, status: null, why: 'it starts or stops' } : founder,
+    isBetweenRuns(founder.status) ? { ...founder, status: null, why: 'it is starting or stopping' } : founder,
   );
   const members: Answering[] = [];
   for (const { endpoint, name, status } of views) {
@@ -147,7 +147,10 @@ function findDisagreement(members: readonly Answering[]): string | null {
   const [first, ...others] = members.filter(({ status }) => status.initial_cluster !== undefined);
   for (const other of others) {
     if (listOf(first!) !== listOf(other)) {
-      return `${first!.endpoint} was told to form with ${listOf(first!)}, ${other.endpoint} with ${listOf(other)}; give all the same --initial-cluster`;
+      return (
+        `${first!.endpoint} is configured to bootstrap with ${listOf(first!)}, but ${other.endpoint} with ` +
+        `${listOf(other)}; give all members the same --initial-cluster`
+      );
     }
   }
   const [granted, ...rest] = members.filter(({ status }) => status.cluster_id !== undefined);
@@ -171,7 +174,10 @@ function unknownMemberMessage(endpoint: string, unknownMember: ApiStatus, member
     holder === undefined
       ? 'start it with --join'
       : `remove ${holder.id} first, or start it with --join and --replace ${holder.id}`;
-  return `'${unknownMember.name}' at ${endpoint} is empty and was not among the founders of cluster ${member.cluster_id}, to which '${member.name}' belongs: ${remedy}`;
+  return (
+    `'${unknownMember.name}' at ${endpoint} has no data and is not an initial member of cluster ` +
+    `${member.cluster_id}, to which '${member.name}' belongs: ${remedy}`
+  );
 }
 
 function refuse(message: string): BootstrapStep {

@@ -66,7 +66,7 @@ function exactText(name: string, bytes: Bytes): string | null {
     if (!/\p{Surrogate}/u.test(bytes)) return bytes;
     throw new QuorateError(
       'invalid_request',
-      'a string with half a surrogate pair is not text; pass bytes as a Uint8Array',
+      'the string contains an unpaired surrogate; pass binary data as a Uint8Array',
     );
   }
   try {

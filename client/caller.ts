@@ -200,7 +200,7 @@ export class Caller {
     const controller = new AbortController();
     const abort = () => controller.abort(signal?.reason);
     signal?.addEventListener('abort', abort, { once: true });
-    const tooLate = new Error(`no answer within ${Math.round(budgetMs)} ms`);
+    const tooLate = new Error(`no response within ${Math.round(budgetMs)} ms`);
     const timer = setTimeout(() => controller.abort(tooLate), budgetMs);
     try {
       const response = await this.#options.fetch(this.#url(endpoint, request, budgetMs), {
@@ -250,7 +250,7 @@ function whyUnreachable(
   const why = `${findings.hasAnswer ? '' : 'no member answered: '}${reasons.join('; ')}`;
   // Where most of the time had passed before there was a token, the members that were asked last are not to blame.
   if (beforeTokenMs <= timeoutMs / 2) return why;
-  return `${why}; ${Math.round(beforeTokenMs)} of the call's ${timeoutMs} ms had passed when it had its token`;
+  return `${why}; getting the token took ${Math.round(beforeTokenMs)} ms of the ${timeoutMs} ms timeout`;
 }
 
 function isRaw(body: NonNullable<Request['body']>): body is string | Uint8Array<ArrayBuffer> {

@@ -429,7 +429,7 @@ export class Client {
    * cluster. The processes of all others must have been stopped for good before (docs/internals/operator-contract.md, "Quorum recovery").
    */
   async recover(record: ApiRecover, options: CallOptions = {}): Promise<void> {
-    this.#onlyEndpoint('recover', ', the survivor');
+    this.#onlyEndpoint('recover', ', the surviving member');
     await this.#caller.json({ method: 'POST', path: '/v1/recover', body: record, isRepeatable: true }, options);
   }
 
@@ -565,7 +565,7 @@ export class Client {
   #onlyEndpoint(call: string, which = ''): string {
     const [endpoint, another] = this.endpoints;
     if (endpoint !== undefined && another === undefined) return endpoint;
-    throw new QuorateError('invalid_request', `${call}: name exactly one endpoint${which}`);
+    throw new QuorateError('invalid_request', `${call}: specify exactly one endpoint${which}`);
   }
 
   #read<T>(

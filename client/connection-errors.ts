@@ -3,11 +3,11 @@
 /** Codes of a connection that cannot be made, so that nothing is sent. */
 const NOT_CONNECTED = new Map([
   ['ECONNREFUSED', 'connection refused'],
-  ['ENOTFOUND', 'name not found'],
-  ['EAI_AGAIN', 'name cannot be resolved now'],
+  ['ENOTFOUND', 'host name not found'],
+  ['EAI_AGAIN', 'temporary failure in name resolution'],
   ['EHOSTUNREACH', 'host unreachable'],
   ['ENETUNREACH', 'network unreachable'],
-  ['UND_ERR_CONNECT_TIMEOUT', 'no connection in time'],
+  ['UND_ERR_CONNECT_TIMEOUT', 'connection timed out'],
 ]);
 
 /** How OpenSSL says that the other side's certificate leads to no authority that is trusted. */
@@ -43,17 +43,17 @@ export function describeConnectionFailure(exception: unknown, url: string): Conn
 /** What the user may have mistaken, where the errors look like it. */
 function mistakeBehind(errors: readonly SystemError[], code: string | undefined, url: string): string | null {
   if (errors.some(({ name }) => name === 'HTTPParserError'))
-    return "what answers does not speak HTTP; is it a member's client port?";
-  if (code === 'ERR_SSL_WRONG_VERSION_NUMBER') return 'what answers does not speak TLS; is it http:// there?';
+    return "the server does not speak HTTP; check that this is a member's client port";
+  if (code === 'ERR_SSL_WRONG_VERSION_NUMBER') return 'the server does not speak TLS; try http:// instead of https://';
   if (code !== undefined && UNTRUSTED.has(code))
-    return `no authority that is trusted here has signed its certificate; is the right ca given? (${code})`;
+    return `the server's certificate is not signed by a trusted CA; check the ca option (${code})`;
   // Members end what comes without TLS, or without a certificate that they want, before they read a request. One that
   // dies looks the same, so this can only ask.
   if (!errors.some(({ socket }) => socket?.bytesRead === 0)) return null;
   const question = url.startsWith('https:')
-    ? 'does it want a client certificate, or another one?'
-    : 'is it https:// there?';
-  return `it closed the connection without an answer; ${question}`;
+    ? 'check whether it requires a client certificate, or a different one'
+    : 'try https:// instead of http://';
+  return `the server closed the connection without a response; ${question}`;
 }
 
 type SystemError = Error & {

@@ -15,7 +15,7 @@ export function createCaller(options: ClientOptions): Caller {
   checkOptions(options, clientOptions);
   const { timeoutMs = LONGEST_TIMEOUT_MS, attemptTimeoutMs = ATTEMPT_TIMEOUT_MS, token, user, password } = options;
   const endpoints = (options.endpoints ?? []).map(checkedEndpoint);
-  if (endpoints.length === 0) throw new QuorateError('invalid_request', 'endpoints: at least one is needed');
+  if (endpoints.length === 0) throw new QuorateError('invalid_request', 'endpoints: at least one endpoint is required');
   if (!(timeoutMs > 0 && timeoutMs <= LONGEST_TIMEOUT_MS)) {
     throw new QuorateError('invalid_request', `timeoutMs: ${timeoutMs} is not between 1 and ${LONGEST_TIMEOUT_MS}`);
   }
@@ -30,7 +30,7 @@ export function createCaller(options: ClientOptions): Caller {
     onRetry: options.onRetry ?? (() => undefined),
   };
   if ((user === undefined) !== (password === undefined) || (user !== undefined && token !== undefined))
-    throw new QuorateError('invalid_request', 'give user and password together, or a token in place of both');
+    throw new QuorateError('invalid_request', 'specify either both user and password, or a token');
   if (typeof token === 'function') return new Caller({ ...anonymous, credentials: tokensFrom(token) });
   if (token !== undefined) return new Caller({ ...anonymous, headers: { authorization: `Bearer ${token}` } });
   if (user === undefined) return new Caller(anonymous);
@@ -45,10 +45,7 @@ function checkedEndpoint(endpoint: string): string {
   try {
     url = new URL(endpoint);
   } catch {
-    throw new QuorateError(
-      'invalid_request',
-      `endpoint '${endpoint}' is not a URL; write it like http://127.0.0.1:2379`,
-    );
+    throw new QuorateError('invalid_request', `endpoint '${endpoint}' is not a URL such as http://127.0.0.1:2379`);
   }
   if (url.protocol !== 'http:' && url.protocol !== 'https:') {
     throw new QuorateError('invalid_request', `endpoint '${endpoint}' must begin with http:// or https://`);

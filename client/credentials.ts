@@ -68,13 +68,13 @@ export class Credentials {
 export function tokensFrom(give: () => string | Promise<string>): Credentials {
   return new Credentials(async () => {
     const token = await give();
-    checkArgument('the token that was given', token, text);
+    checkArgument('the result of the token function', token, text);
     return token;
   });
 }
 
 function tooLate(hindrance: QuorateError | null): QuorateError {
-  const message = 'the token for the call did not come in time';
+  const message = 'timed out while waiting for an authentication token';
   if (hindrance === null) return new QuorateError('unreachable', message);
   const { code, status } = hindrance;
   return new QuorateError(code, `${message}: ${hindrance.message}`, { status, cause: hindrance });

@@ -61,7 +61,7 @@ export function errorFromAnswer(status: number, body: unknown, url: string): Quo
   if (!isErrorBody(body)) {
     return new QuorateError(
       'invalid_answer',
-      `${url} answered ${status} without an error of Quorate; is it a member's client port?`,
+      `${url} returned HTTP ${status} without a Quorate error body; check that this is a member's client port`,
       {
         status,
       },
@@ -91,7 +91,7 @@ const GATEWAY_CODES: Readonly<Record<number, QuorateErrorCode>> = {
 
 function errorOfLogIn(status: number, refusal: string, url: string): QuorateError {
   if (refusal === 'no leader')
-    return new QuorateError('no_leader', `${url} knows no leader, and a log-in needs one`, { status });
+    return new QuorateError('no_leader', `${url} has no leader, and logging in requires one`, { status });
   return new QuorateError(GATEWAY_CODES[status] ?? 'unauthenticated', refusal, { status });
 }
 

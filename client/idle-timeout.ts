@@ -26,7 +26,7 @@ export function readWithIdleTimeout<T>(
     const rejectIfHung = async () => {
       if (++periods < longestPeriods && (await isMemberAlive())) return;
       clearInterval(timer);
-      reject(new Error(`nothing came for ${(periods * QUIET_MS) / 1000} s, and the member does not answer`));
+      reject(new Error(`no data received for ${(periods * QUIET_MS) / 1000} s, and the member does not respond`));
     };
     const timer = setInterval(() => void rejectIfHung(), QUIET_MS);
     reading.then(resolve, reject).finally(() => clearInterval(timer));

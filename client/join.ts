@@ -111,7 +111,7 @@ async function look(
 ): Promise<{ status: ApiStatus; membership: ApiCluster; commit: number } | QuorateError> {
   try {
     const status = await newcomer.status({ signal });
-    if (isBetweenRuns(status)) throw new QuorateError('unreachable', `'${status.name}' starts or stops`);
+    if (isBetweenRuns(status)) throw new QuorateError('unreachable', `'${status.name}' is starting or stopping`);
     const membership = await cluster.cluster({ signal });
     return { status, membership, commit: (await cluster.status({ signal })).commit ?? 0 };
   } catch (error) {
@@ -131,7 +131,8 @@ export function nextJoinStep(
   const { name, peer_address, incarnation, cluster_id, state, reason } = newcomer;
   if (cluster_id !== undefined && cluster_id !== cluster.cluster_id) {
     return refuse(
-      `'${name}' belongs to cluster ${cluster_id}, not to ${cluster.cluster_id}; only an empty data folder can join`,
+      `'${name}' belongs to cluster ${cluster_id}, not to ${cluster.cluster_id}; only a member with an empty ` +
+        'data directory can join',
     );
   }
   if (state === 'Parked' && reason !== 'NoData')
@@ -140,7 +141,7 @@ export function nextJoinStep(
   if (place !== undefined) return stepInPlace(newcomer, place, commit, options);
 
   if (cluster_id !== undefined)
-    return refuse(`'${name}' was removed from cluster ${cluster_id}; join with an empty data folder`);
+    return refuse(`'${name}' was removed from cluster ${cluster_id}; join with an empty data directory`);
   const holder = cluster.members.find((member) => member.name === name || member.peer_address === peer_address);
   // A holder without an incarnation was added by address alone (etcd's MemberAdd), for whoever joins from there to
   // claim.
@@ -148,7 +149,8 @@ export function nextJoinStep(
   if (holder.id === options.replace) return { kind: 'Remove', id: holder.id };
   const held = holder.name === name ? `name '${name}'` : `address ${peer_address}`;
   return refuse(
-    `the ${held} is held by member ${holder.id}, which had another data folder: remove ${holder.id} first, or --replace ${holder.id}`,
+    `the ${held} is in use by member ${holder.id}, which had a different data directory: remove member ` +
+      `${holder.id} first, or use --replace ${holder.id}`,
   );
 }
 

@@ -144,7 +144,8 @@ async function lookAhead(
 ): Promise<{ previous: KeyValue | null; revision: number }> {
   const { places, revision } = await line(client, name, { signal, keysOnly: true });
   const position = places.findIndex((place) => place.key === key);
-  if (position < 0) throw new QuorateError('lease_lost', `lock '${name}': the lease ran out while waiting in line`);
+  if (position < 0)
+    throw new QuorateError('lease_lost', `lock '${name}': the lease expired while waiting for the lock`);
   return { previous: places[position - 1] ?? null, revision };
 }
 

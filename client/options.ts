@@ -36,7 +36,7 @@ export const clientOptions: Kinds<ClientOptions> = {
   endpoints: { isMet: Array.isArray, wanted: "a list of URLs, such as ['http://127.0.0.1:2379']" },
   token: {
     isMet: (value) => typeof value === 'string' || typeof value === 'function',
-    wanted: 'text or a function that gives it',
+    wanted: 'a string or a function that returns one',
   },
   user: text,
   password: text,

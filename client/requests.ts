@@ -27,7 +27,7 @@ export function rangeQuery(options: RangeOptions): URLSearchParams {
 export function conditions(options: Pick<PutOptions, 'ifRevision' | 'ifAbsent'>): Record<string, string> {
   const { ifRevision } = options;
   if (ifRevision !== undefined && !Number.isSafeInteger(ifRevision)) {
-    const why = 'it must be a whole number; one that was read has none where a proxy removes the ETag';
+    const why = 'it must be a whole number; if it comes from a read, check that no proxy removes the ETag header';
     throw new QuorateError('invalid_request', `ifRevision is ${ifRevision}: ${why}`);
   }
   return {
@@ -37,11 +37,11 @@ export function conditions(options: Pick<PutOptions, 'ifRevision' | 'ifAbsent'>)
 }
 
 export function leasePath(id: string): string {
-  checkArgument('the lease id', id, wholeNumber);
+  checkArgument('the lease ID', id, wholeNumber);
   return `/v1/leases/${id}`;
 }
 
 export function memberPath(id: number): string {
-  checkArgument('the member id', id, wholeNumber);
+  checkArgument('the member ID', id, wholeNumber);
   return `/v1/cluster/members/${id}`;
 }

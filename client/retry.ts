@@ -104,7 +104,7 @@ export function unknownAfter(cause: unknown): QuorateError {
   if (cause instanceof QuorateError && isInDoubt(cause)) return cause;
   const status = cause instanceof QuorateError ? cause.status : 0;
   const why = cause instanceof Error ? cause.message : String(cause);
-  const message = `the write may have happened: an answer was lost, and then: ${why}`;
+  const message = `the write may have been applied: a response was lost, and the retry failed: ${why}`;
   return new QuorateError('outcome_unknown', message, { status, cause });
 }
 

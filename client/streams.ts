@@ -38,12 +38,12 @@ export async function readLog(
   signal: AbortSignal | undefined,
 ): Promise<LogStream> {
   const clusterId = response.headers.get(apiHeaders.clusterId);
-  if (clusterId === null) throw new Error('the answer does not say of which cluster the log is');
+  if (clusterId === null) throw new Error('the log response has no cluster ID header');
   return { clusterId, chunks: chunksOf(bodyOf(response), response.url, isAlive, signal) };
 }
 
 function bodyOf({ body }: Response): ReadableStreamDefaultReader<Uint8Array> {
-  if (body === null) throw new Error('the answer has no body');
+  if (body === null) throw new Error('the response has no body');
   return body.getReader();
 }
 

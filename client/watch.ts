@@ -145,7 +145,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
       { method: 'GET', path: '/v1/watch', query, headers, isRepeatable: true },
       { signal },
       async (response, endpoint) => {
-        if (response.body === null) throw new Error('the answer has no body');
+        if (response.body === null) throw new Error('the response has no body');
         this.#endpoint = endpoint;
         return new EventStream(response.body, () => this.#caller.isAlive(endpoint));
       },

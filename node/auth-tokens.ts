@@ -32,7 +32,7 @@ function secretOf({ privateKeyFile, signMethod }: JwtSetting): KeyObject {
   return keyIn('priv-key', privateKeyFile, signMethod, (content) => {
     // A PEM file is refused: a key that others may know, or that belongs elsewhere, must not become the secret by a
     // slip.
-    if (content.includes('-----BEGIN ')) throw new Error('a PEM file is no secret');
+    if (content.includes('-----BEGIN ')) throw new Error('it is a PEM file, not a shared secret');
     return createSecretKey(content);
   })!;
 }
@@ -40,11 +40,11 @@ function secretOf({ privateKeyFile, signMethod }: JwtSetting): KeyObject {
 /** Reads a public key; from a certificate it takes the key in it. */
 function readPublicKey(content: Buffer): KeyObject {
   // Node would derive the public key from a private one, but a member that shall only verify must not have that.
-  if (content.includes('PRIVATE KEY-----')) throw new Error('it holds a private key');
+  if (content.includes('PRIVATE KEY-----')) throw new Error('it contains a private key');
   try {
     return createPublicKey(content);
   } catch {
-    throw new Error('it holds no public key and no certificate');
+    throw new Error('it contains neither a public key nor a certificate');
   }
 }
 
@@ -62,14 +62,14 @@ function keyIn(
     throw refusal(`cannot read ${option} ${file} (${reasonOf(error)})`);
   }
   const { fits, keyName } = jwtMethods[method];
-  const wanted = `${method} needs ${option} to be ${keyName}${method.startsWith('HS') ? '' : ', in PEM'}`;
+  const wanted = `${method} requires ${option} to be ${keyName}${method.startsWith('HS') ? '' : ' in PEM format'}`;
   let key: KeyObject;
   try {
     key = read(content);
   } catch (error) {
-    throw refusal(`${wanted}, which ${file} is not (${messageOf(error)})`);
+    throw refusal(`${wanted}, but ${file} is not (${messageOf(error)})`);
   }
-  if (!fits(key)) throw refusal(`${wanted}, which ${file} is not`);
+  if (!fits(key)) throw refusal(`${wanted}, but ${file} is not`);
   return key;
 }
 

@@ -7,5 +7,5 @@
 export function reasonOf(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;
   if (code !== 'EACCES' && code !== 'EPERM') return message;
-  return 'its rights keep this user out: mend them, or run this as another user';
+  return 'permission denied: fix the file permissions, or run as a user with access';
 }

@@ -167,7 +167,8 @@ function isInUse(path: string): boolean {
 async function lockOwnDirectory(directory: string): Promise<DirectoryLock> {
   if (existsSync(join(directory, 'cluster.json'))) {
     throw new ConfigError([
-      `${directory} is a folder of quorate up, with a folder for each member: run quorate up --data-dir ${directory}, or name a member's folder`,
+      `${directory} was created by quorate up and has one subdirectory per member: run quorate up --data-dir ` +
+        `${directory}, or specify a member's directory`,
     ]);
   }
   // A member that already lives next to etcd's files keeps working.
@@ -178,9 +179,11 @@ async function lockOwnDirectory(directory: string): Promise<DirectoryLock> {
     const owner = statSync(directory, { throwIfNoEntry: false })?.uid;
     const user = process.getuid?.();
     const whose =
-      owner === undefined || owner === user ? '' : `; it belongs to user ${owner}, this process runs as ${user}`;
+      owner === undefined || owner === user
+        ? ''
+        : `; it is owned by user ${owner}, but this process runs as user ${user}`;
     throw new ConfigError([
-      `cannot use the data folder ${directory} (${error.message}${whose}): choose another with --data-dir`,
+      `cannot use the data directory ${directory} (${error.message}${whose}): choose another with --data-dir`,
     ]);
   });
 }

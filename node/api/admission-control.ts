@@ -58,7 +58,7 @@ export class Admission {
   }
 
   enterLog(): void {
-    if (this.logStreams >= this.#limits.maxLogStreams) throw overloaded(`${this.logStreams} readers have its log`);
+    if (this.logStreams >= this.#limits.maxLogStreams) throw overloaded(`${this.logStreams} log streams are open`);
     this.logStreams += 1;
   }
 
@@ -68,5 +68,5 @@ export class Admission {
 }
 
 function overloaded(what: string): RequestError {
-  return new RequestError('overloaded', `this member is at its limit: ${what}; try again later or at another member`);
+  return new RequestError('overloaded', `this member is overloaded: ${what}; retry later or use another member`);
 }

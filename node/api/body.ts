@@ -67,14 +67,14 @@ export async function readJson(
 ): Promise<{ body: Buffer; json: unknown }> {
   const body = await readBody(exchange, maxBytes);
   if (body.length === 0) {
-    if (ifEmpty === undefined) throw invalid('the body is empty; it must be JSON');
+    if (ifEmpty === undefined) throw invalid('the request body is empty; it must be JSON');
     return { body, json: ifEmpty };
   }
   try {
-    return { body, json: JSON.parse(documentText(body, 'the body')) };
+    return { body, json: JSON.parse(documentText(body, 'the request body')) };
   } catch (error) {
     if (error instanceof NotUtf8) throw invalid(error.message);
-    throw invalid(`the body is not JSON: ${(error as Error).message}`);
+    throw invalid(`the request body is not JSON: ${(error as Error).message}`);
   }
 }
 
@@ -88,10 +88,10 @@ export async function readBodyAs<T>(
   const { json } = await readJson(exchange, ifEmpty, maxBytes);
   const parsed = schema.safeParse(json);
   if (parsed.success) return parsed.data;
-  const problems = parsed.error.issues.map(({ path, message }) => `${['the body', ...path].join('.')}: ${message}`);
+  const problems = parsed.error.issues.map(({ path, message }) => `${['body', ...path].join('.')}: ${message}`);
   throw invalid(problems.join('; '));
 }
 
 function tooLarge(maxBytes: number): RequestError {
-  return new RequestError('too_large', `the body is larger than ${maxBytes} bytes`);
+  return new RequestError('too_large', `the request body is larger than ${maxBytes} bytes`);
 }

@@ -29,12 +29,12 @@ export function isOfUser({ subject }: PeerCertificate): boolean {
   return [subject?.OU ?? []].flat().includes(USERS_UNIT);
 }
 
-const UNKNOWN_ISSUER = 'no authority in --client-tls-ca has issued it';
+const UNKNOWN_ISSUER = 'it was not issued by a CA in --client-tls-ca';
 
 const WORDS: Readonly<Record<string, string>> = {
   CERT_HAS_EXPIRED: 'it has expired',
-  CERT_NOT_YET_VALID: 'it is not valid yet, by the clock of this member',
-  INVALID_PURPOSE: 'it is not for clients (extendedKeyUsage has no clientAuth)',
+  CERT_NOT_YET_VALID: "it is not yet valid according to this member's clock",
+  INVALID_PURPOSE: 'it is not a client certificate (extendedKeyUsage lacks clientAuth)',
   DEPTH_ZERO_SELF_SIGNED_CERT: UNKNOWN_ISSUER,
   SELF_SIGNED_CERT_IN_CHAIN: UNKNOWN_ISSUER,
   UNABLE_TO_GET_ISSUER_CERT: UNKNOWN_ISSUER,

@@ -167,7 +167,7 @@ export async function removeMember(exchange: Exchange, parameters: Readonly<Reco
 
 export async function replaceVoters(exchange: Exchange): Promise<void> {
   const body = await readBodyAs(exchange, bodies.replaceVoters);
-  if (new Set(body.voters).size !== body.voters.length) throw invalid('the body.voters names a member twice');
+  if (new Set(body.voters).size !== body.voters.length) throw invalid('body.voters lists a member twice');
   answerConfig(
     exchange,
     await changeMembership(exchange, { kind: 'ReplaceVoters', voters: body.voters }, body.expected_config_index),
@@ -200,5 +200,5 @@ function answerConfig(exchange: Exchange, { configIndex }: { readonly configInde
 function memberIdOf(parameters: Readonly<Record<string, string>>): number {
   const id = /^[1-9]\d{0,15}$/.test(parameters['id'] ?? '') ? Number(parameters['id']) : Number.NaN;
   if (Number.isSafeInteger(id)) return id;
-  throw invalid(`the member id in the path is '${parameters['id']}'; it must be a whole number from 1`);
+  throw invalid(`the member ID in the path is '${parameters['id']}'; it must be a positive integer`);
 }

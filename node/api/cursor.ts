@@ -41,7 +41,7 @@ export function assertWithin({ keys }: Cursor, range: Keys): void {
   const isPastStart = Buffer.compare(keys.key, range.key) >= 0;
   const isBeforeEnd = isOpenEnd(keys.rangeEnd) || Buffer.compare(keys.key, keys.rangeEnd!) <= 0;
   if (!isSameEnd || !isPastStart || !isBeforeEnd)
-    throw invalid("the 'cursor' belongs to another range than the one given");
+    throw invalid("the 'cursor' belongs to a different range than the one requested");
 }
 
 function parse(text: string): unknown {
@@ -57,5 +57,5 @@ function isCount(value: unknown): value is number {
 }
 
 function notOurs(): Error {
-  return invalid("'cursor' is not one that a range has answered");
+  return invalid("'cursor' is invalid; use the cursor from the previous page of the range");
 }

@@ -39,7 +39,7 @@ export class Drain {
 
   readiness(ofMember: ApiReadiness): ApiReadiness {
     if (!this.isOn) return ofMember;
-    const stopping = { name: 'stopping', ok: false, message: 'this member is about to stop' };
+    const stopping = { name: 'stopping', ok: false, message: 'this member is shutting down' };
     return { ready: false, checks: [...ofMember.checks, stopping] };
   }
 }

@@ -8,128 +8,160 @@ type ErrorEntry = { readonly status: number; readonly meaning: string };
 export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
   invalid_request: {
     status: 400,
-    meaning: 'The request is malformed; the message names the field and what is allowed.',
+    meaning: 'The request is malformed. The message names the field and the allowed values.',
   },
-  duplicate_key: { status: 400, meaning: 'One branch of a transaction writes a key twice.' },
-  future_revision: { status: 400, meaning: 'The revision asked for does not exist yet.' },
+  duplicate_key: { status: 400, meaning: 'One branch of a transaction writes the same key twice.' },
+  future_revision: { status: 400, meaning: 'The requested revision does not exist yet.' },
   unauthenticated: {
     status: 401,
-    meaning: 'No valid token or client certificate: of an administrator, or of a user where the cluster has users.',
+    meaning:
+      'The request has no valid token or client certificate. Administrative calls need an administrator’s; with ' +
+      'authentication enabled, other calls need a user’s.',
   },
   permission_denied: {
     status: 403,
     meaning:
-      'The client certificate is valid but not an administrator’s, the user has no right to this, or a web page of another origin tried to write.',
+      'The user lacks the required permission, the client certificate is valid but not an administrator’s, or ' +
+      'a cross-origin web page tried to write.',
   },
-  key_not_found: { status: 404, meaning: 'The key does not exist (at the revision asked for).' },
-  lease_not_found: { status: 404, meaning: 'No such lease: it expired, was revoked or never was.' },
-  member_not_found: { status: 404, meaning: 'No member with this id.' },
-  not_found: { status: 404, meaning: 'There is no such call.' },
-  method_not_allowed: { status: 405, meaning: 'The call does not take this method; `Allow` lists those it takes.' },
-  lease_exists: { status: 409, meaning: 'A lease with this id exists already.' },
-  member_exists: { status: 409, meaning: 'Another member holds this name, address or incarnation.' },
+  key_not_found: { status: 404, meaning: 'The key does not exist at the requested revision.' },
+  lease_not_found: { status: 404, meaning: 'The lease has expired, was revoked, or never existed.' },
+  member_not_found: { status: 404, meaning: 'No member has this ID.' },
+  not_found: { status: 404, meaning: 'The path is not part of the API.' },
+  method_not_allowed: {
+    status: 405,
+    meaning: 'The path does not support this method. The `Allow` header lists the supported methods.',
+  },
+  lease_exists: { status: 409, meaning: 'A lease with this ID already exists.' },
+  member_exists: { status: 409, meaning: 'Another member already has this name, address or incarnation.' },
   config_index_mismatch: {
     status: 409,
-    meaning: 'The membership has changed since it was read: read it again and decide anew.',
+    meaning: 'The membership changed after the client read it. Read it again before retrying.',
   },
   configuration_pending: {
     status: 409,
-    meaning: 'Another membership change is under way, or the leader is too new to begin one.',
+    meaning: 'Another membership change is in progress, or the new leader has not committed an entry yet.',
   },
-  configuration_joint: { status: 409, meaning: 'The cluster is between two voter sets; the change must finish first.' },
+  configuration_joint: {
+    status: 409,
+    meaning: 'The cluster is in joint consensus. The current change of voters must finish first.',
+  },
   not_a_learner: { status: 409, meaning: 'Only a learner can be promoted.' },
-  learner_not_in_sync: { status: 409, meaning: 'The learner has not caught up enough to become a voter.' },
+  learner_not_in_sync: { status: 409, meaning: 'The learner is too far behind to become a voter.' },
   last_voter: { status: 409, meaning: 'The change would leave the cluster without a voter.' },
   quorum_at_risk: { status: 409, meaning: 'The change would leave fewer reachable voters than a quorum.' },
-  auth_refused: { status: 409, meaning: 'Users or roles cannot be changed in this way.' },
+  auth_refused: { status: 409, meaning: 'This change to users or roles is not allowed.' },
   auth_outdated: {
     status: 409,
     meaning:
-      'Users or roles have changed since the request, or the token that it shows, was made. Nothing was done; try again, with a new token where it was of `--auth-token jwt`.',
+      'Users or roles changed after the request was authorized or its token was issued. The request had no ' +
+      'effect. Retry, with a new token if you use `--auth-token jwt`.',
   },
-  grant_conflict: { status: 409, meaning: 'This data folder has accepted another founding, join or recovery record.' },
-  transfer_failed: { status: 409, meaning: 'Leadership did not move before the deadline; the old leader goes on.' },
-  not_parked: { status: 409, meaning: 'The call is for a parked member; this one belongs to a cluster already.' },
+  grant_conflict: {
+    status: 409,
+    meaning: 'This data directory has already accepted a different bootstrap, join or recovery record.',
+  },
+  transfer_failed: { status: 409, meaning: 'The leadership transfer timed out. The current leader remains in place.' },
+  not_parked: {
+    status: 409,
+    meaning: 'The call requires a parked member, but this member already belongs to a cluster.',
+  },
   follower: {
     status: 409,
     meaning:
-      'The cluster follows another one, so keys and leases are changed there alone until it is switched to. Nothing was done.',
+      'The cluster is a standby of another cluster, and rejects changes to keys and leases until the ' +
+      'switchover. The request had no effect.',
   },
   revision_mismatch: {
     status: 409,
-    meaning: 'The store is at another revision than whoever has it follow another one believes. Nothing was done.',
+    meaning: 'The store is not at the revision that the replication request expects. The request had no effect.',
   },
   limit_reached: {
     status: 409,
     meaning:
-      'The prefix has as many keys or bytes as [its limit](../guides/multi-tenancy.md) allows; the message names both. Nothing was done.',
+      'The write would exceed the prefix’s [quota](../guides/multi-tenancy.md) of keys or bytes. The message ' +
+      'gives the usage and the limit. The request had no effect.',
   },
   compacted: {
     status: 410,
-    meaning:
-      'The revision lies in history that was compacted away: read the present state and go on from its revision.',
+    meaning: 'The revision has been compacted. Read the current state and continue from its revision.',
   },
   entries_gone: {
     status: 410,
     meaning:
-      'The log of this member begins later, at `first_index`: ask another member, or take a new snapshot and go on after it.',
+      'This member’s log starts later, at `first_index`. Use another member, or take a new snapshot and ' +
+      'continue after it.',
   },
   precondition_failed: {
     status: 412,
-    meaning: '`If-Match` or `If-None-Match` was not met; `revision` is the key’s present one, 0 when absent.',
+    meaning:
+      '`If-Match` or `If-None-Match` was not met. `revision` is the key’s current modification revision, or 0 if ' +
+      'the key does not exist.',
   },
   too_large: {
     status: 413,
     meaning:
-      'The body, the value or the request’s head is over its limit, or what a write would answer. Nothing was done.',
+      'The request body, the value, the request headers or the response to a write exceeds its size limit. The ' +
+      'request had no effect.',
   },
   not_leader: {
     status: 421,
-    meaning: 'Asked with `forward=false` of a member that does not lead; `leader_url` says where to go.',
+    meaning: 'The request has `forward=false` and this member is not the leader. `leader_url` is the leader’s address.',
   },
-  idempotency_key_reused: { status: 422, meaning: 'The `Idempotency-Key` was used before with another request.' },
+  idempotency_key_reused: { status: 422, meaning: 'The `Idempotency-Key` was already used for a different request.' },
   overloaded: {
     status: 429,
-    meaning: 'Too many requests, streams or bytes in flight on this member. Nothing was done; try again.',
+    meaning: 'This member has too many requests, streams or bytes in flight. The request had no effect; retry later.',
   },
   too_many_idempotency_keys: {
     status: 429,
-    meaning: 'The store remembers as many `Idempotency-Key`s as it may. Nothing was done.',
+    meaning: 'The store has reached its limit of retained `Idempotency-Key`s. The request had no effect.',
   },
   rate_limited: {
     status: 429,
     meaning:
-      'The prefix is written as often as [its limit](../guides/multi-tenancy.md) allows. Nothing was done; try again.',
+      'The write would exceed the prefix’s [write rate quota](../guides/multi-tenancy.md). The request had no ' +
+      'effect; retry later.',
   },
   internal: {
     status: 500,
-    meaning: 'A fault in the member; its log has the details under the id in the message. A write may have happened.',
+    meaning:
+      'An internal error occurred. The member’s log has the details under the ID in the message. A write may ' +
+      'have been applied.',
   },
   corrupt: {
     status: 500,
-    meaning: 'Members hold different keys, so keys and leases are not changed until that is settled. Nothing was done.',
+    meaning:
+      'The members’ data has diverged, so the cluster rejects changes to keys and leases until the CORRUPT alarm ' +
+      'is cleared. The request had no effect.',
   },
   no_leader: {
     status: 503,
     meaning:
-      'No leader was found within the request’s timeout; or the member has lost it, so that a watch, the log or a backup would be old. Nothing was done.',
+      'No leader was found within the request timeout, or the member has lost its leader and a watch, log ' +
+      'stream or backup would be stale. The request had no effect.',
   },
-  not_ready: { status: 503, meaning: 'The member is starting or catching up. Nothing was done.' },
-  parked: { status: 503, meaning: 'The member does not take part; the message says why and what to do.' },
-  stopping: { status: 503, meaning: 'The member is stopping. Nothing was done.' },
+  not_ready: { status: 503, meaning: 'The member is starting or catching up. The request had no effect.' },
+  parked: {
+    status: 503,
+    meaning: 'The member is not participating in a cluster. The message gives the reason and the remedy.',
+  },
+  stopping: { status: 503, meaning: 'The member is shutting down. The request had no effect.' },
   timeout: {
     status: 504,
-    meaning: 'No answer within the timeout. A write may still happen; a retry is safe only with an `Idempotency-Key`.',
+    meaning: 'The request timed out. A write may still be applied; retrying is safe only with an `Idempotency-Key`.',
   },
   outcome_unknown: {
     status: 504,
     meaning:
-      'The answer was lost with the leader. The write may have happened; a retry is safe only with an `Idempotency-Key`.',
+      'The result was lost, for example in a leader change. The write may have been applied; retrying is safe ' +
+      'only with an `Idempotency-Key`.',
   },
   no_space: {
     status: 507,
     meaning:
-      'A disk is almost full, so growth is refused until space is free. Deletes, compaction and membership still work.',
+      'A member’s disk is almost full, so the cluster rejects writes that grow the store. Deletes, compaction ' +
+      'and membership changes still work.',
   },
 };
 

@@ -164,7 +164,7 @@ export class Exchange {
       const errorId = randomUUID();
       const fields = { error_id: errorId, method: this.request.method, route: this.route, err: error };
       this.api.logger.error(fields, 'api_request_failed');
-      this.refuse('internal', `internal error: this member's log has the details under ${errorId}`);
+      this.refuse('internal', `internal error: see this member's log for error ID ${errorId}`);
     }
   }
 

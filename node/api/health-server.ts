@@ -39,7 +39,7 @@ type Call = (watched: Watched | null, request: IncomingMessage, response: Server
 
 const starting: ApiReadiness = {
   ready: false,
-  checks: [{ name: 'state', ok: false, message: 'starting: it reads its log and its store' }],
+  checks: [{ name: 'state', ok: false, message: 'starting: loading the log and the store' }],
 };
 
 /** Rejects with the system's error (EADDRINUSE, EACCES) when it cannot listen. */
@@ -121,9 +121,9 @@ async function serve(
   const path = request.url!.split('?', 1)[0]!;
   const call = calls.get(path);
   if (call === undefined)
-    return sendJson(response, 404, { error: 'there is /livez, /readyz, /metrics and /prestop here' });
+    return sendJson(response, 404, { error: 'not found: this port serves /livez, /readyz, /metrics and /prestop' });
   if (request.method !== 'GET' && request.method !== 'HEAD') {
-    return sendJson(response, 405, { error: `${path} takes GET` });
+    return sendJson(response, 405, { error: `${path} supports only GET` });
   }
   try {
     await call(watched, request, response);

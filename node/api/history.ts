@@ -41,6 +41,7 @@ function changeToJson({ kind, item, user, isLeaseEnd, time }: KeyChange): ApiKey
 function positionIn(cursor: string | null): Position | null {
   if (cursor === null) return null;
   const [, revision, sub] = /^(\d{1,15})\.(\d{1,9})$/.exec(cursor) ?? [];
-  if (revision === undefined) throw invalid("'cursor' is not one that a history has answered");
+  if (revision === undefined)
+    throw invalid("'cursor' is invalid; use the cursor from the previous page of the history");
   return { revision: Number(revision), sub: Number(sub) };
 }

@@ -43,7 +43,7 @@ export function createHttpApi(options: HttpApiOptions): HttpApi {
   }
   app.use((request, response) => {
     const exchange = new Exchange(api, request, response, unknownRoute);
-    exchange.refuse('not_found', `there is no ${exchange.path} here; docs/reference/http-api.md lists the calls`);
+    exchange.refuse('not_found', `unknown path ${exchange.path}; docs/reference/http-api.md lists the API`);
   });
   const onError: ErrorRequestHandler = (error: unknown, request, response, _next) => {
     const exchange = new Exchange(api, request, response, unknownRoute);
@@ -78,7 +78,10 @@ async function serve(exchange: Exchange, route: Route, parameters: Readonly<Reco
       const allowed = Object.keys(route.methods)
         .flatMap((one) => (one === 'GET' ? ['GET', 'HEAD'] : [one]))
         .join(', ');
-      return exchange.refuse('method_not_allowed', `${route.path} takes ${allowed}`, {}, ['Allow', allowed]);
+      return exchange.refuse('method_not_allowed', `${route.path} supports the methods ${allowed}`, {}, [
+        'Allow',
+        allowed,
+      ]);
     }
     if (route.access === 'Administrator') await assertAdministrator(exchange);
     else if (route.access === 'Open' && method === 'GET') await recognizeAdministrator(exchange);
@@ -117,7 +120,7 @@ async function recognizeAdministrator(exchange: Exchange): Promise<void> {
  * the routes.
  */
 function refuseTarget(exchange: Exchange): void {
-  exchange.fail(invalid('the target of the request is not a valid path or URL'));
+  exchange.fail(invalid('the request target is not a valid path or URL'));
 }
 
 /** Whether express has thrown this because it could not decode a parameter of a path. */

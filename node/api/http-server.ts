@@ -184,9 +184,7 @@ async function closeServer(
 
 /** Refuses a header `Expect` of anything but 100-continue. The body may never come, so the connection is closed. */
 function refuseExpectation(_: IncomingMessage, response: ServerResponse): void {
-  const body = JSON.stringify(
-    errorBody('invalid_request', 'the header Expect may be 100-continue, and nothing else', {}),
-  );
+  const body = JSON.stringify(errorBody('invalid_request', 'the Expect header supports only 100-continue', {}));
   response.writeHead(errorTable.invalid_request.status, { 'Content-Type': 'application/json', Connection: 'close' });
   response.end(body);
 }
@@ -214,10 +212,10 @@ function unreadable(code: string | undefined): [string, ApiErrorCode, string] {
       return [
         '413 Payload Too Large',
         'too_large',
-        'the path and headers are larger than 65536 bytes; put long keys into /v1/txn',
+        'the path and headers are larger than 65536 bytes; use /v1/txn for long keys',
       ];
     case 'ERR_HTTP_REQUEST_TIMEOUT':
-      return ['400 Bad Request', 'invalid_request', 'the request did not arrive whole within its time'];
+      return ['400 Bad Request', 'invalid_request', 'timed out while receiving the request'];
     default:
       return ['400 Bad Request', 'invalid_request', 'this is not an HTTP/1.1 request'];
   }

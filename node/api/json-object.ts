@@ -20,7 +20,8 @@ export class JsonObject {
   /** Refuses fields other than these: most are misspelt. */
   allow(at: string, names: readonly string[]): void {
     for (const name of Object.keys(this.#fields)) {
-      if (!names.includes(name)) throw invalid(`${at}: unknown field '${name}'; it may have ${names.join(', ')}`);
+      if (!names.includes(name))
+        throw invalid(`${at}: unknown field '${name}'; allowed fields are ${names.join(', ')}`);
     }
   }
 
@@ -28,7 +29,7 @@ export class JsonObject {
     const value = this.get(name);
     if (value === undefined) return [];
     if (Array.isArray(value)) return value;
-    throw invalid(`${at}.${name} must be a list`);
+    throw invalid(`${at}.${name} must be an array`);
   }
 
   boolean(name: string, at: string): boolean {
@@ -43,7 +44,7 @@ export class JsonObject {
     const value = this.get(name);
     if (value === undefined) return null;
     if (Number.isSafeInteger(value) && (value as number) >= 0) return value as number;
-    throw invalid(`${at}.${name} must be a whole number from 0`);
+    throw invalid(`${at}.${name} must be a non-negative integer`);
   }
 
   /** Reads text in `name`, or bytes in `name_base64`; null where neither is given. */
@@ -51,7 +52,7 @@ export class JsonObject {
     const text = this.get(name);
     const base64 = this.get(`${name}_base64`);
     if (text !== undefined && base64 !== undefined)
-      throw invalid(`${at}: give '${name}' or '${name}_base64', not both`);
+      throw invalid(`${at}: specify '${name}' or '${name}_base64', not both`);
     if (base64 !== undefined) {
       if (typeof base64 !== 'string') throw invalid(`${at}.${name}_base64 must be a string`);
       return decodeBase64(base64, `${at}.${name}_base64`);
@@ -60,7 +61,7 @@ export class JsonObject {
     if (typeof text !== 'string') throw invalid(`${at}.${name} must be a string`);
     // Text that is not well-formed has half a surrogate pair, for which there is no UTF-8: an encoder would replace it
     // and so address another key.
-    if (!text.isWellFormed()) throw invalid(`${at}.${name} is not well-formed text; send it as '${name}_base64'`);
+    if (!text.isWellFormed()) throw invalid(`${at}.${name} is not well-formed Unicode; send it as '${name}_base64'`);
     return Buffer.from(text, 'utf8');
   }
 }

@@ -87,7 +87,7 @@ function resultToJson(
     case 'Range':
       return { get: rangeToJson(result, shape?.kind === 'Range' && shape.keysOnly) };
     case 'Txn':
-      if (shape?.kind !== 'Txn') throw new Error('the results of a transaction do not fit its operations');
+      if (shape?.kind !== 'Txn') throw new Error('the results of a transaction do not match its operations');
       return { txn: txnToJson(result, shape) };
   }
 }
@@ -113,5 +113,5 @@ export function parseLeaseId(text: unknown, what: string): LeaseId {
     const id = BigInt(text);
     if (id <= maxLeaseId) return id;
   }
-  throw invalid(`${what} must be a lease id: a string of decimal digits, from "1" to "${maxLeaseId}"`);
+  throw invalid(`${what} must be a lease ID: a string of decimal digits, from "1" to "${maxLeaseId}"`);
 }

@@ -57,7 +57,7 @@ export async function serveKeyInPath(exchange: Exchange): Promise<void> {
         await deleteKey(exchange, keys, exchange.query(inPath.delete));
         break;
       default:
-        exchange.refuse('method_not_allowed', `a key takes ${keyMethods}`, {}, ['Allow', keyMethods]);
+        exchange.refuse('method_not_allowed', `a key supports the methods ${keyMethods}`, {}, ['Allow', keyMethods]);
     }
   } catch (error) {
     exchange.fail(error);
@@ -106,7 +106,7 @@ export async function putKey(exchange: Exchange, { key }: Keys, query: Query): P
   const put: Put = { kind: 'Put', key, value, lease, returnPrevious };
   const result = await write(exchange, put, conditions, query, value);
   if (result === null) return;
-  if (result.kind !== 'Put') throw new Error(`a put was answered with ${result.kind}`);
+  if (result.kind !== 'Put') throw new Error(`unexpected result ${result.kind} for a put`);
   const headers = ['ETag', `"${result.revision}"`, 'Content-Type', 'application/json'];
   exchange.send(
     200,
@@ -119,7 +119,7 @@ export async function deleteKey(exchange: Exchange, keys: Keys, query: Query): P
   const command: DeleteRange = { kind: 'DeleteRange', ...keys, returnPrevious: query.flag('prev', false) };
   const result = await write(exchange, command, preconditions(exchange.request.headers), query, null);
   if (result === null) return;
-  if (result.kind !== 'DeleteRange') throw new Error(`a delete was answered with ${result.kind}`);
+  if (result.kind !== 'DeleteRange') throw new Error(`unexpected result ${result.kind} for a delete`);
   exchange.json(200, deleteToJson(result, command.returnPrevious));
 }
 
@@ -134,10 +134,10 @@ async function write(
   if (conditions === null) {
     const result = await propose(exchange, command, query, body);
     if (result.kind === 'Put' || result.kind === 'DeleteRange') return result;
-    throw new Error(`a ${command.kind} was answered with ${result.kind}`);
+    throw new Error(`unexpected result ${result.kind} for ${command.kind}`);
   }
   const result = await propose(exchange, conditionalWrite(conditions, command), query, body);
-  if (result.kind !== 'Txn') throw new Error(`a transaction was answered with ${result.kind}`);
+  if (result.kind !== 'Txn') throw new Error(`unexpected result ${result.kind} for a transaction`);
   const outcome = outcomeOf(result);
   if (typeof outcome !== 'number') return outcome;
   // The answer tells the present revision, for the caller's next attempt.

@@ -66,7 +66,7 @@ export async function getRange(exchange: Exchange): Promise<void> {
 
 export async function putKeyInQuery(exchange: Exchange): Promise<void> {
   const one = keyInQuery(exchange, 'put');
-  if (one === null) throw invalid("name the key: PUT /v1/kv/KEY, or the parameter 'key' or 'key_base64'");
+  if (one === null) throw invalid("the key is missing: use PUT /v1/kv/KEY, or the parameter 'key' or 'key_base64'");
   await putKey(exchange, one.keys, one.query);
 }
 
@@ -74,7 +74,7 @@ export async function deleteRange(exchange: Exchange): Promise<void> {
   const one = keyInQuery(exchange, 'delete');
   if (one !== null) return deleteKey(exchange, one.keys, one.query);
   if (preconditions(exchange.request.headers) !== null) {
-    throw invalid('If-Match and If-None-Match are for one key; use /v1/txn to delete a range on a condition');
+    throw invalid('If-Match and If-None-Match apply to a single key; use /v1/txn to delete a range conditionally');
   }
   const query = exchange.query(deleteParameters);
   const given = keysOfQuery(query);
@@ -84,13 +84,13 @@ export async function deleteRange(exchange: Exchange): Promise<void> {
   if (isAll !== query.flag('all', false)) {
     throw invalid(
       isAll
-        ? "this would delete every key: give a 'prefix' that is not empty, or 'from' and 'to', or say all=true"
-        : "all=true goes without 'prefix', 'from' and 'to'",
+        ? "this would delete every key: specify a non-empty 'prefix', or 'from' and 'to', or confirm with all=true"
+        : "all=true cannot be combined with 'prefix', 'from' or 'to'",
     );
   }
   const returnPrevious = query.flag('prev', false);
   const result = await propose(exchange, { kind: 'DeleteRange', ...(given ?? allKeys), returnPrevious }, query, null);
-  if (result.kind !== 'DeleteRange') throw new Error(`a delete was answered with ${result.kind}`);
+  if (result.kind !== 'DeleteRange') throw new Error(`unexpected result ${result.kind} for a delete`);
   exchange.json(200, deleteToJson(result, returnPrevious));
 }
 
@@ -117,6 +117,6 @@ function pageItems(query: Query, maxPageItems: number): number {
   const limit = query.integer('limit', 1);
   if (limit === null) return Math.min(defaultPageItems, maxPageItems);
   if (limit > maxPageItems)
-    throw invalid(`'limit' is ${limit}; a page has at most ${maxPageItems} items, use the cursor for more`);
+    throw invalid(`'limit' is ${limit}; a page has at most ${maxPageItems} items, so use the cursor to read more`);
   return limit;
 }

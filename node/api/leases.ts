@@ -28,15 +28,15 @@ const statusParameters: ReadonlySet<string> = new Set(['keys', ...requestParamet
 export async function grantLease(exchange: Exchange): Promise<void> {
   const query = exchange.query(grantParameters);
   const { body, json } = await readJson(exchange);
-  const fields = objectOf(json, 'the body');
-  fields.allow('the body', ['id', 'ttl_seconds']);
-  const ttlSeconds = fields.count('ttl_seconds', 'the body');
+  const fields = objectOf(json, 'body');
+  fields.allow('body', ['id', 'ttl_seconds']);
+  const ttlSeconds = fields.count('ttl_seconds', 'body');
   if (ttlSeconds === null || ttlSeconds < 1 || ttlSeconds > maxTtlSeconds) {
-    throw invalid(`the body.ttl_seconds must be a whole number from 1 to ${maxTtlSeconds}`);
+    throw invalid(`body.ttl_seconds must be a whole number from 1 to ${maxTtlSeconds}`);
   }
-  const id = fields.has('id') ? parseLeaseId(fields.get('id'), 'the body.id') : CHOSEN_BY_MEMBER;
+  const id = fields.has('id') ? parseLeaseId(fields.get('id'), 'body.id') : CHOSEN_BY_MEMBER;
   const result = await propose(exchange, { kind: 'LeaseGrant', id, ttlSeconds }, query, body);
-  if (result.kind !== 'Lease') throw new Error(`a grant was answered with ${result.kind}`);
+  if (result.kind !== 'Lease') throw new Error(`unexpected result ${result.kind} for a lease grant`);
   const answer: ApiLeaseAnswer = { id: String(result.id), ttl_seconds: result.ttlSeconds, revision: result.revision };
   exchange.json(200, answer);
 }
@@ -82,7 +82,7 @@ export async function keepLeaseAlive(exchange: Exchange, parameters: LeaseParame
 export async function revokeLease(exchange: Exchange, parameters: LeaseParameters): Promise<void> {
   const query = exchange.query(grantParameters);
   const result = await propose(exchange, { kind: 'LeaseRevoke', id: leaseOf(parameters) }, query, null);
-  if (result.kind !== 'Leases') throw new Error(`a revocation was answered with ${result.kind}`);
+  if (result.kind !== 'Leases') throw new Error(`unexpected result ${result.kind} for a lease revocation`);
   const answer: ApiLeaseRevokeAnswer = { revision: result.revision };
   exchange.json(200, answer);
 }
@@ -90,5 +90,5 @@ export async function revokeLease(exchange: Exchange, parameters: LeaseParameter
 export type LeaseParameters = Readonly<Record<string, string>>;
 
 function leaseOf(parameters: LeaseParameters): LeaseId {
-  return parseLeaseId(parameters['id'], 'the id in the path');
+  return parseLeaseId(parameters['id'], 'the ID in the path');
 }

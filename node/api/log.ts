@@ -9,7 +9,7 @@ const logParameters: ReadonlySet<string> = new Set(['from']);
 export async function log(exchange: Exchange): Promise<void> {
   const { api, response, request } = exchange;
   const from = exchange.query(logParameters).integer('from', 1);
-  if (from === null) throw invalid("say from which index on: 'from'");
+  if (from === null) throw invalid("'from' is missing: specify the first log index to read");
   exchange.member.assertLed();
   api.admission.enterLog();
   const ended = new AbortController();

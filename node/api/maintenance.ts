@@ -20,20 +20,19 @@ const snapshotParameters: ReadonlySet<string> = new Set(['format', ...readParame
 export async function compact(exchange: Exchange): Promise<void> {
   const query = exchange.query(compactParameters);
   const { body, json } = await readJson(exchange);
-  const fields = objectOf(json, 'the body');
-  fields.allow('the body', ['revision']);
-  const revision = fields.count('revision', 'the body');
-  if (revision === null || revision === 0) throw invalid('the body.revision must be a whole number from 1');
+  const fields = objectOf(json, 'body');
+  fields.allow('body', ['revision']);
+  const revision = fields.count('revision', 'body');
+  if (revision === null || revision === 0) throw invalid('body.revision must be a positive integer');
   const result = await propose(exchange, { kind: 'Compact', revision }, query, body);
-  if (result.kind !== 'Compact') throw new Error(`a compaction was answered with ${result.kind}`);
+  if (result.kind !== 'Compact') throw new Error(`unexpected result ${result.kind} for a compaction`);
   const answer: ApiCompactAnswer = { revision: result.revision, compacted_revision: result.compactedRevision };
   exchange.json(200, answer);
 }
 
 export async function hash(exchange: Exchange): Promise<void> {
   const revision = exchange.query(hashParameters).integer('revision', 1);
-  if (revision === null)
-    throw invalid("'revision' is missing; a quorum has one hash only for a revision that is named");
+  if (revision === null) throw invalid("'revision' is missing: specify the revision at which to hash the keys");
   const answer: ApiHash = { revision, hash: await exchange.member.quorumHash(revision) };
   exchange.json(200, answer);
 }
@@ -43,7 +42,7 @@ export async function snapshot(exchange: Exchange): Promise<void> {
   const options = readOptions(query, exchange.api);
   const format = query.text('format');
   if (format !== null && format !== 'etcd')
-    throw invalid("'format' may be etcd; without it the snapshot is Quorate's own");
+    throw invalid("'format' must be etcd, or omitted for Quorate's own snapshot format");
   const { admission } = exchange.api;
   admission.enterSnapshot();
   try {

@@ -62,7 +62,7 @@ export function conditionalWrite({ match, noneMatch }: Preconditions, write: Put
  */
 export function outcomeOf(result: TxnResult): PutResult | DeleteRangeResult | number {
   const [first] = result.results;
-  if (first === undefined) throw new Error('a transaction of one operation was answered with none');
+  if (first === undefined) throw new Error('a transaction with one operation returned no result');
   if (first.kind === 'Txn') return outcomeOf(first);
   return first.kind === 'Range' ? (first.items[0]?.modRevision ?? 0) : first;
 }
@@ -89,6 +89,6 @@ function parseRevisions(text: string, header: string): Revisions {
   }
   if (tags === 'Any') return tags;
   const revisions = new Set(tags.filter((tag) => /^\d{1,16}$/.test(tag)).map(Number));
-  if (revisions.size > MAX_REVISIONS) throw invalid(`${header} may have ${MAX_REVISIONS} revisions at most`);
+  if (revisions.size > MAX_REVISIONS) throw invalid(`${header} can list at most ${MAX_REVISIONS} revisions`);
   return [...revisions].filter(Number.isSafeInteger);
 }

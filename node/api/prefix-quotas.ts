@@ -20,7 +20,7 @@ const changeParameters: ReadonlySet<string> = new Set(['prefix', 'prefix_base64'
 const limit = z.int().min(1).exactOptional();
 const body: z.ZodType<ApiPrefixLimits> = z
   .strictObject({ keys: limit, bytes: limit, writes_per_second: limit })
-  .refine((limits) => Object.keys(limits).length > 0, 'has no limit: give keys, bytes or writes_per_second');
+  .refine((limits) => Object.keys(limits).length > 0, 'must set at least one of keys, bytes and writes_per_second');
 
 export async function limits(exchange: Exchange): Promise<void> {
   const options = requestOptions(exchange.query(listParameters), exchange.api);
@@ -55,14 +55,15 @@ async function change(exchange: Exchange, query: Query, limits: PrefixLimit): Pr
   if (refusal !== null) throw refusalOf(refusal);
   await exchange.member.raiseFormat(firstFormatOf(command), requestOptions(query, exchange.api));
   const result = await propose(exchange, command, query, Buffer.from(JSON.stringify(limits)));
-  if (result.kind !== 'Limit') throw new Error(`a limit was answered with ${result.kind}`);
+  if (result.kind !== 'Limit') throw new Error(`unexpected result ${result.kind} for a quota change`);
   const answer: ApiLimitAnswer = { had_limit: result.hadLimit };
   exchange.json(200, answer);
 }
 
 function prefixOf(query: Query): Buffer {
   const prefix = query.bytes('prefix');
-  if (prefix === null || prefix.length === 0) throw invalid("'prefix' is missing: it names the keys that are limited");
+  if (prefix === null || prefix.length === 0)
+    throw invalid("'prefix' is missing: specify the key prefix that the quota applies to");
   return prefix;
 }
 

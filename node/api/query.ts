@@ -39,7 +39,7 @@ export class Query {
   bytes(name: string): Buffer | null {
     const base64 = this.text(`${name}_base64`);
     if (base64 === null) return this.#bytesOf(name);
-    if (this.has(name)) throw invalid(`give '${name}' or '${name}_base64', not both`);
+    if (this.has(name)) throw invalid(`specify '${name}' or '${name}_base64', not both`);
     return decodeBase64(base64, `${name}_base64`);
   }
 
@@ -87,7 +87,7 @@ export function parseQuery(text: string | null, known: ReadonlySet<string>): Que
     const equals = pair.indexOf('=');
     const name = equals < 0 ? pair : pair.slice(0, equals);
     if (!known.has(name))
-      throw invalid(`unknown parameter '${name}'; this call takes ${[...known].join(', ') || 'none'}`);
+      throw invalid(`unknown parameter '${name}'; this call accepts ${[...known].join(', ') || 'none'}`);
     if (values.has(name)) throw invalid(`the parameter '${name}' is given twice`);
     values.set(name, equals < 0 ? '' : pair.slice(equals + 1));
   }

@@ -74,6 +74,7 @@ function timeoutMs(query: Query, limits: ApiLimits): number {
   const value = match === null ? Number.NaN : Math.round(Number(match[1]) * (match[2] === 'ms' ? 1 : 1000));
   if (value > 0 && value <= limits.maxTimeoutMs) return value;
   throw invalid(
-    `'timeout' is '${text}'; it must be seconds above 0 and up to ${limits.maxTimeoutMs / 1000}, such as 5 or 0.5`,
+    `'timeout' is '${text}'; it must be a number of seconds above 0 and at most ${limits.maxTimeoutMs / 1000}, ` +
+      'such as 5 or 0.5',
   );
 }

@@ -10,7 +10,7 @@ const zeroByte = Buffer.from([0]);
 export const allKeys: Keys = { key: zeroByte, rangeEnd: zeroByte };
 
 export function oneKey(key: Buffer): Keys {
-  if (key.length === 0) throw invalid('the key is empty; a key has at least one byte');
+  if (key.length === 0) throw invalid('the key is empty; a key must have at least one byte');
   return { key, rangeEnd: null };
 }
 
@@ -31,18 +31,18 @@ export function keysOfQuery(query: Query): Keys | null {
   const to = query.bytes('to');
   if (key !== null) {
     if (prefix !== null || from !== null || to !== null)
-      throw invalid("give 'key' alone, or 'prefix', 'from' and 'to'");
+      throw invalid("'key' cannot be combined with 'prefix', 'from' or 'to'");
     return oneKey(key);
   }
   if (prefix === null && from === null && to === null) return null;
   let { key: start, rangeEnd: end } = prefix === null ? allKeys : keysWithPrefix(prefix);
   if (from !== null && Buffer.compare(from, start) > 0) start = from;
   if (to !== null && (isOpenEnd(end) || Buffer.compare(to, end!) < 0)) {
-    if (to.length === 0) throw invalid("'to' is empty; leave it out to go to the last key");
+    if (to.length === 0) throw invalid("'to' is empty; omit it for a range without an end");
     end = to;
   }
   if (!isOpenEnd(end) && Buffer.compare(start, end!) >= 0)
-    throw invalid("the range is empty: 'from' is not below 'to'");
+    throw invalid("the range is empty: 'from' must sort before 'to'");
   return { key: start, rangeEnd: end };
 }
 

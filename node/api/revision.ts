@@ -13,8 +13,11 @@ export async function revisionAt(exchange: Exchange): Promise<void> {
   const found = await exchange.member.revisionAt(wallMs, readOptions(query, exchange.api));
   if (!found.isKnown) {
     const { compactedRevision: compacted_revision, oldestWallMs } = found;
-    const reach = oldestWallMs === null ? 'none is known yet' : `the oldest that is known is ${textOf(oldestWallMs)}`;
-    return exchange.refuse('compacted', `no revision is known of ${textOf(wallMs)}: ${reach}`, { compacted_revision });
+    const reach =
+      oldestWallMs === null ? 'no times have been recorded yet' : `the oldest recorded time is ${textOf(oldestWallMs)}`;
+    return exchange.refuse('compacted', `no revision is recorded for ${textOf(wallMs)}: ${reach}`, {
+      compacted_revision,
+    });
   }
   const answer: ApiRevisionAt = { revision: found.revision, time: textOf(found.wallMs) };
   if (found.firstRevision !== found.revision) answer.first_revision = found.firstRevision;
@@ -28,5 +31,8 @@ function textOf(wallMs: number): string {
 function parseTime(text: string | null): number {
   const timeMs = parseTimeMs(text ?? '');
   if (timeMs !== null) return timeMs;
-  throw invalid(`'at' is '${text ?? ''}'; it must be a time such as 2026-12-18T14:05:00Z, or with +01:00 (%2B01:00)`);
+  throw invalid(
+    `'at' is '${text ?? ''}'; it must be an RFC 3339 time such as 2026-12-18T14:05:00Z (write an offset of ` +
+      '+01:00 as %2B01:00)',
+  );
 }

@@ -11,7 +11,7 @@ export function assertSameOrigin(headers: IncomingHttpHeaders): void {
   const site = headers['sec-fetch-site'];
   // Where the browser sends `Sec-Fetch-Site`, that counts: it stays true behind a proxy that rewrites Host.
   const isOwn = site === undefined ? hostOf(origin) === headers.host : site === 'same-origin' || site === 'none';
-  if (!isOwn) throw new RequestError('permission_denied', `pages of ${origin} may not write here`);
+  if (!isOwn) throw new RequestError('permission_denied', `cross-origin writes from ${origin} are not allowed`);
 }
 
 function hostOf(origin: string): string | null {

@@ -20,16 +20,18 @@ export function statusOverHttp(
         url.protocol === 'https:'
           ? httpsGet(url, { ...tls(), agent: httpsAgent, signal }, resolve)
           : httpGet(url, { agent: httpAgent, signal }, resolve);
-      request.once('error', (error) => reject(signal.aborted ? new Error(`no answer within ${timeoutMs} ms`) : error));
+      request.once('error', (error) =>
+        reject(signal.aborted ? new Error(`no response within ${timeoutMs} ms`) : error),
+      );
     });
     const chunks: Buffer[] = [];
     let sizeBytes = 0;
     for await (const chunk of response as AsyncIterable<Buffer>) {
       sizeBytes += chunk.length;
-      if (sizeBytes > maxStatusBytes) throw new Error(`${url.href} answers with more than a status`);
+      if (sizeBytes > maxStatusBytes) throw new Error(`${url.href} returned a response that is too large for a status`);
       chunks.push(chunk);
     }
-    if (response.statusCode !== 200) throw new Error(`${url.href} answers with ${response.statusCode}`);
+    if (response.statusCode !== 200) throw new Error(`${url.href} returned HTTP ${response.statusCode}`);
     return JSON.parse(Buffer.concat(chunks).toString('utf8')) as ApiStatus;
   };
 }

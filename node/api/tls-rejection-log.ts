@@ -53,5 +53,5 @@ export class TlsRejectionLog {
 type RefusedSocket = TLSSocket & { readonly socket?: Socket | null };
 
 function certificateRefused(socket: TLSSocket): string {
-  return `its certificate counts for nothing: ${refusalOf(socket)}`;
+  return `the client certificate was rejected: ${refusalOf(socket)}`;
 }

@@ -26,9 +26,9 @@ const txnParameters: ReadonlySet<string> = new Set(requestParameters);
 export async function txn(exchange: Exchange): Promise<void> {
   const query = exchange.query(txnParameters);
   const { body, json } = await readJson(exchange);
-  const command = decodeTxn(objectOf(json, 'the body'), exchange.api.limits);
+  const command = decodeTxn(objectOf(json, 'body'), exchange.api.limits);
   const result = await proposeOrRead(exchange, command, query, body);
-  if (result.kind !== 'Txn') throw new Error(`a transaction was answered with ${result.kind}`);
+  if (result.kind !== 'Txn') throw new Error(`unexpected result ${result.kind} for a transaction`);
   exchange.json(200, txnToJson(result, command));
 }
 
@@ -58,11 +58,11 @@ async function proposeOrRead(
 export function decodeTxn(json: JsonObject, limits: Pick<ApiLimits, 'maxRequestBytes' | 'maxTxnOperations'>): Txn {
   const { maxRequestBytes: maxBytes } = limits;
   const decoder = new TxnDecoder(limits.maxTxnOperations);
-  const command = decoder.txn(json, 'the body', 0);
+  const command = decoder.txn(json, 'body', 0);
   if (decoder.bytes > maxBytes) {
     throw new RequestError(
       'too_large',
-      `keys and values of the transaction have ${decoder.bytes} bytes; ${maxBytes} are allowed`,
+      `the transaction has ${decoder.bytes} bytes of keys and values; the limit is ${maxBytes}`,
     );
   }
   return command;
@@ -77,7 +77,7 @@ class TxnDecoder {
   }
 
   txn(json: JsonObject, at: string, depth: number): Txn {
-    if (depth > maxNesting) throw invalid(`transactions nest deeper than ${maxNesting}`);
+    if (depth > maxNesting) throw invalid(`transactions are nested more than ${maxNesting} levels deep`);
     json.allow(at, ['if', 'then', 'else']);
     const compares = json
       .array('if', at)
@@ -90,7 +90,7 @@ class TxnDecoder {
       ['else', weightOf(failure)],
     ] as const) {
       if (size > this.#maxOperations)
-        throw invalid(`${at}.${name} has ${size} entries, nested ones included; ${this.#maxOperations} are allowed`);
+        throw invalid(`${at}.${name} has ${size} entries, including nested ones; the limit is ${this.#maxOperations}`);
     }
     return { kind: 'Txn', compares, success, failure };
   }
@@ -107,7 +107,8 @@ class TxnDecoder {
     json.allow(at, kinds);
     const given = kinds.filter((kind) => json.has(kind));
     const kind = given[0];
-    if (kind === undefined || given.length > 1) throw invalid(`${at} must hold exactly one of put, delete, get, txn`);
+    if (kind === undefined || given.length > 1)
+      throw invalid(`${at} must contain exactly one of put, delete, get, txn`);
     const inner = `${at}.${kind}`;
     const body = objectOf(json.get(kind), inner);
     switch (kind) {
@@ -143,7 +144,7 @@ class TxnDecoder {
     if (target === undefined || given.length > 1)
       throw invalid(`${at} must compare exactly one of ${targets.join(', ')}`);
     if (target === 'exists') {
-      if (json.has('comparison')) throw invalid(`${at}: 'exists' takes no 'comparison'`);
+      if (json.has('comparison')) throw invalid(`${at}: 'exists' cannot be combined with 'comparison'`);
       return { ...keys, comparison: json.boolean('exists', at) ? 'NotEqual' : 'Equal', target: 'Create', number: 0 };
     }
     const comparison = comparisons.get(json.has('comparison') ? json.get('comparison') : '=');
@@ -168,12 +169,12 @@ class TxnDecoder {
     const rangeEnd = this.#bytes(json, 'range_end', at);
     const isPrefix = json.boolean('prefix', at);
     if (isPrefix) {
-      if (rangeEnd !== null) throw invalid(`${at}: give 'range_end' or 'prefix', not both`);
+      if (rangeEnd !== null) throw invalid(`${at}: specify 'range_end' or 'prefix', not both`);
       return keysWithPrefix(key);
     }
     const one = oneKey(key);
     if (rangeEnd === null) return one;
-    if (rangeEnd.length === 0) throw invalid(`${at}.range_end is empty; leave it out for one key`);
+    if (rangeEnd.length === 0) throw invalid(`${at}.range_end is empty; omit it for a single key`);
     return { key, rangeEnd };
   }
 

@@ -51,7 +51,7 @@ export async function uiAsset(exchange: Exchange, parameters: Readonly<Record<st
 
 function sendAsset(exchange: Exchange, name: string): void {
   const asset = assets.get(name);
-  if (asset === undefined) return exchange.refuse('not_found', `the page has no file '${name}'`);
+  if (asset === undefined) return exchange.refuse('not_found', `the console has no file '${name}'`);
   const headers = ['ETag', `"${asset.tag}"`, 'Cache-Control', 'no-cache'];
   const known = parseEntityTags(exchange.request.headers['if-none-match'] ?? '');
   if (known === 'Any' || known?.includes(asset.tag)) return exchange.sendEmpty(304, headers);

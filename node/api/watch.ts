@@ -18,7 +18,8 @@ const watchParameters: ReadonlySet<string> = new Set([
 export async function watch(exchange: Exchange): Promise<void> {
   const query = exchange.query(watchParameters);
   const keys = keysOfQuery(query);
-  if (keys === null) throw invalid("say what to watch: 'key', 'prefix' (empty for everything), or 'from' and 'to'");
+  if (keys === null)
+    throw invalid("specify the keys to watch: 'key', 'prefix' (empty for all keys), or 'from' and 'to'");
   const startRevision = startOf(exchange.request.headers['last-event-id'], query.integer('start_revision', 0));
   const options = {
     ...keys,
@@ -80,5 +81,5 @@ function startOf(lastEventId: string | string[] | undefined, startRevision: numb
 function failureOf(exchange: Exchange, error: unknown): RequestError {
   if (error instanceof RequestError) return error;
   exchange.api.logger.error({ err: error }, 'api_watch_failed');
-  return new RequestError('internal', "the watch failed; this member's log has the details");
+  return new RequestError('internal', "the watch failed; see this member's log for details");
 }

@@ -50,7 +50,8 @@ export async function bootstrapOrJoin(options: AutoBootstrapOptions): Promise<vo
       const endpoints = formation.urls.length === 0 ? [self] : formation.urls;
       if (endpoints.length !== formation.count) {
         throw new ConfigError([
-          `--bootstrap-expect ${formation.count} with ${endpoints.length} URLs in --join: list the client URLs of all ${formation.count}, this member's own among them`,
+          `--bootstrap-expect is ${formation.count}, but --join has ${endpoints.length} URLs: list the client ` +
+            `URLs of all ${formation.count} members, including this one`,
         ]);
       }
       await formCluster(
@@ -69,7 +70,7 @@ export async function bootstrapOrJoin(options: AutoBootstrapOptions): Promise<vo
         ...replace,
       }).catch((error: unknown) => {
         if (!(error instanceof QuorateError) || error.code !== 'unauthenticated') throw error;
-        const remedy = `bring this member in with: quorate member add ${self}, and --user or --token-file`;
+        const remedy = `add this member with: quorate member add ${self}, and --user or --token-file`;
         throw new QuorateError(error.code, `${error.message}; ${remedy}`, { cause: error });
       });
     }

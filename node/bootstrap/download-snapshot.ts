@@ -63,7 +63,7 @@ async function receive(
   write: (chunk: Uint8Array) => Promise<void>,
 ): Promise<string | null> {
   const silence = new AbortController();
-  const timer = setTimeout(() => silence.abort(new Error('nothing came for 30 s')), SILENCE_TIMEOUT_MS);
+  const timer = setTimeout(() => silence.abort(new Error('no data received for 30 s')), SILENCE_TIMEOUT_MS);
   try {
     const response = await fetch(source, {
       headers: rangeFrom(progress),
@@ -73,8 +73,12 @@ async function receive(
     if (!response.ok) {
       await response.body?.cancel();
       if (status === 416) progress.version = null;
-      if (status >= 500 || status === 429 || status === 408 || status === 416) return `it answers ${status}`;
-      throw new RequestError('invalid_request', `${withoutSecrets(source)} answers ${status} ${response.statusText}`);
+      if (status >= 500 || status === 429 || status === 408 || status === 416)
+        return `the server returned HTTP ${status}`;
+      throw new RequestError(
+        'invalid_request',
+        `${withoutSecrets(source)} returned HTTP ${status} ${response.statusText}`,
+      );
     }
     if (status !== 206) progress.sizeBytes = 0;
     progress.version = versionOf(response);
@@ -88,13 +92,13 @@ async function receive(
       log('info', 'snapshot_downloading', { received_bytes: reported, expected_bytes: expectedBytes });
     }
     if (expectedBytes === null || progress.sizeBytes === expectedBytes) return null;
-    return `it sent ${progress.sizeBytes} of ${expectedBytes} bytes`;
+    return `the server sent ${progress.sizeBytes} of ${expectedBytes} bytes`;
   } catch (error) {
     if (error instanceof RequestError || (error instanceof Error && 'syscall' in error)) throw error; // our disk's
     if (hasUnknownCa(error)) {
       const name = withoutSecrets(source);
-      const advice = 'name a file with the certificate of that authority in the variable NODE_EXTRA_CA_CERTS';
-      throw new RequestError('invalid_request', `${name} has a certificate of an unknown authority: ${advice}`);
+      const advice = 'set NODE_EXTRA_CA_CERTS to a file that contains the CA certificate';
+      throw new RequestError('invalid_request', `${name} has a certificate from an unknown CA: ${advice}`);
     }
     return causeOf(error);
   } finally {

@@ -59,7 +59,8 @@ export async function initialSnapshot(options: InitialSnapshotOptions): Promise<
     return { path: converted, sha256, release };
   } catch (error) {
     await release();
-    if (options.signal.aborted) throw new RequestError('not_ready', 'this member stops, and has not read the snapshot');
+    if (options.signal.aborted)
+      throw new RequestError('not_ready', 'this member is stopping and has not finished reading the snapshot');
     throw refusalOf(error);
   }
 }
@@ -69,8 +70,9 @@ export function refusalOf(error: unknown): unknown {
   if (error instanceof SnapshotDamaged) return new RequestError('invalid_request', error.message);
   if (!isDiskFull(error)) return error;
   const message =
-    'the data folder has no room to convert the snapshot of etcd: this takes up to twice its size beside it';
-  return new RequestError('no_space', `${message}. Enlarge the disk, and found the cluster again`);
+    'the data directory has too little free space to convert the etcd snapshot, which requires up to twice the ' +
+    "snapshot's size in addition";
+  return new RequestError('no_space', `${message}. Expand the disk and bootstrap the cluster again`);
 }
 
 async function bring(options: InitialSnapshotOptions): Promise<Omit<InitialSnapshot, 'sha256'>> {
@@ -85,7 +87,7 @@ async function bring(options: InitialSnapshotOptions): Promise<Omit<InitialSnaps
     await release();
     if (!(error instanceof Error && 'syscall' in error)) throw error;
     const code = isDiskFull(error) ? 'no_space' : 'not_ready';
-    throw new RequestError(code, `cannot keep the snapshot while it is read: ${error.message}`);
+    throw new RequestError(code, `cannot store the snapshot in the data directory: ${error.message}`);
   }
 }
 

@@ -39,7 +39,7 @@ export const authToken: TextType<AuthTokenSetting> = z.string().transform((text,
 /** The setting; a text says what is wrong with it. */
 function parse(text: string): AuthTokenSetting | string {
   const [kind, ...parts] = text.split(',').map((part) => part.trim());
-  if (kind === 'simple') return parts.length === 0 ? { kind: 'Simple' } : 'must be simple alone: it has no options';
+  if (kind === 'simple') return parts.length === 0 ? { kind: 'Simple' } : 'must not have options after simple';
   if (kind !== 'jwt') return `must be ${example}`;
   const options = readOptions(parts);
   return typeof options === 'string' ? options : jwt(options);
@@ -50,9 +50,9 @@ function readOptions(parts: readonly string[]): Options | string {
   for (const part of parts) {
     const [name = '', value = ''] = part.split(/=(.*)/s);
     const known = optionNames.find((one) => one === name);
-    if (known === undefined) return `must have no option but ${optionNames.join(', ')}, each as NAME=VALUE`;
-    if (value === '') return `must give ${name} a value`;
-    if (options[known] !== undefined) return `must give ${name} once`;
+    if (known === undefined) return `must have only the options ${optionNames.join(', ')}, each as NAME=VALUE`;
+    if (value === '') return `must have a value for ${name}`;
+    if (options[known] !== undefined) return `must set ${name} only once`;
     options[known] = value;
   }
   return options;
@@ -60,19 +60,19 @@ function readOptions(parts: readonly string[]): Options | string {
 
 function jwt(options: Options): AuthTokenSetting | string {
   const signMethod = signMethods.find((method) => method === options['sign-method']);
-  if (signMethod === undefined) return `must give a sign-method of ${signMethods.join(', ')}`;
+  if (signMethod === undefined) return `must set sign-method to one of ${signMethods.join(', ')}`;
   const ttlMs = ttl.safeParse(options.ttl ?? DEFAULT_TTL);
-  if (!ttlMs.success) return `must give a ttl that is ${ttlMs.error.issues[0]!.message.replace('must be ', '')}`;
+  if (!ttlMs.success) return `must set ttl to ${ttlMs.error.issues[0]!.message.replace('must be ', '')}`;
   const publicKeyFile = options['pub-key'] ?? null;
   const privateKeyFile = options['priv-key'] ?? null;
   if (signMethod.startsWith('HS')) {
     // Whoever gives both files takes the secret for a pair of keys: a key that everyone may know must not become the
     // secret.
     if (publicKeyFile !== null)
-      return `must give no pub-key with ${signMethod}, whose only key is the secret in priv-key`;
-    if (privateKeyFile === null) return `must give priv-key, the file with the secret of ${signMethod}`;
+      return `must not set pub-key with ${signMethod}, which uses only the secret in priv-key`;
+    if (privateKeyFile === null) return `must set priv-key to the file that contains the ${signMethod} secret`;
   } else if (publicKeyFile === null && privateKeyFile === null) {
-    return 'must give priv-key to sign and to verify tokens, or pub-key to verify them';
+    return 'must set priv-key to sign and verify tokens, or pub-key to only verify them';
   }
   return { kind: 'Jwt', signMethod, publicKeyFile, privateKeyFile, ttlMs: ttlMs.data };
 }

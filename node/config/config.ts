@@ -67,26 +67,32 @@ function refuseContradictions(all: Settings, context: z.RefinementCtx): void {
   if (all.initialCluster !== null) {
     for (const other of ['bootstrapExpect', 'join'] as const) {
       if (all[other] !== null)
-        refuse(other, `does not go together with ${flag('initialCluster')}: choose one way to form or join`);
+        refuse(other, `cannot be combined with ${flag('initialCluster')}: choose one way to bootstrap or join`);
     }
   }
   if (all.bootstrapExpect !== null && all.bootstrapExpect > 1 && all.join === null) {
-    refuse('bootstrapExpect', `needs ${flag('join')} with the client URLs of the members to form a cluster with`);
+    refuse('bootstrapExpect', `requires ${flag('join')} with the client URLs of the initial members`);
   }
   if (all.replace !== null && (all.join === null || all.bootstrapExpect !== null)) {
-    refuse('replace', `needs ${flag('join')} with the URL of the running cluster, without ${flag('bootstrapExpect')}`);
+    refuse(
+      'replace',
+      `requires ${flag('join')} with the URL of the running cluster, and cannot be combined with ` +
+        `${flag('bootstrapExpect')}`,
+    );
   }
 
   if (all.advertiseClientUrl === null && isWildcard(all.listenClient)) {
     refuse(
       'listenClient',
-      `is every address of this machine, which tells nobody where to connect: give ${flag('advertiseClientUrl')} too, such as http://{{private}}:2379`,
+      `is a wildcard address, which clients cannot connect to: also set ${flag('advertiseClientUrl')}, such as ` +
+        'http://{{private}}:2379',
     );
   }
   if (all.advertisePeer === null && isWildcard(all.listenPeer)) {
     refuse(
       'listenPeer',
-      `is every address of this machine, which tells nobody where to connect: give ${flag('advertisePeer')} too, such as {{private}}:2380`,
+      `is a wildcard address, which peers cannot connect to: also set ${flag('advertisePeer')}, such as ` +
+        '{{private}}:2380',
     );
   }
 

@@ -70,7 +70,7 @@ function mistakenPaths(found: ReadonlyMap<string, Found>, isInUse: (path: string
 }
 
 function isPath(name: SettingName): boolean {
-  return ['FILE', 'FOLDER'].includes(aboutSetting(name).placeholder ?? '');
+  return ['FILE', 'DIR'].includes(aboutSetting(name).placeholder ?? '');
 }
 
 function describe(issue: z.core.$ZodIssue, found: ReadonlyMap<string, Found>): string {
@@ -121,7 +121,7 @@ function readSettingsFile(
     if (!known.includes(key)) {
       problems.push(`${file.text}: ${describeUnknownKey(key, known, isEtcdFile)}`);
     } else if (typeof value === 'object' && !isListOfTexts(value)) {
-      problems.push(`${file.text}: '${key}' must be a text, a number or a list of texts; ${QUOTES}`);
+      problems.push(`${file.text}: '${key}' must be a string, a number or a list of strings; ${QUOTES}`);
     } else {
       found.set(key, { text: String(value), where: `${file.text}: ${key}` });
     }
@@ -157,7 +157,9 @@ function parseFile(file: string, readFile: (file: string) => string): object {
   }
   if (content === null || content === undefined) return {};
   if (typeof content !== 'object' || Array.isArray(content)) {
-    throw new ConfigError([`cannot read the settings in ${file}: it must hold lines like 'election-timeout: 1s'`]);
+    throw new ConfigError([
+      `cannot read the settings in ${file}: it must be a YAML mapping, with lines like 'election-timeout: 1s'`,
+    ]);
   }
   return content;
 }

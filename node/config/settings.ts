@@ -34,7 +34,7 @@ export type About = {
 
 export type Group =
   | 'Identity and addresses'
-  | 'Forming and joining'
+  | 'Bootstrap and joining'
   | 'Timing'
   | 'Limits'
   | 'Disk'
@@ -66,82 +66,100 @@ const prestopKey = textMatching(/^[\w-]{8,128}$/, '8 to 128 letters, digits, "_"
 const shape = {
   name: always(name, 'Identity and addresses', 'name', '{{hostname}}', {
     placeholder: 'NAME',
-    help: 'Name of this member, unique in its cluster.',
+    help: 'Name of this member. It must be unique in the cluster.',
   }),
   dataDir: always(filePath, 'Identity and addresses', 'data-dir', 'quorate-data', {
-    placeholder: 'FOLDER',
-    help: 'Where the log, the store and the identity of this member are kept.',
+    placeholder: 'DIR',
+    help: 'Data directory for the Raft log, the key-value store and the identity of this member.',
   }),
   listenClient: always(hostAndPort, 'Identity and addresses', 'listen-client', '127.0.0.1:2379', {
     placeholder: 'HOST:PORT',
-    help: 'Where clients are served.',
+    help: 'Address to listen on for client traffic.',
   }),
   listenPeer: always(hostAndPort, 'Identity and addresses', 'listen-peer', '127.0.0.1:2380', {
     placeholder: 'HOST:PORT',
-    help: 'Where the other members are served.',
+    help: 'Address to listen on for peer traffic.',
   }),
   listenHealth: maybe(hostAndPort, 'Identity and addresses', 'listen-health', {
     placeholder: 'HOST:PORT',
-    help: 'Where /livez, /readyz, /metrics and /prestop are also served, always as plain HTTP: for supervisors and monitoring that have no client certificate.',
+    help:
+      'Additional address that serves /livez, /readyz, /metrics and /prestop over plain HTTP, for probes and ' +
+      'monitoring without a client certificate.',
   }),
   advertiseClientUrl: maybe(url, 'Identity and addresses', 'advertise-client-url', {
     placeholder: 'URL',
-    help: 'How clients reach this member. Made from --listen-client when not given.',
+    help: 'Client URL that this member advertises. Derived from --listen-client if not set.',
   }),
   advertisePeer: maybe(hostAndPort, 'Identity and addresses', 'advertise-peer', {
     placeholder: 'HOST:PORT',
-    help: 'How the other members reach this one. It is resolved again at each connect. The same as --listen-peer when not given.',
+    help: 'Peer address that this member advertises. Peers resolve it again for each connection. Defaults to --listen-peer.',
   }),
 
-  initialCluster: maybe(namedUrls, 'Forming and joining', 'initial-cluster', {
+  initialCluster: maybe(namedUrls, 'Bootstrap and joining', 'initial-cluster', {
     placeholder: 'NAME=URL,…',
-    help: 'Form a cluster of exactly these members, by name and client URL. All must be reachable, empty and name the same.',
+    help:
+      'Bootstrap a new cluster with exactly these members, given by name and client URL. All of them must be ' +
+      'reachable, have no data and use the same list.',
   }),
-  bootstrapExpect: maybe(integer(1, 7), 'Forming and joining', 'bootstrap-expect', {
+  bootstrapExpect: maybe(integer(1, 7), 'Bootstrap and joining', 'bootstrap-expect', {
     placeholder: 'COUNT',
-    help: 'Form a cluster, once, when this many empty members have found each other through --join.',
+    help: 'Bootstrap a new cluster once this many members without data have found each other through --join.',
   }),
-  join: maybe(urls, 'Forming and joining', 'join', {
+  join: maybe(urls, 'Bootstrap and joining', 'join', {
     placeholder: 'URL,…',
-    help: 'Client URLs of a running cluster to join, as a learner first; or, with --bootstrap-expect, of the members to form one with.',
+    help:
+      'Client URLs of a running cluster to join, initially as a learner. With --bootstrap-expect, the client ' +
+      'URLs of the initial members.',
   }),
-  replace: maybe(integer(1, 2 ** 53 - 1), 'Forming and joining', 'replace', {
+  replace: maybe(integer(1, 2 ** 53 - 1), 'Bootstrap and joining', 'replace', {
     placeholder: 'ID',
-    help: 'With --join: take the place of this member, which has lost its data. It is removed first.',
+    help:
+      'ID of a member that has lost its data and that this member replaces. Requires --join. The old member is ' +
+      'removed first.',
   }),
 
   heartbeatIntervalMs: always(durationMs('5ms', '10s'), 'Timing', 'heartbeat-interval', '100ms', {
     placeholder: 'TIME',
-    help: 'How often a leader lets its followers know.',
+    help: 'Interval between leader heartbeats.',
   }),
   electionTimeoutMs: always(durationMs('50ms', '60s'), 'Timing', 'election-timeout', '1s', {
     placeholder: 'TIME',
-    help: 'How long a follower waits without a leader before it stands for election; at least 3 heartbeat intervals. Give all members the same.',
+    help:
+      'Time without a leader after which a follower starts an election. Must be at least 3 heartbeat intervals. ' +
+      'Use the same value on all members.',
   }),
   requestTimeoutMs: always(durationMs('100ms', '10m'), 'Timing', 'request-timeout', '5s', {
     placeholder: 'TIME',
-    help: 'How long a request may take when it does not say so itself with ?timeout=.',
+    help: 'Default request timeout. A request can override it with ?timeout=.',
   }),
   watchProgressIntervalMs: always(durationMs('100ms', '1h'), 'Timing', 'watch-progress-notify-interval', '5s', {
     placeholder: 'TIME',
-    help: 'How often a quiet watch of the etcd API that asked for it (progress_notify) hears how far it is. etcd: 10m; what reads from a cache, as kube-apiserver does, wants seconds.',
+    help:
+      'Interval between progress notifications on idle etcd watches that set progress_notify. etcd defaults to ' +
+      '10m, but watch caches such as that of kube-apiserver need seconds.',
   }),
   stopTimeoutMs: always(durationMs('0', '10m'), 'Timing', 'stop-timeout', '10s', {
     placeholder: 'TIME',
-    help: 'How long a clean stop may take: handing over leadership, finishing what was accepted, closing.',
+    help:
+      'Maximum duration of a graceful shutdown, which transfers leadership, finishes accepted requests and ' +
+      'closes the store.',
   }),
   prestopTimeoutMs: always(durationMs('0', '10m'), 'Timing', 'prestop-timeout', '30s', {
     placeholder: 'TIME',
-    help: 'How long /prestop on --listen-health waits at most while the cluster has no quorum without this member. A pod needs a longer grace period than this and --stop-timeout together.',
+    help:
+      'Maximum time that /prestop on --listen-health waits while stopping this member would lose quorum. The ' +
+      'termination grace period of the pod must exceed this plus --stop-timeout.',
   }),
   prestopKey: maybe(prestopKey, 'Timing', 'prestop-key', {
     placeholder: 'KEY',
-    help: 'Moves /prestop on --listen-health to /prestop/KEY. Without a key, whoever reaches that port can take this member out of its Services.',
+    help:
+      'Secret that moves /prestop on --listen-health to /prestop/KEY. Without it, any client that can reach that ' +
+      'port can remove this member from its Services.',
   }),
 
   maxRequestBytes: always(sizeBytes('1KiB', '64MiB'), 'Limits', 'max-request-size', '1.5MiB', {
     placeholder: 'SIZE',
-    help: 'Largest value or transaction. Larger ones are answered 413.',
+    help: 'Maximum size of a value or transaction. Larger requests fail with HTTP 413.',
   }),
   maxTxnOperations: always(integer(1, MAX_TXN_OPERATIONS), 'Limits', 'max-txn-operations', '128', {
     placeholder: 'COUNT',
@@ -149,83 +167,99 @@ const shape = {
   }),
   maxProposalsInFlight: always(integer(1, 1_000_000), 'Limits', 'max-writes-in-flight', '10000', {
     placeholder: 'COUNT',
-    help: 'Writes that may wait for their answer on this member. More are answered 429.',
+    help: 'Maximum number of pending writes on this member. Further writes fail with HTTP 429.',
   }),
   maxProposalBytesInFlight: always(sizeBytes('64KiB', '4GiB'), 'Limits', 'max-writes-in-flight-size', '64MiB', {
     placeholder: 'SIZE',
-    help: 'The same, by their size.',
+    help: 'Maximum total size of the pending writes on this member. Further writes fail with HTTP 429.',
   }),
   maxUncommittedBytes: always(sizeBytes('64KiB', '4GiB'), 'Limits', 'max-uncommitted-size', '64MiB', {
     placeholder: 'SIZE',
-    help: 'Writes that a leader accepts while they wait for a quorum; and, counted apart, committed ones that wait to be applied. More is answered 429.',
+    help:
+      'Maximum size of uncommitted entries on the leader and, separately, of committed entries that are not yet ' +
+      'applied. Further writes fail with HTTP 429.',
   }),
   maxEntriesBytesPerMessage: always(sizeBytes('4KiB', '64MiB'), 'Limits', 'max-append-size', '1MiB', {
     placeholder: 'SIZE',
-    help: 'Entries that a leader puts into one message.',
+    help: 'Maximum size of the entries in one append message from the leader.',
   }),
   maxInflightMessages: always(integer(1, 100_000), 'Limits', 'max-appends-in-flight', '256', {
     placeholder: 'COUNT',
-    help: 'Messages with entries that a leader sends to a follower before it has acknowledged the first.',
+    help: 'Maximum number of unacknowledged append messages per follower.',
   }),
   maxInflightBytes: always(sizeBytes('64KiB', '4GiB'), 'Limits', 'max-appends-in-flight-size', '32MiB', {
     placeholder: 'SIZE',
-    help: 'The same, by their size.',
+    help: 'Maximum total size of the unacknowledged append messages per follower.',
   }),
   watcherQueueBytes: always(sizeBytes('64KiB', '1GiB'), 'Limits', 'watcher-queue-size', '1MiB', {
     placeholder: 'SIZE',
-    help: 'Events kept in memory for one slow watcher; past that it is served from history.',
+    help: 'Maximum size of the events buffered for one slow watcher. Beyond it, the watcher is served from history.',
   }),
   snapshotBytesPerSecond: always(sizeBytes('0', '100GB'), 'Limits', 'snapshot-rate', '64MiB', {
     placeholder: 'SIZE',
-    help: 'Bytes per second of a snapshot that is sent to another member; 0 is no limit.',
+    help: 'Rate limit for sending a snapshot to another member, in bytes per second. 0 disables the limit.',
   }),
 
   maxLogBytes: always(sizeBytes('1MiB', '64GiB'), 'Disk', 'max-log-size', '16MiB', {
     placeholder: 'SIZE',
-    help: 'The log is cut when it holds more than this. A leader keeps more for a member that lags or is away.',
+    help: 'Size at which the Raft log is truncated. The leader retains more for a member that lags or is unavailable.',
   }),
   logTailBytes: always(sizeBytes('0', '64GiB'), 'Disk', 'log-tail-size', '4MiB', {
     placeholder: 'SIZE',
-    help: 'What a cut leaves, so that a slow follower needs no snapshot. Below --max-log-size.',
+    help:
+      'Amount of the Raft log to retain after truncation, so that a slow follower can catch up without a ' +
+      'snapshot. Must be below --max-log-size.',
   }),
   logArchiveBytes: always(sizeBytes('0', '16TiB'), 'Disk', 'log-archive-size', '0', {
     placeholder: 'SIZE',
-    help: 'How much of the log is kept, beyond what the member needs, for readers of GET /v1/log that are behind. It is the first to go when space is low.',
+    help:
+      'Amount of truncated Raft log to retain for lagging readers of GET /v1/log. It is deleted first when disk ' +
+      'space is low.',
   }),
   minFreeBytes: always(sizeBytes('0', '1TiB'), 'Disk', 'min-free-space', '256MiB', {
     placeholder: 'SIZE',
-    help: 'With less space than this on the disk, writes that grow the store are refused with 507. Below 64MiB, a member that takes space ahead may still meet a full disk, which ends it.',
+    help:
+      'Free disk space below which writes that grow the store fail with HTTP 507. With a value below 64MiB, ' +
+      'preallocation can still fill the disk, which terminates the member.',
   }),
   resumeFreeBytes: always(sizeBytes('0', '1TiB'), 'Disk', 'resume-free-space', '384MiB', {
     placeholder: 'SIZE',
-    help: 'With more space than this they are accepted again. Not below --min-free-space.',
+    help: 'Free disk space above which writes are accepted again. Must not be below --min-free-space.',
   }),
   historyRetentionMs: always(durationOrHoursMs('0', '3650d'), 'Disk', 'auto-compaction-retention', '1h', {
     placeholder: 'TIME',
-    help: 'How long old revisions are kept for historical reads and watches. A number without a unit is hours, as in etcd. 0 disables automatic compaction.',
+    help: 'Retention period of old revisions for historical reads and watches. A number without a unit means hours, as in etcd. 0 disables auto-compaction.',
   }),
 
   peerTlsCert: maybe(filePath, 'Security', 'peer-tls-cert', {
     placeholder: 'FILE',
-    help: 'Certificate (PEM) that this member shows to the others. Files of certificates are read again when they change.',
+    help: 'TLS certificate (PEM) for peer connections. Certificate files are reloaded when they change.',
   }),
-  peerTlsKey: maybe(filePath, 'Security', 'peer-tls-key', { placeholder: 'FILE', help: 'Its private key.' }),
+  peerTlsKey: maybe(filePath, 'Security', 'peer-tls-key', {
+    placeholder: 'FILE',
+    help: 'Private key (PEM) for --peer-tls-cert.',
+  }),
   peerTlsCa: maybe(filePath, 'Security', 'peer-tls-ca', {
     placeholder: 'FILE',
-    help: 'Authorities that the certificates of the other members must come from.',
+    help: 'CA certificates (PEM) for verifying peer certificates.',
   }),
   clientTlsCert: maybe(filePath, 'Security', 'client-tls-cert', {
     placeholder: 'FILE',
-    help: 'Certificate (PEM) that this member shows to clients. With it the client port speaks https.',
+    help: 'TLS certificate (PEM) for client connections. Enables HTTPS on the client port.',
   }),
-  clientTlsKey: maybe(filePath, 'Security', 'client-tls-key', { placeholder: 'FILE', help: 'Its private key.' }),
+  clientTlsKey: maybe(filePath, 'Security', 'client-tls-key', {
+    placeholder: 'FILE',
+    help: 'Private key (PEM) for --client-tls-cert.',
+  }),
   clientTlsCa: maybe(filePath, 'Security', 'client-tls-ca', {
     placeholder: 'FILE',
-    help: 'Authorities of the certificates of clients. A client that shows one from them may make administrative calls, unless it is marked as that of a user.',
+    help:
+      'CA certificates (PEM) for verifying client certificates. A verified certificate grants administrative ' +
+      'access, unless it is marked as a user certificate.',
   }),
   clientTlsRequireClientCert: always(bool, 'Security', 'client-tls-require-client-cert', 'false', {
     placeholder: null,
-    help: 'Refuse clients without a certificate from --client-tls-ca.',
+    help: 'Reject clients that have no certificate issued by --client-tls-ca.',
   }),
   adminCertificates: always(oneOf(['auto', 'root', 'any'] as const), 'Security', 'admin-certificates', 'auto', {
     placeholder: 'POLICY',
@@ -233,20 +267,26 @@ const shape = {
   }),
   adminTokenFile: maybe(filePath, 'Security', 'admin-token-file', {
     placeholder: 'FILE',
-    help: 'File with the token that administrative calls must carry. It is read again when it changes.',
+    help: 'File that contains the token required for administrative calls. It is reloaded when it changes.',
   }),
   authToken: always(authToken, 'Security', 'auth-token', 'simple', {
     placeholder: 'KIND',
-    help: 'How tokens of users are signed: simple, by a key that the cluster keeps itself; or, as in etcd, jwt,sign-method=METHOD,pub-key=FILE,priv-key=FILE,ttl=TIME, where METHOD is RS256, ES256, EdDSA, HS256 or the like, and TIME 5m unless given. With pub-key alone a member verifies only. Give all members the same kind.',
+    help:
+      'Type of user tokens. simple signs them with a key that the cluster manages. As in etcd, ' +
+      'jwt,sign-method=METHOD,pub-key=FILE,priv-key=FILE,ttl=TIME uses your own keys: METHOD is for example ' +
+      'RS256, ES256, EdDSA or HS256, and TIME defaults to 5m. With only pub-key, the member verifies tokens but ' +
+      'does not issue them. Use the same type on all members.',
   }),
 
   logLevel: always(oneOf(logLevels), 'Operation', 'log-level', 'info', {
     placeholder: 'LEVEL',
-    help: 'Least level of the log lines (JSON, on standard error).',
+    help: 'Minimum log level. Logs are written to standard error as JSON.',
   }),
   terminationLog: always(filePath, 'Operation', 'termination-log', '/dev/termination-log', {
     placeholder: 'FILE',
-    help: 'Where the reason is written when the data is damaged, if the file exists (Kubernetes shows it).',
+    help:
+      'File that receives the reason when the data is damaged, if the file exists. Kubernetes shows it as the ' +
+      'termination message.',
   }),
 };
 
@@ -269,7 +309,7 @@ export const configFile: About = {
   flag: 'config',
   placeholder: 'FILE',
   fallback: null,
-  help: 'YAML file with settings, each under the name of its flag. A variable wins over the file, a flag over both.',
+  help: 'YAML file with settings, keyed by flag name. Flags override environment variables, which override the file.',
 };
 
 /** The environment variable of a flag. */

@@ -7,10 +7,10 @@
 /** What is wrong with the path, in words that follow it in a sentence; null when nothing is. */
 export function unexpandedPathProblem(path: string): string | null {
   if (/^["'\u2018-\u201f]|["'\u2018-\u201f]$/.test(path))
-    return 'has quotes, which would be part of the path: leave them out';
-  if (path.startsWith('~')) return "begins with '~', which nothing has filled in here: write the whole path";
-  if (/\$[A-Za-z_{(]/.test(path)) return 'has a variable, which nothing has filled in here: write the whole path';
-  if (/\{\{.*\}\}/.test(path)) return 'has a template, which paths cannot have: write the whole path';
-  if (/^[a-z]+:\/\//i.test(path)) return 'is a URL: write a path';
+    return 'has quotes, which would become part of the path: remove them';
+  if (path.startsWith('~')) return "begins with '~', which is not expanded here: use the full path";
+  if (/\$[A-Za-z_{(]/.test(path)) return 'contains a variable, which is not expanded here: use the full path';
+  if (/\{\{.*\}\}/.test(path)) return 'contains a template, which paths do not support: use the full path';
+  if (/^[a-z]+:\/\//i.test(path)) return 'is a URL: use a file system path';
   return null;
 }

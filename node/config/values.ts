@@ -107,7 +107,7 @@ export const url: TextType<string> = parsed('a URL such as http://10.0.0.1:2379,
 );
 
 export const urls: TextType<readonly string[]> = parsed(
-  'URLs such as http://10.0.0.1:2379, with commas between them',
+  'a comma-separated list of URLs such as http://10.0.0.1:2379',
   (text) => {
     const list = splitList(text).map(tidied);
     return list.length > 0 && list.every((item) => urlPattern.test(item)) ? list : null;
@@ -117,7 +117,8 @@ export const urls: TextType<readonly string[]> = parsed(
 export type NamedUrl = { readonly name: string; readonly url: string };
 
 export const namedUrls: TextType<readonly NamedUrl[]> = parsed(
-  'NAME=URL of each member, with commas between them and no name or URL twice, such as a=http://10.0.0.1:2379,b=http://10.0.0.2:2379',
+  'a comma-separated list of NAME=URL with unique names and URLs, such as ' +
+    'a=http://10.0.0.1:2379,b=http://10.0.0.2:2379',
   (text) => {
     const list = splitList(text).map((item) => {
       const [name = '', address = ''] = item.split(/=(.*)/s);

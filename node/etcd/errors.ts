@@ -61,7 +61,7 @@ const words = {
   authNotEnabled: [Code.FailedPrecondition, 'authentication is not enabled'],
   authFailed: [Code.InvalidArgument, 'authentication failed, invalid user ID or password'],
   authOldRevision: [Code.InvalidArgument, 'revision of auth store is old'],
-  hashedPassword: [Code.InvalidArgument, 'hashed passwords are not taken: give the password itself'],
+  hashedPassword: [Code.InvalidArgument, 'hashed passwords are not supported: send the plain password'],
   invalidToken: [Code.Unauthenticated, 'invalid auth token'],
 } as const satisfies Record<string, Words>;
 
@@ -129,7 +129,7 @@ export function errorOfCode(code: ApiErrorCode | StoreErrorCode, message: string
 /** Who has shown a certificate is told what is wrong with that: etcd would have refused the connection. */
 function userEmpty({ certificateRefusal: why }: Call): GrpcError {
   if (why === null) return etcdError('userEmpty');
-  const text = `${etcdText('userEmpty')}: the client certificate that was shown counts for nothing (${why})`;
+  const text = `${etcdText('userEmpty')}: the client certificate was rejected (${why})`;
   return new GrpcError(words.userEmpty[0], text);
 }
 
@@ -144,5 +144,5 @@ export function errorOf(error: unknown, call: Call, log: (error: unknown, path: 
   if (error instanceof GrpcError) return error;
   if (error instanceof RequestError) return requestErrorOf(error, call);
   log(error, call.path);
-  return new GrpcError(Code.Internal, "the request failed; this member's log has the details");
+  return new GrpcError(Code.Internal, "the request failed; see this member's log for details");
 }

@@ -112,7 +112,7 @@ function guarded(method: Method, etcd: EtcdContext): Method {
       };
     case 'AnswerEach':
     case 'Bidi':
-      throw new Error('no administrative method is a stream in both directions');
+      throw new Error('bidirectional streams cannot be administrative methods');
   }
 }
 

@@ -50,6 +50,6 @@ export class AbuseLimits {
     this.#control.earn((dataPieces - this.#seenDataPieces) * EARNED);
     this.#seenDataPieces = dataPieces;
     if (this.#control.spend(this.#now, count)) return;
-    throw new ConnectionError(ErrorCode.EnhanceYourCalm, 'too many frames that ask for nothing');
+    throw new ConnectionError(ErrorCode.EnhanceYourCalm, 'too many control or empty frames');
   }
 }

@@ -175,7 +175,7 @@ export class Connection implements StreamOwner {
     const { type } = frame;
     // Section 4.3: nothing may come between the frames of a header block.
     if (this.#block !== null && (type !== FrameType.Continuation || frame.streamId !== this.#block.streamId)) {
-      throw new ConnectionError(ErrorCode.ProtocolError, 'a header block was not continued');
+      throw new ConnectionError(ErrorCode.ProtocolError, 'expected a CONTINUATION frame');
     }
     if (!this.#hasSettings && (type !== FrameType.Settings || (frame.flags & Flag.Ack) !== 0)) {
       throw new ConnectionError(ErrorCode.ProtocolError, 'the preface is not followed by SETTINGS');
@@ -192,7 +192,7 @@ export class Connection implements StreamOwner {
       case FrameType.Settings:
         return this.#onSettings(frame);
       case FrameType.PushPromise:
-        throw new ConnectionError(ErrorCode.ProtocolError, 'a client pushes nothing');
+        throw new ConnectionError(ErrorCode.ProtocolError, 'clients must not send PUSH_PROMISE');
       case FrameType.Ping:
         return this.#onPing(frame);
       case FrameType.GoAway:
@@ -214,7 +214,7 @@ export class Connection implements StreamOwner {
     const windowBytes = frame.end - frame.start;
     assertOnStream(frame);
     if (!this.#window.receive(windowBytes)) {
-      throw new ConnectionError(ErrorCode.FlowControlError, 'more than the connection’s window');
+      throw new ConnectionError(ErrorCode.FlowControlError, 'DATA exceeds the connection window');
     }
     const raise = this.#window.consume(windowBytes);
     if (raise > 0) {
@@ -227,9 +227,9 @@ export class Connection implements StreamOwner {
     if (length === 0 && !isEnd) this.#abuse.spendControl();
     const stream = this.#streams.get(streamId);
     if (stream === undefined) return this.#dataOfNoStream(streamId);
-    if (stream.isRemoteEnded) throw new StreamError(ErrorCode.StreamClosed, 'data after the end');
+    if (stream.isRemoteEnded) throw new StreamError(ErrorCode.StreamClosed, 'DATA after END_STREAM');
     if (!stream.receiveWindow.receive(windowBytes)) {
-      throw new StreamError(ErrorCode.FlowControlError, 'more than the stream’s window');
+      throw new StreamError(ErrorCode.FlowControlError, 'DATA exceeds the stream window');
     }
     stream.receivedBytes += length;
     assertLength(stream, isEnd);
@@ -242,13 +242,13 @@ export class Connection implements StreamOwner {
   #dataOfNoStream(streamId: number): void {
     if (this.#streams.isIgnored(streamId)) return;
     this.#streams.assertNotIdle(streamId);
-    throw new StreamError(ErrorCode.StreamClosed, 'data for a stream that is closed');
+    throw new StreamError(ErrorCode.StreamClosed, 'DATA on a closed stream');
   }
 
   /** Section 6.2. */
   #onHeaders(frame: Frame): void {
     const { streamId, flags, bytes } = frame;
-    if (streamId % 2 === 0) throw new ConnectionError(ErrorCode.ProtocolError, 'clients open streams of odd numbers');
+    if (streamId % 2 === 0) throw new ConnectionError(ErrorCode.ProtocolError, 'client stream IDs must be odd');
     stripPadding(frame);
     const dependency = stripPriority(frame);
     const isEnd = (flags & Flag.EndStream) !== 0;
@@ -262,7 +262,7 @@ export class Connection implements StreamOwner {
   /** Section 6.10. */
   #onContinuation(frame: Frame): void {
     const block = this.#block;
-    if (block === null) throw new ConnectionError(ErrorCode.ProtocolError, 'nothing to continue');
+    if (block === null) throw new ConnectionError(ErrorCode.ProtocolError, 'unexpected CONTINUATION frame');
     block.push(frame.bytes.subarray(frame.start, frame.end));
     if ((frame.flags & Flag.EndHeaders) === 0) return;
     this.#block = null;
@@ -290,7 +290,7 @@ export class Connection implements StreamOwner {
     this.#abuse.earn();
     if (head === 'TooLarge') return this.#refuseTooLarge(streamId, isEnd);
     if (head === 'Malformed' || dependency === streamId) {
-      throw new StreamError(ErrorCode.ProtocolError, 'a malformed request');
+      throw new StreamError(ErrorCode.ProtocolError, 'malformed request');
     }
     if (this.#streams.size >= this.#maxStreams || this.#sender.waitingBytes > MAX_WAITING_BYTES) {
       throw new StreamError(ErrorCode.RefusedStream, 'too many streams');
@@ -308,7 +308,7 @@ export class Connection implements StreamOwner {
 
   /** Section 8.1. */
   #onTrailers(stream: Stream, isEnd: boolean, isValid: boolean): void {
-    if (stream.isRemoteEnded) throw new StreamError(ErrorCode.StreamClosed, 'headers after the end');
+    if (stream.isRemoteEnded) throw new StreamError(ErrorCode.StreamClosed, 'HEADERS after END_STREAM');
     if (!isEnd || !isValid) throw new StreamError(ErrorCode.ProtocolError, 'malformed trailers');
     assertLength(stream, true);
     stream.isRemoteEnded = true;
@@ -327,9 +327,9 @@ export class Connection implements StreamOwner {
     this.#abuse.spendControl();
     const { streamId, bytes, start, end } = frame;
     if (end - start !== PRIORITY_BYTES)
-      throw this.#errorOn(streamId, ErrorCode.FrameSizeError, 'PRIORITY of wrong size');
+      throw this.#errorOn(streamId, ErrorCode.FrameSizeError, 'invalid PRIORITY frame size');
     if ((bytes.readUInt32BE(start) & 0x7fffffff) === streamId) {
-      throw this.#errorOn(streamId, ErrorCode.ProtocolError, 'a stream that depends on itself');
+      throw this.#errorOn(streamId, ErrorCode.ProtocolError, 'a stream must not depend on itself');
     }
   }
 
@@ -354,7 +354,7 @@ export class Connection implements StreamOwner {
     const change = parseSettings(frame.bytes, frame.start, frame.end);
     this.#abuse.spendControl(change.initialWindowBytes === undefined ? 1 : 1 + this.#streams.size / 16);
     if (!this.#sender.apply(change, this.#streams.open())) {
-      throw new ConnectionError(ErrorCode.FlowControlError, 'INITIAL_WINDOW_SIZE takes a window beyond its bound');
+      throw new ConnectionError(ErrorCode.FlowControlError, 'INITIAL_WINDOW_SIZE overflows a stream window');
     }
     this.#hasSettings = true;
     this.#sender.output.settingsAck();
@@ -377,7 +377,7 @@ export class Connection implements StreamOwner {
   /** GOAWAY (section 6.8). The client still gets the answers that it has asked for. */
   #onGoAway(frame: Frame): void {
     assertOnConnection(frame);
-    if (frame.end - frame.start < 8) throw new ConnectionError(ErrorCode.FrameSizeError, 'GOAWAY of wrong size');
+    if (frame.end - frame.start < 8) throw new ConnectionError(ErrorCode.FrameSizeError, 'invalid GOAWAY frame size');
     this.close();
   }
 
@@ -388,9 +388,9 @@ export class Connection implements StreamOwner {
     const { streamId } = frame;
     const by = frame.bytes.readUInt32BE(frame.start) & 0x7fffffff;
     if (streamId === 0) {
-      if (by === 0) throw new ConnectionError(ErrorCode.ProtocolError, 'WINDOW_UPDATE by nothing');
+      if (by === 0) throw new ConnectionError(ErrorCode.ProtocolError, 'WINDOW_UPDATE with an increment of 0');
       if (!this.#sender.raiseWindow(by)) {
-        throw new ConnectionError(ErrorCode.FlowControlError, 'the connection’s window goes beyond its bound');
+        throw new ConnectionError(ErrorCode.FlowControlError, 'connection window overflow');
       }
       return;
     }
@@ -400,9 +400,9 @@ export class Connection implements StreamOwner {
       if (!this.#streams.isIgnored(streamId)) this.#streams.assertNotIdle(streamId);
       return;
     }
-    if (by === 0) throw new StreamError(ErrorCode.ProtocolError, 'WINDOW_UPDATE by nothing');
+    if (by === 0) throw new StreamError(ErrorCode.ProtocolError, 'WINDOW_UPDATE with an increment of 0');
     if (!this.#sender.raiseStreamWindow(stream, by)) {
-      throw new StreamError(ErrorCode.FlowControlError, 'the stream’s window goes beyond its bound');
+      throw new StreamError(ErrorCode.FlowControlError, 'stream window overflow');
     }
   }
 
@@ -531,7 +531,7 @@ function assertLength({ head, receivedBytes }: Stream, isEnd: boolean): void {
   const { contentLength } = head;
   if (contentLength === null) return;
   if (receivedBytes > contentLength || (isEnd && receivedBytes < contentLength)) {
-    throw new StreamError(ErrorCode.ProtocolError, 'content-length and content differ');
+    throw new StreamError(ErrorCode.ProtocolError, 'content-length does not match the body');
   }
 }
 

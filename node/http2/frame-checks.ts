@@ -7,13 +7,13 @@ import type { Frame } from './frame-reader.ts';
 import { ErrorCode } from './protocol.ts';
 
 export function assertOnStream({ streamId }: Frame): void {
-  if (streamId === 0) throw new ConnectionError(ErrorCode.ProtocolError, 'a frame of no stream');
+  if (streamId === 0) throw new ConnectionError(ErrorCode.ProtocolError, 'stream frame with stream ID 0');
 }
 
 export function assertOnConnection({ streamId }: Frame): void {
-  if (streamId !== 0) throw new ConnectionError(ErrorCode.ProtocolError, 'a frame of the connection on a stream');
+  if (streamId !== 0) throw new ConnectionError(ErrorCode.ProtocolError, 'connection frame with a nonzero stream ID');
 }
 
 export function assertSize({ start, end }: Frame, size: number): void {
-  if (end - start !== size) throw new ConnectionError(ErrorCode.FrameSizeError, `a frame of ${end - start} bytes`);
+  if (end - start !== size) throw new ConnectionError(ErrorCode.FrameSizeError, `invalid frame size ${end - start}`);
 }

@@ -67,7 +67,7 @@ export class FrameReader {
   #parseHead(bytes: Buffer, at: number): number {
     const length = (bytes[at]! << 16) | (bytes[at + 1]! << 8) | bytes[at + 2]!;
     if (length > DEFAULT_MAX_FRAME_BYTES) {
-      throw new ConnectionError(ErrorCode.FrameSizeError, `a frame of ${length} bytes`);
+      throw new ConnectionError(ErrorCode.FrameSizeError, `frame of ${length} bytes exceeds the maximum size`);
     }
     const frame = this.#frame;
     frame.type = bytes[at + 3]!;

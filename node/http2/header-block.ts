@@ -31,7 +31,7 @@ export class HeaderBlock {
     this.#parts.push(part);
     this.#bytes += part.length;
     if (this.#bytes > this.#maxBytes || this.#parts.length > MAX_CONTINUATIONS) {
-      throw new ConnectionError(ErrorCode.EnhanceYourCalm, 'a header block of too many frames or bytes');
+      throw new ConnectionError(ErrorCode.EnhanceYourCalm, 'header block has too many frames or bytes');
     }
   }
 

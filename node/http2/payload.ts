@@ -9,11 +9,11 @@ export const PRIORITY_BYTES = 5;
 export function stripPadding(frame: Frame): void {
   if ((frame.flags & Flag.Padded) === 0) return;
   if (frame.end === frame.start)
-    throw new ConnectionError(ErrorCode.FrameSizeError, 'no room for the padding’s length');
+    throw new ConnectionError(ErrorCode.FrameSizeError, 'frame too short for the pad length');
   const padding = frame.bytes[frame.start]!;
   frame.start += 1;
   frame.end -= padding;
-  if (frame.end < frame.start) throw new ConnectionError(ErrorCode.ProtocolError, 'more padding than frame');
+  if (frame.end < frame.start) throw new ConnectionError(ErrorCode.ProtocolError, 'padding exceeds the frame size');
 }
 
 /**
@@ -24,7 +24,7 @@ export function stripPadding(frame: Frame): void {
 export function stripPriority(frame: Frame): number | null {
   if ((frame.flags & Flag.Priority) === 0) return null;
   if (frame.end - frame.start < PRIORITY_BYTES) {
-    throw new ConnectionError(ErrorCode.FrameSizeError, 'no room for the priority');
+    throw new ConnectionError(ErrorCode.FrameSizeError, 'frame too short for the priority fields');
   }
   const dependency = frame.bytes.readUInt32BE(frame.start) & 0x7fffffff;
   frame.start += PRIORITY_BYTES;

@@ -108,7 +108,7 @@ export function takeListener(server: Server | HttpsServer, event: string): Funct
   const listeners = server.listeners(event);
   const [listener] = listeners;
   if (listener === undefined || listeners.length !== 1) {
-    throw new Error(`Node's server has ${listeners.length} listeners for ${event}, where there was one`);
+    throw new Error(`expected 1 listener for ${event} on Node's server, found ${listeners.length}`);
   }
   server.removeAllListeners(event);
   return listener;

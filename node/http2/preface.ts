@@ -20,7 +20,7 @@ export class Preface {
     const length = Math.min(chunk.length, PREFACE.length - this.#seenBytes);
     const expected = PREFACE.subarray(this.#seenBytes, this.#seenBytes + length);
     if (!expected.equals(chunk.subarray(0, length))) {
-      throw new ConnectionError(ErrorCode.ProtocolError, 'not the preface of HTTP/2');
+      throw new ConnectionError(ErrorCode.ProtocolError, 'invalid HTTP/2 preface');
     }
     this.#seenBytes += length;
     return chunk.subarray(length);

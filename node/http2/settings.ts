@@ -16,7 +16,7 @@ export type SettingsChange = {
 /** @throws ConnectionError */
 export function parseSettings(bytes: Buffer, start: number, end: number): SettingsChange {
   if ((end - start) % ENTRY_BYTES !== 0) {
-    throw new ConnectionError(ErrorCode.FrameSizeError, `SETTINGS of ${end - start} bytes`);
+    throw new ConnectionError(ErrorCode.FrameSizeError, `invalid SETTINGS frame size ${end - start}`);
   }
   const change: { -readonly [key in keyof SettingsChange]: SettingsChange[key] } = {};
   for (let at = start; at < end; at += ENTRY_BYTES) {
@@ -28,17 +28,17 @@ export function parseSettings(bytes: Buffer, start: number, end: number): Settin
         change.headerTableBytes = Math.min(value, change.headerTableBytes ?? value);
         break;
       case Setting.EnablePush:
-        if (value > 1) throw new ConnectionError(ErrorCode.ProtocolError, `ENABLE_PUSH of ${value}`);
+        if (value > 1) throw new ConnectionError(ErrorCode.ProtocolError, `invalid ENABLE_PUSH ${value}`);
         break;
       case Setting.InitialWindowSize:
         if (value > MAX_WINDOW_BYTES) {
-          throw new ConnectionError(ErrorCode.FlowControlError, `INITIAL_WINDOW_SIZE of ${value}`);
+          throw new ConnectionError(ErrorCode.FlowControlError, `invalid INITIAL_WINDOW_SIZE ${value}`);
         }
         change.initialWindowBytes = value;
         break;
       case Setting.MaxFrameSize:
         if (value < 1 << 14 || value >= 1 << 24) {
-          throw new ConnectionError(ErrorCode.ProtocolError, `MAX_FRAME_SIZE of ${value}`);
+          throw new ConnectionError(ErrorCode.ProtocolError, `invalid MAX_FRAME_SIZE ${value}`);
         }
         break;
       default:

@@ -44,7 +44,7 @@ export class StreamTable {
    */
   begin(id: number): void {
     if (id <= this.#lastId) {
-      throw new ConnectionError(ErrorCode.StreamClosed, 'headers for a stream that is closed');
+      throw new ConnectionError(ErrorCode.StreamClosed, 'HEADERS on a closed stream');
     }
     this.#lastId = id;
   }

@@ -42,129 +42,169 @@ function declareMetrics(registry: Registry) {
     new FastHistogram<L>(registry, `quorate_${name}`, help, labelNames);
 
   return {
-    info: gauge('info', 'Always 1; the labels say what runs here.', ['version', 'format']),
-    state: gauge('member_state', '1 for the state this member is in, 0 for the others.', ['state']),
-    parked: gauge('parked', '1 for the reason why this member is parked, 0 for the others.', ['reason']),
-    ready: gauge('ready', '1 when /readyz answers 200.'),
-    memberId: gauge('member_id', 'Id of this member, as in the label peer; 0 before it has one.'),
-    role: gauge('role', '1 for the Raft role this member has, 0 for the others.', ['role']),
-    term: gauge('term', 'Raft term of this member.'),
-    leaderKnown: gauge('leader_known', '1 when this member knows a leader.'),
-    leaderId: gauge('leader_id', 'Id of the leader that this member knows; 0 for none.'),
-    quorumCritical: gauge('quorum_critical', '1 when the cluster would have no quorum without this member.'),
-    configIndex: gauge('config_index', 'Log index of the applied configuration.'),
-    firstIndex: gauge('first_index', 'Lowest log index that is kept.'),
-    lastIndex: gauge('last_index', 'Highest log index in the log of this member.'),
+    info: gauge('info', 'Always 1. The labels give the version and the data format of this build.', [
+      'version',
+      'format',
+    ]),
+    state: gauge('member_state', '1 for the current state of this member, 0 for the other states.', ['state']),
+    parked: gauge('parked', '1 for the reason why this member is parked, 0 for the other reasons.', ['reason']),
+    ready: gauge('ready', '1 if /readyz returns 200.'),
+    memberId: gauge('member_id', 'ID of this member, as used in the peer label. 0 until the member has an ID.'),
+    role: gauge('role', '1 for the current Raft role of this member, 0 for the other roles.', ['role']),
+    term: gauge('term', 'Current Raft term of this member.'),
+    leaderKnown: gauge('leader_known', '1 if this member has a leader.'),
+    leaderId: gauge('leader_id', 'ID of the current leader according to this member. 0 if there is none.'),
+    quorumCritical: gauge('quorum_critical', '1 if the cluster would lose quorum without this member.'),
+    configIndex: gauge('config_index', 'Log index of the applied membership configuration.'),
+    firstIndex: gauge('first_index', 'Lowest index in the Raft log of this member.'),
+    lastIndex: gauge('last_index', 'Highest index in the Raft log of this member.'),
     commitIndex: gauge('commit_index', 'Highest log index that this member knows to be committed.'),
-    appliedIndex: gauge('applied_index', 'Highest log index that is applied to the store of this member.'),
-    members: gauge('cluster_members', 'Members of the cluster in the applied configuration.', ['role']),
-    leaderChanges: counter('leader_changes_total', 'How often this member saw another leader than before.'),
+    appliedIndex: gauge('applied_index', 'Highest log index applied to the store of this member.'),
+    members: gauge('cluster_members', 'Number of cluster members in the applied configuration.', ['role']),
+    leaderChanges: counter('leader_changes_total', 'Number of leader changes seen by this member.'),
     electionsStarted: counter(
       'elections_started_total',
-      'Elections that this member stood for, also where it only asked for pre-votes. The reason is Timeout, LeaderLost (its connection to the leader broke), Start (it found no leader after it had started), Transfer, or Single (it is the only voter).',
+      'Number of elections started by this member, including pre-votes. The reason is Timeout, LeaderLost (the ' +
+        'connection to the leader broke), Start (no leader was found after startup), Transfer, or Single (this ' +
+        'member is the only voter).',
       ['reason'],
     ),
-    electionsWon: counter('elections_won_total', 'Elections that this member won.'),
+    electionsWon: counter('elections_won_total', 'Number of elections won by this member.'),
     electionsLost: counter(
       'elections_lost_total',
-      'Elections that this member stood for and did not win. The reason is Rejected, OtherLeader, HigherTerm, TimedOut, or Yielded (to one that asked at the same moment).',
+      'Number of elections that this member started and did not win. The reason is Rejected, OtherLeader, ' +
+        'HigherTerm, TimedOut, or Yielded (to a simultaneous candidate).',
       ['reason'],
     ),
     stepDowns: counter(
       'step_downs_total',
-      'How often this member stopped being leader. The reason is HigherTerm, NoQuorum, DiskStalled, StateStalled, Removed or Transferred.',
+      'Number of times this member stepped down as leader. The reason is HigherTerm, NoQuorum, DiskStalled, ' +
+        'StateStalled, Removed or Transferred.',
       ['reason'],
     ),
 
-    proposalsPending: gauge('proposals_pending', 'Writes on this member that wait for a quorum or to be applied.'),
-    proposalsCommitted: counter('proposals_committed_total', 'Writes taken by this member that were committed.'),
-    proposalsRefused: counter('proposals_refused_total', 'Writes that this member refused.', ['reason']),
-    logAppendSeconds: seconds('log_append_seconds', 'Time to append one batch to the log and fsync it.'),
-    logAppendedEntries: counter('log_appended_entries_total', 'Entries made durable in the log.'),
-    logAppendedBytes: counter('log_appended_bytes_total', 'Bytes of entries made durable in the log.'),
-    replicateSeconds: seconds('replicate_seconds', 'Time from sending entries to a peer until it acknowledged them.'),
-    quorumSeconds: seconds('quorum_seconds', 'Time from appending entries as leader until a quorum had them.'),
-    applySeconds: seconds('apply_seconds', 'Time to apply one batch of committed entries.'),
-    writeOutSeconds: seconds('write_out_seconds', 'Time until RocksDB had taken what was applied since the last time.'),
-    appliedEntries: counter('applied_entries_total', 'Entries applied to the store.'),
+    proposalsPending: gauge(
+      'proposals_pending',
+      'Number of writes on this member that are waiting to be committed or applied.',
+    ),
+    proposalsCommitted: counter(
+      'proposals_committed_total',
+      'Number of writes received by this member that were committed.',
+    ),
+    proposalsRefused: counter('proposals_refused_total', 'Number of writes rejected by this member.', ['reason']),
+    logAppendSeconds: seconds('log_append_seconds', 'Latency of appending and fsyncing one batch to the Raft log.'),
+    logAppendedEntries: counter('log_appended_entries_total', 'Number of entries persisted to the Raft log.'),
+    logAppendedBytes: counter('log_appended_bytes_total', 'Bytes of entries persisted to the Raft log.'),
+    replicateSeconds: seconds(
+      'replicate_seconds',
+      'Latency from sending entries to a peer until the peer acknowledges them.',
+    ),
+    quorumSeconds: seconds(
+      'quorum_seconds',
+      'Commit latency on the leader, from appending entries until a quorum has persisted them.',
+    ),
+    applySeconds: seconds('apply_seconds', 'Latency of applying one batch of committed entries.'),
+    writeOutSeconds: seconds('write_out_seconds', 'Latency of writing one batch of applied changes to RocksDB.'),
+    appliedEntries: counter('applied_entries_total', 'Number of entries applied to the store.'),
 
-    peerConnected: gauge('peer_connected', '1 when there is a connection to the peer.', ['peer']),
+    peerConnected: gauge('peer_connected', '1 if this member is connected to the peer.', ['peer']),
     peerEntriesBehind: gauge(
       'peer_entries_behind',
-      "Entries that the peer is behind the leader's log; on the leader only.",
+      'Number of log entries by which the peer lags behind the leader. Reported only by the leader.',
       ['peer'],
     ),
-    peerRoundTripSeconds: gauge('peer_round_trip_seconds', 'Smoothed round trip to the peer.', ['peer']),
-    peerSentBytes: counter('peer_sent_bytes_total', 'Bytes sent to the peer, snapshots included.', ['peer']),
-    peerReceivedBytes: counter('peer_received_bytes_total', 'Bytes received from the peer, snapshots included.', [
+    peerRoundTripSeconds: gauge('peer_round_trip_seconds', 'Smoothed round-trip time to the peer.', ['peer']),
+    peerSentBytes: counter('peer_sent_bytes_total', 'Bytes sent to the peer, including snapshots.', ['peer']),
+    peerReceivedBytes: counter('peer_received_bytes_total', 'Bytes received from the peer, including snapshots.', [
       'peer',
     ]),
-    peerSentMessages: counter('peer_sent_messages_total', 'Messages sent to the peer.', ['peer']),
-    peerReceivedMessages: counter('peer_received_messages_total', 'Messages received from the peer.', ['peer']),
-    peerDroppedMessages: counter('peer_dropped_messages_total', 'Messages not sent: no connection, or a full queue.', [
+    peerSentMessages: counter('peer_sent_messages_total', 'Number of messages sent to the peer.', ['peer']),
+    peerReceivedMessages: counter('peer_received_messages_total', 'Number of messages received from the peer.', [
       'peer',
     ]),
+    peerDroppedMessages: counter(
+      'peer_dropped_messages_total',
+      'Number of messages dropped because the peer was disconnected or the send queue was full.',
+      ['peer'],
+    ),
 
-    snapshotsSent: counter('snapshots_sent_total', 'Snapshots sent to other members.', ['outcome']),
-    snapshotsReceived: counter('snapshots_received_total', 'Snapshots received from other members.', ['outcome']),
+    snapshotsSent: counter('snapshots_sent_total', 'Number of snapshots sent to other members.', ['outcome']),
+    snapshotsReceived: counter('snapshots_received_total', 'Number of snapshots received from other members.', [
+      'outcome',
+    ]),
     snapshotSentBytes: counter('snapshot_sent_bytes_total', 'Bytes of snapshots sent to other members.'),
     snapshotReceivedBytes: counter('snapshot_received_bytes_total', 'Bytes of snapshots received from other members.'),
     snapshotSendSeconds: seconds('snapshot_send_seconds', 'Time to send one snapshot.'),
     snapshotReceiveSeconds: seconds('snapshot_receive_seconds', 'Time to receive and install one snapshot.'),
 
-    storeSizeBytes: gauge('store_size_bytes', 'Size of the store, on disk and in memory, approximately.'),
-    logSizeBytes: gauge('log_size_bytes', 'Size of the log that is kept.'),
+    storeSizeBytes: gauge('store_size_bytes', 'Approximate size of the store, on disk and in memory.'),
+    logSizeBytes: gauge('log_size_bytes', 'Size of the Raft log.'),
     logArchiveSizeBytes: gauge(
       'log_archive_size_bytes',
-      'Size of what is kept of the log for readers of /v1/log alone.',
+      'Size of the truncated log segments retained for readers of /v1/log.',
     ),
     corruptMembers: gauge(
       'corrupt_members',
-      'Alarms that members hold different keys, as this member has applied them: writes are refused.',
+      'Number of active CORRUPT alarms applied by this member. The cluster rejects writes while any is active.',
     ),
-    noSpace: gauge('no_space', '1 while growth is refused because the disk is almost full.'),
-    diskFreeBytes: gauge('disk_free_bytes', 'Free space of the file system that holds the data folder.'),
-    diskSizeBytes: gauge('disk_size_bytes', 'Size of the file system that holds the data folder.'),
-    revision: gauge('revision', 'Revision of the store.'),
-    compactedRevision: gauge('compacted_revision', 'History up to this revision is forgotten.'),
+    noSpace: gauge('no_space', '1 while writes that grow the store are rejected because the disk is almost full.'),
+    diskFreeBytes: gauge('disk_free_bytes', 'Free space on the file system of the data directory.'),
+    diskSizeBytes: gauge('disk_size_bytes', 'Size of the file system of the data directory.'),
+    revision: gauge('revision', 'Current revision of the store.'),
+    compactedRevision: gauge('compacted_revision', 'Revision up to which history has been compacted.'),
     followBehindSeconds: gauge(
       'follow_behind_seconds',
-      'For how long the store may lack something of the cluster that it follows, as the leader knows; 0 where it follows none.',
+      'Replication lag of this standby cluster behind its source, as known to the leader. 0 if the cluster is ' +
+        'not a standby.',
     ),
-    keys: gauge('keys', 'Keys in the store, leaving out old revisions.'),
-    prefixKeys: gauge('prefix_keys', 'Keys below a prefix that has limits; none until they are counted.', ['prefix']),
-    prefixBytes: gauge('prefix_bytes', 'Bytes of these keys and their values; none until they are counted.', [
+    keys: gauge('keys', 'Number of keys in the store, excluding old revisions.'),
+    prefixKeys: gauge(
+      'prefix_keys',
+      'Number of keys under a prefix that has a quota. Absent until the keys have been counted.',
+      ['prefix'],
+    ),
+    prefixBytes: gauge(
+      'prefix_bytes',
+      'Bytes of keys and values under a prefix that has a quota. Absent until the keys have been counted.',
+      ['prefix'],
+    ),
+    prefixKeysLimit: gauge('prefix_keys_limit', 'Quota for the number of keys under the prefix.', ['prefix']),
+    prefixBytesLimit: gauge('prefix_bytes_limit', 'Quota for the bytes of keys and values under the prefix.', [
       'prefix',
     ]),
-    prefixKeysLimit: gauge('prefix_keys_limit', 'How many keys the prefix may have.', ['prefix']),
-    prefixBytesLimit: gauge('prefix_bytes_limit', 'How many bytes the prefix may have.', ['prefix']),
-    prefixPutsLimit: gauge('prefix_puts_per_second_limit', 'How often keys below the prefix may be put.', ['prefix']),
-    prefixPuts: counter('prefix_puts_total', 'Keys that were put below the prefix, by any member.', ['prefix']),
-    prefixRefused: counter('prefix_writes_refused_total', 'Writes that this member refused by a limit of the prefix.', [
-      'prefix',
-    ]),
-    leases: gauge('leases', 'Leases that have not ended.'),
-    watchers: gauge('watchers', 'Watches that are open on this member.'),
-    slowWatchers: gauge('slow_watchers', 'Watches that do not keep up, and are served from history.'),
+    prefixPutsLimit: gauge('prefix_puts_per_second_limit', 'Quota for puts per second under the prefix.', ['prefix']),
+    prefixPuts: counter('prefix_puts_total', 'Number of keys put under the prefix, through any member.', ['prefix']),
+    prefixRefused: counter(
+      'prefix_writes_refused_total',
+      'Number of writes that this member rejected because of the quota of the prefix.',
+      ['prefix'],
+    ),
+    leases: gauge('leases', 'Number of active leases.'),
+    watchers: gauge('watchers', 'Number of open watches on this member.'),
+    slowWatchers: gauge('slow_watchers', 'Number of watches that have fallen behind and are served from history.'),
 
     certificateNotAfterSeconds: gauge(
       'certificate_not_after_seconds',
-      'When the certificate in use expires, in seconds since 1970.',
+      'Expiry of the certificate in use, as a Unix timestamp.',
       ['use'],
     ),
 
-    httpRequests: counts('http_requests_total', 'Requests answered on the client port.', ['method', 'route', 'code']),
-    httpRequestSeconds: labelledSeconds('http_request_seconds', 'Time to answer a request on the client port.', [
+    httpRequests: counts('http_requests_total', 'Number of HTTP requests completed on the client port.', [
+      'method',
+      'route',
+      'code',
+    ]),
+    httpRequestSeconds: labelledSeconds('http_request_seconds', 'Latency of HTTP requests on the client port.', [
       'method',
       'route',
     ]),
-    grpcRequests: counts('grpc_requests_total', 'Calls of the etcd API that have ended, over gRPC or its gateway.', [
+    grpcRequests: counts('grpc_requests_total', 'Number of completed etcd API calls, over gRPC or the JSON gateway.', [
       'method',
       'code',
     ]),
     grpcRequestSeconds: labelledSeconds(
       'grpc_request_seconds',
-      'Time until a call of the etcd API has ended, over gRPC or its gateway; of a stream too.',
+      'Duration of etcd API calls, including streams, over gRPC or the JSON gateway.',
       ['method'],
     ),
   };

@@ -44,7 +44,7 @@ export async function assertCanListen({
 
 function clash({ flag, at }: Listener, other: Listener): ConfigError {
   return new ConfigError([
-    `${flag}: '${formatAddress(at.host, at.port)}' is where ${other.flag} listens: choose another port`,
+    `${flag}: '${formatAddress(at.host, at.port)}' is already used by ${other.flag}: choose another port`,
   ]);
 }
 
@@ -55,7 +55,7 @@ function refusal({ flag, at: { host, port } }: Listener, code: string): ConfigEr
 function inWords(code: string, flag: string): string {
   switch (code) {
     case 'EADDRINUSE':
-      return `the port is in use. Stop what listens there, or choose another with ${flag}`;
+      return `the port is in use. Stop the process that listens on it, or choose another with ${flag}`;
     case 'EADDRNOTAVAIL':
       return `this machine has no such address. Choose another with ${flag}`;
     default:

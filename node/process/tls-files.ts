@@ -20,7 +20,12 @@ export function reloadingTls(
     const tls = new ReloadingTls(files, transportLog(log));
     const expires = new Date(tls.notAfterMs).toISOString();
     if (tls.notAfterMs < Date.now()) {
-      log('error', 'certificate_expired', { use, file: certFile, expired: expires, message: 'others will refuse it' });
+      log('error', 'certificate_expired', {
+        use,
+        file: certFile,
+        expired: expires,
+        message: 'peers and clients will reject this certificate',
+      });
     }
     return tls;
   } catch (error) {

@@ -27,15 +27,15 @@ export function assertValidConfiguration(configuration: Configuration): void {
   const { voters, leaving, learners } = configuration;
   const describe = (what: string) => () => `${what} in configuration ${JSON.stringify(configuration)}`;
   for (const list of [voters, leaving ?? [], learners]) {
-    assert(isStrictlyAscending(list), describe('a list is not sorted and without repeats'));
+    assert(isStrictlyAscending(list), describe('a member list is unsorted or has duplicates'));
     assert(
       list.every((id) => Number.isSafeInteger(id) && id > 0),
       describe('a member id is not a positive integer'),
     );
   }
   assert(voters.length > 0 || (leaving === null && learners.length === 0), describe('no voters'));
-  assert(leaving === null || leaving.length > 0, describe('an empty old half'));
-  for (const id of learners) assert(!isVoter(configuration, id), describe(`${id} both votes and learns`));
+  assert(leaving === null || leaving.length > 0, describe('the outgoing voter set is empty'));
+  for (const id of learners) assert(!isVoter(configuration, id), describe(`${id} is both a voter and a learner`));
 }
 
 function union(some: readonly MemberId[], others: readonly MemberId[]): readonly MemberId[] {

@@ -179,7 +179,7 @@ export class Log {
    * shared, not copied.
    */
   slice(index: number, maxBytes: number, through: number = this.lastIndex): readonly Entry[] {
-    assert(index > this.#base.index, () => `entry ${index} is cut (base ${this.#base.index})`);
+    assert(index > this.#base.index, () => `entry ${index} has been truncated (base ${this.#base.index})`);
     return this.#entries.slice(index, maxBytes, through);
   }
 
@@ -308,7 +308,7 @@ export class Log {
 
   /** Drops the entries through `index`. */
   compact(index: number): void {
-    assert(index <= this.#applied, () => `cut at ${index} is above applied ${this.#applied}`);
+    assert(index <= this.#applied, () => `truncation at ${index} is above applied ${this.#applied}`);
     if (index <= this.#base.index) return;
     const term = this.termAt(index) as number;
     this.#entries.dropThrough(index);

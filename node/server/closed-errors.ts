@@ -10,16 +10,19 @@ const WHAT: Readonly<Record<ClosedReason, { readonly certain: string; readonly u
   },
   Stopping: {
     certain: 'this member is stopping',
-    uncertain: 'this member stops before the outcome of the write is known',
+    uncertain: 'this member is stopping, and the outcome of the write is unknown',
   },
 };
 
 /** The error for a request that certainly did not happen. */
 export function closed(reason: ClosedReason): RequestError {
-  return new RequestError(reason === 'Removed' ? 'parked' : 'stopping', `${WHAT[reason].certain}: ask another one`);
+  return new RequestError(reason === 'Removed' ? 'parked' : 'stopping', `${WHAT[reason].certain}: use another member`);
 }
 
 /** The error for a write that was given to a leader, so that its outcome is unknown. */
 export function closedBeforeOutcome(reason: ClosedReason): RequestError {
-  return new RequestError('outcome_unknown', `${WHAT[reason].uncertain}: read, or retry with an Idempotency-Key`);
+  return new RequestError(
+    'outcome_unknown',
+    `${WHAT[reason].uncertain}: read the key to check, or retry with an Idempotency-Key`,
+  );
 }

@@ -10,7 +10,8 @@ import { RequestError } from './request-error.ts';
 export class FormatTooNew extends Error {
   constructor(format: number) {
     super(
-      `the cluster speaks format ${format}, this version up to ${NEWEST_FORMAT}: run the version that the others run`,
+      `the cluster uses data format ${format}, but this version supports formats up to ${NEWEST_FORMAT}: run ` +
+        'the same version as the other members',
     );
     this.name = 'FormatTooNew';
   }
@@ -36,6 +37,7 @@ export function assertKnownToAll(command: Command, format: number): void {
 export function notKnownToAll(format: number, since: number): RequestError {
   return new RequestError(
     'invalid_request',
-    `the cluster speaks format ${format}, and this needs ${since}: bring all members to this version first`,
+    `this request requires data format ${since}, but the cluster uses format ${format}: upgrade all members to ` +
+      'this version first',
   );
 }

@@ -57,7 +57,7 @@ export class Lifecycle {
   readonly #listeners = new Set<(event: MemberEvent) => void>();
   /** Lets one change of state happen at a time: a grant and a stop must not cross. */
   readonly #transitions = new Mutex();
-  #phase: Phase = parked('Starting', 'its data folder is being read');
+  #phase: Phase = parked('Starting', 'loading the data directory');
   #directory: DataDirectory | null = null;
   /** Who this member is, from a folder whose rest could not be read: whoever replaces the member needs to know that. */
   #identity: Identity | null = null;
@@ -132,7 +132,7 @@ export class Lifecycle {
       const shown = { ...given, snapshotPath: withoutSecrets(source) };
       return this.#found(snapshotSha256 === undefined ? shown : { snapshotSha256, ...shown }, null);
     }
-    this.#expectNoData('founding record');
+    this.#expectNoData('bootstrap record');
     this.#initialMemberIn(given);
     return this.#fromSnapshot.take(given, source);
   }
@@ -175,7 +175,7 @@ export class Lifecycle {
     this.#fromSnapshot?.stop();
     return this.#transitions.run(async () => {
       await this.replica?.stop(this.#with.options.stopTimeoutMs);
-      this.#become(parked('Stopped', 'its process is about to end'));
+      this.#become(parked('Stopped', 'the process is exiting'));
       await this.#directory?.close();
     });
   }
@@ -185,10 +185,9 @@ export class Lifecycle {
     const membership = membershipOf(identity);
     if (identity.isRemoved)
       return this.#become(
-        parked('Removed', 'this member was removed from its cluster: empty its data folder to join again'),
+        parked('Removed', 'this member was removed from its cluster: empty its data directory to join again'),
       );
-    if (membership === null)
-      return this.#become(parked('NoData', 'empty: waits to be told to form a cluster or to join one'));
+    if (membership === null) return this.#become(parked('NoData', 'no data: waiting to bootstrap or join a cluster'));
     const { options, createNetwork, clock, random, observer } = this.#with;
     const replica = await Replica.start({
       ...membership,
@@ -221,7 +220,7 @@ export class Lifecycle {
   #found(record: BootstrapRecord, snapshotFile: string | null): Promise<BootstrapRecord> {
     return this.#transitions.run(async () => {
       const directory = this.#grantable();
-      if (directory.identity.grant.kind !== 'Founder') this.#expectNoData('founding record');
+      if (directory.identity.grant.kind !== 'Founder') this.#expectNoData('bootstrap record');
       const { id } = this.#initialMemberIn(record);
       await this.#grant(() => directory.acceptBootstrap(record, id, snapshotFile));
       return record;
@@ -235,7 +234,7 @@ export class Lifecycle {
     if (self !== undefined) return self;
     throw new RequestError(
       'grant_conflict',
-      `the founding record does not list this member's incarnation ${incarnation}`,
+      `the bootstrap record does not list this member's incarnation ${incarnation}`,
     );
   }
 
@@ -267,7 +266,7 @@ export class Lifecycle {
     if (this.#phase.state === 'Parked' && this.#phase.reason === 'NoData') return;
     throw new RequestError(
       'grant_conflict',
-      `this member already belongs to cluster ${this.replica?.clusterId}: it takes no ${what}`,
+      `this member already belongs to cluster ${this.replica?.clusterId} and cannot accept a ${what}`,
     );
   }
 

@@ -181,7 +181,7 @@ export class LocalMember implements Member {
 
   async revisionAt(wallMs: number, options: ReadOptions): Promise<RevisionAt> {
     if (wallMs > this.#with.clock.wallMs()) {
-      throw new RequestError('future_revision', 'this time has not come yet by the clock of the member that was asked');
+      throw new RequestError('future_revision', "the requested time is in the future according to this member's clock");
     }
     const replica = this.#serving();
     await this.#awaitState(replica, options);
@@ -288,10 +288,7 @@ export class LocalMember implements Member {
     const { replica } = this;
     if (replica === null || replica.state.store === null || replica.hasCaughtUp) return;
     if (await this.#conditions.until(() => replica.hasCaughtUp, timeoutMs)) return;
-    throw new RequestError(
-      'not_ready',
-      'this member was started and has not caught up with the others yet: ask another one',
-    );
+    throw new RequestError('not_ready', 'this member is still catching up after its start: use another member');
   }
 
   async watch(options: WatchOptions): Promise<Watch> {

@@ -24,7 +24,7 @@ export function serving(phase: Phase): Replica {
   if (phase.state === 'Parked') throw parkedError(phase);
   throw new RequestError(
     'not_ready',
-    'this member is joining: it waits for its first snapshot, or for the log it had acknowledged',
+    'this member is joining: it is waiting for its first snapshot, or for log entries that it had acknowledged',
   );
 }
 

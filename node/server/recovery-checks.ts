@@ -8,7 +8,10 @@ import { RequestError } from './request-error.ts';
 /** @throws RequestError when this member may not recover its cluster with this record */
 export function assertMayRecover(replica: Replica | null, identity: Identity, record: RecoveryRecord): Replica {
   if (replica === null || replica.state.store === null) {
-    throw new RequestError('parked', 'this member has no state to recover a cluster from: choose a survivor that has');
+    throw new RequestError(
+      'parked',
+      'this member has no data to recover the cluster from: choose a surviving member that has data',
+    );
   }
   if (replica.leader.isKnown) {
     throw conflict(
@@ -16,7 +19,7 @@ export function assertMayRecover(replica: Replica | null, identity: Identity, re
     );
   }
   if (!replica.state.store.membership.members.some(({ id }) => id === replica.id)) {
-    throw conflict('this member was removed from its cluster: choose another survivor');
+    throw conflict('this member was removed from its cluster: choose another surviving member');
   }
   try {
     grantRecovery(identity, true, record, replica.id);

@@ -67,7 +67,8 @@ export class ResponseBudget {
     if (this.makeRoom()) return;
     throw new RequestError(
       'overloaded',
-      `this member is at its limit: answers of ${this.#bytes} bytes wait for clients that do not read them; try again later or at another member`,
+      `this member is overloaded: ${this.#bytes} bytes of responses are buffered for slow clients; retry later ` +
+        'or use another member',
     );
   }
 

@@ -96,10 +96,10 @@ function roleOf(raft: RaftStatus, membership: Membership | null): RunningStatus[
   return isLearner ? 'Learner' : raft.role;
 }
 
-const STALLED = 'RocksDB takes no writes: nothing was applied for several election timeouts';
+const STALLED = 'RocksDB has stalled writes: nothing was applied for several election timeouts';
 
-const JOINING = 'waiting for its first snapshot, or for the log it had acknowledged';
-const CATCHING_UP = 'waiting for what was committed before it was started';
+const JOINING = 'waiting for its first snapshot, or for log entries that it had acknowledged';
+const CATCHING_UP = 'catching up on the entries that were committed before it started';
 
 export function buildReadiness(phase: Phase): ApiReadiness {
   if (phase.state === 'Parked')
@@ -120,7 +120,7 @@ export function buildReadiness(phase: Phase): ApiReadiness {
       ? { name: 'leader', ok: false, message: `no leader known for ${Math.round(replica.leader.missingMs)} ms` }
       : { name: 'leader', ok: true },
     differs
-      ? { name: 'same_keys', ok: false, message: 'its keys are not those of a quorum (alarm CORRUPT)' }
+      ? { name: 'same_keys', ok: false, message: 'its keys differ from those of a quorum (alarm CORRUPT)' }
       : { name: 'same_keys', ok: true },
     // While the engine takes no writes, this member answers neither writes nor linearizable reads.
     replica.state.isStalled ? { name: 'storage', ok: false, message: STALLED } : { name: 'storage', ok: true },

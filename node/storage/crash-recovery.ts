@@ -39,19 +39,21 @@ export type StartPlan =
 export function planStart({ record, stateDirectories, hasLog, base }: Found): StartPlan {
   if (record === null) {
     if (!hasLog && stateDirectories.length === 0) return { kind: 'DrawIncarnation' };
-    return { kind: 'Refuse', what: 'it is missing, though the folder holds a log or a state' };
+    return { kind: 'Refuse', what: 'it is missing, although the directory contains a log or a state' };
   }
   const { current } = record;
   if (current === null) return { kind: 'GoOn', remove: stateDirectories };
   if (!stateDirectories.includes(current.folder))
-    return { kind: 'Refuse', what: `its state ${current.folder} is missing` };
+    return { kind: 'Refuse', what: `its state directory ${current.folder} is missing` };
   const remove = stateDirectories.filter((name) => name !== current.folder);
   const began = current.position.index;
   if (!current.isLogRestarted && base.index <= began) return { kind: 'RestartLog', remove };
   if (current.isLogRestarted && base.index >= began) return { kind: 'GoOn', remove };
   return {
     kind: 'Refuse',
-    what: `the log goes on after ${base.index}, its state began at ${began}: they do not belong together, or segments are missing`,
+    what:
+      `the log starts after index ${base.index}, but its state started at ${began}: they do not belong together, ` +
+      'or segments are missing',
   };
 }
 
@@ -65,12 +67,15 @@ export function checkApplied(
 ): string | null {
   const lastIndex = base.index + entries.length;
   if (applied.index < base.index) {
-    return `the state has applied ${applied.index}, but the log begins after ${base.index}: entries between are lost`;
+    return (
+      `the state has applied index ${applied.index}, but the log starts after ${base.index}: the entries in ` +
+      'between are lost'
+    );
   }
   if (applied.index > lastIndex) {
-    return `the state has applied ${applied.index}, but the log ends at ${lastIndex}: entries that were durable are lost`;
+    return `the state has applied index ${applied.index}, but the log ends at ${lastIndex}: durable entries are lost`;
   }
   const term = applied.index === base.index ? base.term : entries[applied.index - base.index - 1]!.term;
   if (applied.term === term) return null;
-  return `the state has applied entry ${applied.index} of term ${applied.term}, the log has it with term ${term}`;
+  return `the state has applied entry ${applied.index} with term ${applied.term}, but the log has it with term ${term}`;
 }

@@ -196,7 +196,7 @@ class OpenDataDirectory implements DataDirectory {
   }
 
   get restored(): RestoredLog {
-    if (this.#restored === null) throw new Error('what the log held at open was let go when it was first appended to');
+    if (this.#restored === null) throw new Error('the restored log was released at the first append');
     return this.#restored;
   }
 
@@ -213,7 +213,11 @@ class OpenDataDirectory implements DataDirectory {
     this.#engine = await this.#states.open(current.folder);
     const applied = await this.#describe(this.#engine, path);
     if (applied.index < current.position.index) {
-      throw new DataDamaged(path, 0, `the state has applied ${applied.index}, it began with ${current.position.index}`);
+      throw new DataDamaged(
+        path,
+        0,
+        `the state has applied index ${applied.index}, but it started at ${current.position.index}`,
+      );
     }
     if (mustRestartLog) await this.#restartLog(applied);
     await this.#noteLogRestarted();
@@ -276,7 +280,9 @@ class OpenDataDirectory implements DataDirectory {
     return this.#changes.run(async () => {
       const clusterId = clusterIdOf(this.identity.grant);
       if (header.clusterId !== clusterId) {
-        throw new SnapshotDamaged(`the snapshot is of cluster ${header.clusterId}, this member of ${clusterId}`);
+        throw new SnapshotDamaged(
+          `the snapshot belongs to cluster ${header.clusterId}, but this member belongs to ${clusterId}`,
+        );
       }
       await this.#staged?.discard();
       this.#staged = new StagedSnapshot(id, header, await this.#receive(header), this.#options.describeState);
@@ -293,7 +299,7 @@ class OpenDataDirectory implements DataDirectory {
     return this.#changes.run(async () => {
       const staged = this.#staged;
       if (staged === null || snapshot !== staged || staged.phase !== 'Finished') {
-        throw new Error('only the finished snapshot of this folder can be installed');
+        throw new Error('only a finished snapshot of this data directory can be installed');
       }
       const { index, term, membership } = staged.header;
       if (index <= this.#segments.state.base.index) {
@@ -341,9 +347,11 @@ class OpenDataDirectory implements DataDirectory {
 
   async #receive({ filesBytes }: SnapshotHeader): Promise<ArrivingState> {
     if (filesBytes === undefined) return receiveRows(await this.#states.stage());
-    if (this.#filesPlace === null) throw new Error('this engine cannot begin with the files of another');
+    if (this.#filesPlace === null) throw new Error('this storage engine cannot install a file-based snapshot');
     if (!hasRoomBesideFiles((await this.freeBytes()) - filesBytes, filesBytes)) {
-      throw new Error(`the disk has too little room for files of ${filesBytes} bytes: the leader sends rows next`);
+      throw new Error(
+        `too little free disk space for ${filesBytes} bytes of snapshot files: the leader will send rows instead`,
+      );
     }
     return receiveFiles(this.#filesPlace);
   }

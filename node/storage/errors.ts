@@ -10,8 +10,8 @@ export class DataDamaged extends Error {
   identity: Identity | null = null;
   constructor(file: string, offset: number, what: string, options?: ErrorOptions) {
     super(
-      `${file} is damaged at byte ${offset}: ${what}. Do not repair it by hand: remove this member, ` +
-        'give it an empty data folder and add it again',
+      `${file} is damaged at byte ${offset}: ${what}. Do not repair it by hand: remove this member, give it an ` +
+        'empty data directory and add it again',
       options,
     );
     this.name = 'DataDamaged';
@@ -27,8 +27,8 @@ export class NewerFormat extends Error {
   identity: Identity | null = null;
   constructor(file: string, found: number, supported: number) {
     super(
-      `${file} has format ${found}, this version reads up to ${supported}: ` +
-        'start the version that wrote it, or a later one',
+      `${file} has format ${found}, but this version supports formats up to ${supported}: run the version that ` +
+        'wrote it, or a later one',
     );
     this.name = 'NewerFormat';
     this.file = file;
@@ -45,7 +45,9 @@ export class GrantConflict extends Error {
 
 export class DataDirectoryInUse extends Error {
   constructor(directory: string) {
-    super(`the data folder ${directory} is in use by another process: stop that one, or choose another folder`);
+    super(
+      `the data directory ${directory} is in use by another process: stop that process, or choose another directory`,
+    );
     this.name = 'DataDirectoryInUse';
   }
 }
@@ -62,7 +64,7 @@ export class SnapshotDamaged extends Error {
 export class LogFailed extends Error {
   constructor(cause: unknown) {
     const reason = cause instanceof Error ? cause.message : String(cause);
-    super(`the log could not be written (${reason}): this process must end, a restart finds out what is durable`, {
+    super(`the log could not be written (${reason}): this process must exit; a restart recovers the durable entries`, {
       cause,
     });
     this.name = 'LogFailed';

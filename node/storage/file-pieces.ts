@@ -52,7 +52,8 @@ export class PieceWriter {
   async write({ key, value }: Row): Promise<void> {
     const name = key.toString('latin1', NUMBER_BYTES);
     if (this.#open?.name !== name) {
-      if (!NAME.test(name)) throw new SnapshotDamaged(`the snapshot has a file of the name ${JSON.stringify(name)}`);
+      if (!NAME.test(name))
+        throw new SnapshotDamaged(`the snapshot contains the invalid file name ${JSON.stringify(name)}`);
       await this.#endFile();
       this.#open = { name, file: await this.#disk.open(join(this.#directory, name), 'create'), sizeBytes: 0 };
     }

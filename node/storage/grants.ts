@@ -18,9 +18,9 @@ export function clusterIdOf(grant: Grant): ClusterId | null {
 export function grantBootstrap(identity: Identity, record: BootstrapRecord, memberId: number): Grant {
   const wanted: Grant = { kind: 'Founder', record, memberId };
   if (isDeepStrictEqual(identity.grant, wanted)) return identity.grant;
-  mustBeFree(identity, `the founding record of cluster ${record.clusterId}`);
+  mustBeFree(identity, `the bootstrap record of cluster ${record.clusterId}`);
   const initialMember = record.founders.find(({ id }) => id === memberId);
-  if (initialMember === undefined) throw new GrantConflict(`member ${memberId} is not among the founders`);
+  if (initialMember === undefined) throw new GrantConflict(`member ${memberId} is not one of the initial members`);
   mustBeOurs(identity, initialMember.incarnation, memberId);
   return wanted;
 }
@@ -34,7 +34,7 @@ export function grantJoin(identity: Identity, record: JoinRecord): Grant {
   const isSame =
     grant.kind === 'Joiner' && isDeepStrictEqual({ ...grant.record, peers: null }, { ...record, peers: null });
   if (!isSame) {
-    mustBeFree(identity, `the leave to join cluster ${record.clusterId} as member ${record.memberId}`);
+    mustBeFree(identity, `the join record for cluster ${record.clusterId} as member ${record.memberId}`);
     mustBeOurs(identity, record.incarnation, record.memberId);
   } else if (isDeepStrictEqual(grant.record, record)) return grant;
   return { kind: 'Joiner', record };
@@ -45,28 +45,32 @@ export function grantRecovery(identity: Identity, hasState: boolean, record: Rec
   const { grant } = identity;
   const wanted: Grant = { kind: 'Survivor', record, memberId };
   if (isDeepStrictEqual(grant, wanted)) return grant;
-  if (!hasState) throw new GrantConflict('there is no state to recover: this member was never part of a cluster');
-  if (identity.isRemoved) throw new GrantConflict('this member was removed from its cluster: choose another survivor');
+  if (!hasState) throw new GrantConflict('there is no data to recover: this member was never part of a cluster');
+  if (identity.isRemoved)
+    throw new GrantConflict('this member was removed from its cluster: choose another surviving member');
   if (grant.kind === 'Survivor' && grant.record.nonce === record.nonce) {
     throw new GrantConflict(
-      `nonce ${record.nonce} has recovered cluster ${grant.record.clusterId} with member ${grant.memberId}`,
+      `nonce ${record.nonce} was already used to recover cluster ${grant.record.clusterId} from member ` +
+        `${grant.memberId}`,
     );
   }
   if (clusterIdOf(grant) === record.clusterId) {
-    throw new GrantConflict(`a recovered cluster needs a new id, ${record.clusterId} is the present one`);
+    throw new GrantConflict(`a recovered cluster requires a new ID, but ${record.clusterId} is the current one`);
   }
   return wanted;
 }
 
 function mustBeFree({ grant, isRemoved }: Identity, wanted: string): void {
-  if (isRemoved) throw new GrantConflict(`this member was removed from its cluster and cannot take ${wanted}`);
+  if (isRemoved) throw new GrantConflict(`this member was removed from its cluster and cannot accept ${wanted}`);
   if (grant.kind === 'None') return;
   throw new GrantConflict(
-    `this member belongs to cluster ${grant.record.clusterId} (${grant.kind}) and cannot take ${wanted}`,
+    `this member belongs to cluster ${grant.record.clusterId} (${grant.kind}) and cannot accept ${wanted}`,
   );
 }
 
 function mustBeOurs({ incarnation }: Identity, expected: string, memberId: number): void {
   if (expected === incarnation) return;
-  throw new GrantConflict(`member ${memberId} has incarnation ${expected}, this data folder is ${incarnation}`);
+  throw new GrantConflict(
+    `member ${memberId} has incarnation ${expected}, but this data directory has incarnation ${incarnation}`,
+  );
 }

@@ -63,7 +63,7 @@ export class StagedSnapshot implements IncomingSnapshot {
   }
 
   async write(chunk: Uint8Array): Promise<void> {
-    if (this.#phase !== 'Receiving') throw new Error(`a chunk came for a snapshot that is ${this.#phase}`);
+    if (this.#phase !== 'Receiving') throw new Error(`received a chunk for a snapshot that is ${this.#phase}`);
     await this.#orDiscard(async () => {
       const content = decodeChunk(chunk, this.#at);
       await this.#take(content);
@@ -80,7 +80,8 @@ export class StagedSnapshot implements IncomingSnapshot {
       const { header } = this;
       if (index !== header.index || term !== header.term || !isDeepStrictEqual(membership, header.membership)) {
         throw new SnapshotDamaged(
-          `the snapshot holds the state at index ${index}, term ${term}, its header says ${header.index}, ${header.term}`,
+          `the snapshot contains the state at index ${index}, term ${term}, but its header says ` +
+            `${header.index}, ${header.term}`,
         );
       }
       this.#phase = 'Finished';
@@ -107,7 +108,7 @@ export class StagedSnapshot implements IncomingSnapshot {
   async #take(content: ChunkContent): Promise<void> {
     if (content.kind === 'Header') {
       if (!isDeepStrictEqual(content.header, this.header)) {
-        throw new SnapshotDamaged('the header of the snapshot is not the one that was announced');
+        throw new SnapshotDamaged('the snapshot header differs from the announced header');
       }
     } else if (content.rows.length > 0) {
       await this.#arriving.take(content.rows);

@@ -126,7 +126,7 @@ export class RocksDbReader implements EngineReader {
   }
 
   endWalks(): void {
-    for (const rows of this.#walks) rows.close(new Error('it was closed while its rows were read'));
+    for (const rows of this.#walks) rows.close(new Error('it was closed while its rows were being read'));
   }
 }
 

@@ -57,7 +57,7 @@ export const rocksDbFiles: EngineFiles = {
         await db.close();
       }
     } catch (error) {
-      const message = `the files of the snapshot did not pass their check: ${reasonOf(error as Error)}`;
+      const message = `the snapshot files failed verification: ${reasonOf(error as Error)}`;
       throw new SnapshotDamaged(message, { cause: error });
     }
   },

@@ -26,7 +26,7 @@ export async function* readSnapshotFile(disk: Disk, path: string): AsyncGenerato
         const isTrailer =
           rest <= MAX_TRAILER_BYTES && Buffer.from(await file.read(position, rest)).equals(trailer.finish());
         if (isTrailer) break;
-        throw new SnapshotDamaged('it goes on after the last chunk of the snapshot');
+        throw new SnapshotDamaged('it has trailing data after the last chunk');
       }
       const length = chunkBytes(await file.read(position, CHUNK_FRAME_BYTES));
       if (position + length > sizeBytes) throw new SnapshotDamaged(`it ends within chunk ${chain.length}`);
@@ -37,12 +37,12 @@ export async function* readSnapshotFile(disk: Disk, path: string): AsyncGenerato
       position += length;
     }
     const { summary } = chain;
-    if (summary === null) throw new SnapshotDamaged('it ends before the last chunk of the snapshot');
+    if (summary === null) throw new SnapshotDamaged('it ends before the last chunk');
     // A trailer counts too: this is how large the file is.
     return { ...summary, sizeBytes };
   } catch (error) {
     if (!(error instanceof SnapshotDamaged)) throw error;
-    throw new SnapshotDamaged(`${path} is no whole snapshot: ${error.message}`, { cause: error });
+    throw new SnapshotDamaged(`${path} is not a complete snapshot: ${error.message}`, { cause: error });
   } finally {
     await file.close();
   }

@@ -61,7 +61,7 @@ export function afterChunk(chunk: Buffer, at: ChainPosition): ChainPosition {
 /** The size of the whole chunk that begins with this frame. */
 export function chunkBytes(frame: Buffer): number {
   if (frame.length < CHUNK_FRAME_BYTES || frame.compare(MAGIC, 0, 4, 0, 4) !== 0) {
-    throw new SnapshotDamaged('these bytes are no chunk of a snapshot');
+    throw new SnapshotDamaged('the data is not a snapshot chunk');
   }
   return CHUNK_FRAME_BYTES + frame.readUInt32LE(4);
 }
@@ -72,14 +72,14 @@ export function chunkBytes(frame: Buffer): number {
  */
 export function decodeChunk(bytes: Uint8Array, at: ChainPosition): ChunkContent {
   const chunk = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (chunkBytes(chunk) !== chunk.length) throw new SnapshotDamaged(`chunk ${at.number} of the snapshot is cut short`);
+  if (chunkBytes(chunk) !== chunk.length) throw new SnapshotDamaged(`chunk ${at.number} of the snapshot is truncated`);
   if (!hashOf(chunk, at).equals(chunk.subarray(HASH_OFFSET, CHUNK_FRAME_BYTES))) {
     throw new SnapshotDamaged(`chunk ${at.number} of the snapshot does not match its hash`);
   }
   const kind = chunk[12]!;
   const content = chunk.subarray(CHUNK_FRAME_BYTES);
   if (chunk.readUInt32LE(8) !== at.number || (kind === HEADER) !== (at.number === 0)) {
-    throw new SnapshotDamaged(`chunk ${chunk.readUInt32LE(8)} of the snapshot came in place of chunk ${at.number}`);
+    throw new SnapshotDamaged(`received chunk ${chunk.readUInt32LE(8)} of the snapshot instead of chunk ${at.number}`);
   }
   if (kind === HEADER) return { kind: 'Header', header: decodeHeader(content) };
   return { kind: 'Rows', rows: decodeRows(content), isLast: kind === LAST_ROWS };
@@ -115,7 +115,7 @@ function decodeRows(content: Buffer): Row[] {
   for (let at = 0; at < content.length; ) {
     const keyEnd = at + 8 + content.readUInt32LE(at);
     const valueEnd = keyEnd + content.readUInt32LE(at + 4);
-    if (valueEnd > content.length) throw new SnapshotDamaged('a row reaches beyond its chunk');
+    if (valueEnd > content.length) throw new SnapshotDamaged('a row extends beyond its chunk');
     rows.push({ key: content.subarray(at + 8, keyEnd), value: content.subarray(keyEnd, valueEnd) });
     at = valueEnd;
   }

@@ -91,7 +91,8 @@ class SystemFile implements DiskFile {
       const bytesWritten = this.#isHere ? this.#writeHere(rest, at) : await this.#writeAway(rest, at);
       at += bytesWritten;
       rest = withoutFirst(rest, bytesWritten);
-      if (bytesWritten === 0 && rest.length > 0) throw new Error(`the disk took nothing of a write at byte ${at}`);
+      if (bytesWritten === 0 && rest.length > 0)
+        throw new Error(`the disk accepted 0 bytes of a write at offset ${at}`);
     }
   }
 

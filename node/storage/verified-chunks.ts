@@ -20,7 +20,7 @@ export async function* verifiedChunks(
     pieces.push(Buffer.from(piece.buffer, piece.byteOffset, piece.byteLength));
     pendingBytes += piece.length;
     while (pendingBytes >= wantedBytes) {
-      if (chain.isComplete) throw new SnapshotDamaged('the snapshot goes on after its last chunk');
+      if (chain.isComplete) throw new SnapshotDamaged('the snapshot has trailing data after its last chunk');
       const pending = pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces);
       pieces = [pending];
       wantedBytes = chunkBytes(pending.subarray(0, CHUNK_FRAME_BYTES));

@@ -19,7 +19,9 @@ export class StoreError extends Error {
  */
 export class UnknownEntry extends Error {
   constructor(what: string, value: number) {
-    super(`a log entry has ${what} ${value}, which this version does not know: run the version that the cluster runs`);
+    super(
+      `a log entry has ${what} ${value}, which this version does not support: run the same version as the other members`,
+    );
     this.name = 'UnknownEntry';
   }
 }
@@ -48,7 +50,7 @@ export function invariant(condition: boolean, message: string | (() => string)):
 /** Thrown when the engine gives back no disk space until it is opened anew. */
 export class MergesStopped extends Error {
   constructor() {
-    super('RocksDB has found the disk full and merges no files before this process is started again');
+    super('RocksDB ran out of disk space and has stopped compacting until this process is restarted');
     this.name = 'MergesStopped';
   }
 }

@@ -56,7 +56,7 @@ export function goingOn(): EngineOperation {
 
 /** The state of a new cluster before its first entry: what every founder writes into its empty engine. */
 export function bootstrapRows(cluster: Cluster): EngineOperation[] {
-  invariant(cluster.membership.configIndex === 1, 'the founding membership is that of index 1');
+  invariant(cluster.membership.configIndex === 1, 'the initial membership must have index 1');
   return [putApplied(BOOTSTRAPPED), putCluster(cluster)];
 }
 
@@ -79,7 +79,7 @@ export async function restoredRows(
   { clusterId, membership }: { readonly clusterId: string; readonly membership: Membership },
 ): Promise<EngineOperation[]> {
   const { applied, cluster } = await readMeta(reader);
-  invariant(membership.configIndex === 1, 'the founding membership is that of index 1');
+  invariant(membership.configIndex === 1, 'the initial membership must have index 1');
   const goesOn = (await reader.get(GOES_ON)) !== null;
   return [
     putApplied({ ...(goesOn ? applied : raised(applied, cluster)), index: 1, term: 1 }),

@@ -25,7 +25,7 @@ export function expandAddress(address: string, machine: Machine): string {
     if (name === 'hostname' && parameters.length === 0) return machine.hostname;
     if (name === 'private' && parameters.length === 0) return privateAddress(template, machine);
     if (name === 'interface' && parameters.length === 1) return interfaceAddress(template, parameters[0]!, machine);
-    throw new Error(`${template} is no address template: give {{interface NAME}}, {{private}} or {{hostname}}`);
+    throw new Error(`${template} is not an address template: use {{interface NAME}}, {{private}} or {{hostname}}`);
   });
 }
 
@@ -47,7 +47,7 @@ function privateAddress(template: string, machine: Machine): string {
   const [chosen] = found;
   if (chosen !== undefined && found.length === 1) return inAddress(chosen);
   const problem =
-    chosen === undefined ? 'matches no address' : `matches ${found.length} addresses; take {{interface NAME}} instead`;
+    chosen === undefined ? 'matches no address' : `matches ${found.length} addresses; use {{interface NAME}} instead`;
   throw new Error(`${template} ${problem}; this machine has ${describe(machine)}`);
 }
 

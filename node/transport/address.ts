@@ -9,7 +9,7 @@ export function parseAddress(address: string): HostPort {
   const host = match?.[1] ?? match?.[2];
   const port = Number(match?.[3]);
   if (host === undefined || !(port > 0 && port < 65536)) {
-    throw new Error(`"${address}" is not an address: give HOST:PORT, an IPv6 host in brackets`);
+    throw new Error(`"${address}" is not an address: use HOST:PORT, with an IPv6 host in brackets`);
   }
   return { host, port };
 }
@@ -21,5 +21,5 @@ export function formatAddress(host: string, port: number): string {
 /** Tells what to do when a member gives another address than the one the cluster lists. */
 export function addressRemedy(id: MemberId, address: string): string {
   const command = `etcdctl member update ${id.toString(16)} --peer-urls=http://${address}`;
-  return `give the member its listed address again, or tell the cluster the new one: ${command}`;
+  return `restore the member's registered address, or register the new one: ${command}`;
 }

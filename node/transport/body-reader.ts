@@ -32,12 +32,12 @@ export class BodyReader {
       }
       factor *= 128;
     }
-    throw new ProtocolError('a number is over 2^53 - 1');
+    throw new ProtocolError('a number exceeds 2^53 - 1');
   }
 
   flag(): boolean {
     const value = this.byte();
-    if (value > 1) throw new ProtocolError(`${value} stands where 0 or 1 is expected`);
+    if (value > 1) throw new ProtocolError(`expected 0 or 1, got ${value}`);
     return value === 1;
   }
 
@@ -68,7 +68,7 @@ export class BodyReader {
   }
 
   end(): void {
-    if (this.remainingBytes > 0) throw new ProtocolError(`${this.remainingBytes} bytes too many in a frame`);
+    if (this.remainingBytes > 0) throw new ProtocolError(`a frame has ${this.remainingBytes} trailing bytes`);
   }
 }
 

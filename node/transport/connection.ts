@@ -84,7 +84,7 @@ export class Connection {
     this.remoteAddress = formatAddress(socket.remoteAddress ?? 'unknown', socket.remotePort ?? 0);
     this.closed = new Promise((resolve) => socket.once('close', () => resolve()));
     socket.on('data', (chunk: Buffer) => this.#received(chunk));
-    socket.on('end', () => this.#lost('the peer closed the connection without a goodbye'));
+    socket.on('end', () => this.#lost('the peer closed the connection unexpectedly'));
     socket.on('error', (error) => this.#lost(error.message));
     socket.on('close', () => this.#lost('the connection was closed'));
   }
@@ -170,7 +170,7 @@ export class Connection {
     if (!this.#isOpen) return;
     this.#silentTicks = this.#hasHeard ? 0 : this.#silentTicks + 1;
     this.#hasHeard = false;
-    if (this.#silentTicks >= SILENT_TICKS) this.#fail('nothing was heard from the peer for too long');
+    if (this.#silentTicks >= SILENT_TICKS) this.#fail('timed out waiting for data from the peer');
     else if (this.#isPinging) this.#ping();
     // A ping of the other side waits behind the large frame that it is sending. If it heard nothing all the while, it would give up
     // the connection, make a new one and begin the frame again, for ever.
@@ -247,7 +247,7 @@ export class Connection {
     // Only the side that asks for signs of life measures the answers.
     if (!this.#isPinging) return;
     const sentAtMs = new BodyReader(pong).float();
-    if (sentAtMs !== this.#pingSentAtMs) throw new ProtocolError('a ping was answered that was not sent');
+    if (sentAtMs !== this.#pingSentAtMs) throw new ProtocolError('received a response to a ping that was not sent');
     this.#pingSentAtMs = null;
     const sampleMs = this.#clock.nowMs() - sentAtMs;
     this.#lateRoundTripsMs.push(sampleMs);

@@ -20,7 +20,7 @@ export class FrameQueue implements ConnectionHandler {
 
   frame(body: Buffer, isOwned: boolean): void {
     if (this.#frames.length >= this.#limit)
-      throw new ProtocolError(`more than ${this.#limit} frames came ahead of their turn`);
+      throw new ProtocolError(`more than ${this.#limit} frames arrived before they were expected`);
     this.#frames.push(isOwned ? body : Buffer.from(body));
     this.#wake?.();
   }

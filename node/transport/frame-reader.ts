@@ -68,7 +68,7 @@ export class FrameReader {
 
   #checked(length: number): number {
     if (length > 0 && length <= this.limitBytes) return length;
-    throw new ProtocolError(`a frame of ${length} bytes was announced, allowed are 1 to ${this.limitBytes}`);
+    throw new ProtocolError(`a frame of ${length} bytes was announced, but the size must be 1 to ${this.limitBytes}`);
   }
 
   #deliver(body: Buffer, checksum: number, isOwned: boolean, handler: FrameHandler): boolean {

@@ -116,7 +116,7 @@ function writeJsonFrame(writer: FrameWriter, type: number, value: unknown): void
   const text = jsonText(value);
   writer.begin(type);
   writer.text(text);
-  if (!writer.end()) throw new Error(`a greeting of ${text.length} characters is over the limit of a frame`);
+  if (!writer.end()) throw new Error(`a handshake message of ${text.length} characters exceeds the frame size limit`);
 }
 
 function parse<T>(what: string, schema: z.ZodType<T>, body: Buffer): T {
@@ -124,6 +124,6 @@ function parse<T>(what: string, schema: z.ZodType<T>, body: Buffer): T {
   if (result.success) return result.data;
   const [issue] = result.error.issues;
   throw new ProtocolError(
-    `a ${what} is wrong at ${issue?.path.join('.') || 'its root'}: ${issue?.message ?? 'unknown'}`,
+    `a ${what} is invalid at ${issue?.path.join('.') || 'its root'}: ${issue?.message ?? 'unknown'}`,
   );
 }

@@ -41,7 +41,8 @@ function refuseCluster(own: Hello, theirs: Hello): RefusedHandshake | null {
   if (own.oldestFormat > theirs.format || theirs.oldestFormat > own.format) {
     return refusal(
       'FormatTooNew',
-      `member ${own.memberId} speaks formats ${own.oldestFormat} to ${own.format}, member ${theirs.memberId} formats ${theirs.oldestFormat} to ${theirs.format}`,
+      `member ${own.memberId} supports formats ${own.oldestFormat} to ${own.format}, but member ` +
+        `${theirs.memberId} supports formats ${theirs.oldestFormat} to ${theirs.format}`,
     );
   }
   return null;
@@ -51,7 +52,7 @@ function refuseIdentity(expected: Expected, answering: Hello): RefusedHandshake 
   if (answering.memberId !== expected.id) {
     return refusal(
       'MemberIdMismatch',
-      `member ${expected.id} is expected at this address, member ${answering.memberId} answers`,
+      `expected member ${expected.id} at this address, but member ${answering.memberId} responded`,
     );
   }
   // This is not an `IncarnationMismatch`, which would make the caller park: the side that answers is the wrong one.
@@ -60,35 +61,40 @@ function refuseIdentity(expected: Expected, answering: Hello): RefusedHandshake 
 }
 
 function refuseMember(own: Hello, roster: Roster, theirs: Hello): RefusedHandshake | null {
-  if (roster === null) return refusal('NotReady', `member ${own.memberId} does not know its peers yet; ask again`);
+  if (roster === null) return refusal('NotReady', `member ${own.memberId} does not know its peers yet; retry later`);
   if (theirs.memberId === own.memberId) {
     return refusal(
       'MemberIdMismatch',
-      `incarnation ${theirs.incarnation} says it is member ${theirs.memberId}, which is the one it called, incarnation ${own.incarnation}`,
+      `incarnation ${theirs.incarnation} claims to be member ${theirs.memberId}, but connected to that member, ` +
+        `incarnation ${own.incarnation}`,
     );
   }
   const known = roster.incarnations.get(theirs.memberId);
   // The id was added without an incarnation, and claimed by an entry that this member has not applied yet.
   if (known === '')
-    return refusal('NotReady', `member ${own.memberId} does not know yet who member ${theirs.memberId} is; ask again`);
+    return refusal(
+      'NotReady',
+      `member ${own.memberId} does not know the incarnation of member ${theirs.memberId} yet; retry later`,
+    );
   if (known !== undefined) return refuseIncarnation(theirs, known);
   if (theirs.memberId <= roster.lastMemberId) {
     return refusal(
       'Removed',
-      `member ${theirs.memberId} was removed from cluster ${own.clusterId}: ids through ${roster.lastMemberId} were given out, and it is not a member`,
+      `member ${theirs.memberId} was removed from cluster ${own.clusterId}: IDs up to ${roster.lastMemberId} ` +
+        'have been assigned, and it is not a member',
     );
   }
   for (const [id, incarnation] of roster.incarnations) {
     if (incarnation !== theirs.incarnation) continue;
     return refusal(
       'MemberIdMismatch',
-      `incarnation ${incarnation} is member ${id}, but says it is member ${theirs.memberId}`,
+      `incarnation ${incarnation} is member ${id}, but claims to be member ${theirs.memberId}`,
     );
   }
   if (roster.mayAcceptUnknownPeers) return null;
   return refusal(
     'UnknownMember',
-    `member ${theirs.memberId} is not known to member ${own.memberId}, which has as many unknown ones as it takes`,
+    `member ${theirs.memberId} is not known to member ${own.memberId}, which has reached its limit of unknown peers`,
   );
 }
 
@@ -96,7 +102,8 @@ function refuseIncarnation(theirs: Hello, known: string): RefusedHandshake | nul
   if (theirs.incarnation === known) return null;
   return refusal(
     'IncarnationMismatch',
-    `member ${theirs.memberId} is incarnation ${known}, but incarnation ${theirs.incarnation} says it is this member`,
+    `member ${theirs.memberId} is incarnation ${known}, but incarnation ${theirs.incarnation} claims to be ` +
+      'this member',
   );
 }
 

@@ -12,6 +12,6 @@ export function readJson(reader: BodyReader): unknown {
   try {
     return JSON.parse(text) as unknown;
   } catch {
-    throw new ProtocolError('a frame holds text that is not JSON');
+    throw new ProtocolError('a frame contains invalid JSON');
   }
 }

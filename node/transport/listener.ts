@@ -89,7 +89,10 @@ export class Listener {
     this.#greeting.add(socket);
     // One deadline holds for the whole greeting: a caller that sends a byte now and then must not hold a place.
     const timer = this.#options.clock.after(this.#options.handshakeTimeoutMs, () => {
-      this.#options.log.warn({ address: addressOf(socket), reason: 'no hello in time' }, 'peer_handshake_failed');
+      this.#options.log.warn(
+        { address: addressOf(socket), reason: 'the handshake timed out' },
+        'peer_handshake_failed',
+      );
       socket.destroy();
     });
     const over = (): void => {
@@ -130,9 +133,9 @@ type RefusedSocket = TLSSocket & { readonly socket?: Socket | null };
 
 /** Why the TLS handshake failed, where Node only says "socket hang up". */
 function tlsProblem(error: NodeJS.ErrnoException, socket: TLSSocket): string {
-  if (socket.authorizationError)
-    return `the caller's certificate is not accepted: ${String(socket.authorizationError)}`;
-  if (error.code === 'ECONNRESET') return 'the caller left during the TLS handshake: does it accept our certificate?';
+  if (socket.authorizationError) return `the peer's certificate was rejected: ${String(socket.authorizationError)}`;
+  if (error.code === 'ECONNRESET')
+    return "the peer disconnected during the TLS handshake: check that it trusts this member's certificate";
   return error.message;
 }
 

@@ -156,7 +156,7 @@ export function readMessage(reader: BodyReader, arrival: Arrival): Message {
     case MessageType.TimeoutNow:
       return { kind: 'TimeoutNow', from, to, term };
     default:
-      throw new ProtocolError(`there is no message of type ${type}`);
+      throw new ProtocolError(`unknown message type ${type}`);
   }
 }
 
@@ -187,8 +187,7 @@ function writeAppend(writer: FrameWriter, message: AppendRequest): void {
   let index = message.previousIndex;
   for (const entry of message.entries) {
     index += 1;
-    if (entry.index !== index)
-      throw new Error(`entry ${entry.index} stands where ${index} belongs in an AppendRequest`);
+    if (entry.index !== index) throw new Error(`expected entry ${index} in an AppendRequest, got ${entry.index}`);
     writer.natural(entry.term);
     writer.byte(entry.kind);
     writer.bytes(entry.data);
@@ -200,7 +199,7 @@ function readAppend(reader: BodyReader, arrival: Arrival, term: number): AppendR
   const previousTerm = reader.natural();
   const commit = reader.natural();
   const count = reader.count(LEAST_ENTRY_BYTES);
-  if (!Number.isSafeInteger(previousIndex + count)) throw new ProtocolError('an index is over 2^53 - 1');
+  if (!Number.isSafeInteger(previousIndex + count)) throw new ProtocolError('an index exceeds 2^53 - 1');
   const entries: Entry[] = [];
   for (let index = previousIndex + 1; index <= previousIndex + count; index++) {
     entries.push({ term: reader.natural(), index, kind: readEntryKind(reader), data: arrival.keep(reader.bytes()) });
@@ -220,7 +219,7 @@ function readAppend(reader: BodyReader, arrival: Arrival, term: number): AppendR
 function readEntryKind(reader: BodyReader): EntryKind {
   const kind = reader.byte();
   if (kind === EntryKinds.Normal || kind === EntryKinds.Configuration) return kind;
-  throw new ProtocolError(`there is no entry of kind ${kind}`);
+  throw new ProtocolError(`unknown entry kind ${kind}`);
 }
 
 function writeConfiguration(writer: FrameWriter, configuration: Configuration): void {

@@ -28,7 +28,7 @@ import type {
  * are a mistake.
  */
 const MAX_UNKNOWN_PEERS = 16;
-const STOPPING = 'this member stops';
+const STOPPING = 'this member is stopping';
 
 export interface TcpNetwork extends Network {
   /** The address that it listens on, host:port, once started. */
@@ -90,7 +90,7 @@ class SocketNetwork implements TcpNetwork {
   ): Promise<void> {
     const link = this.#links.get(to);
     if (this.#running === null || link === undefined) throw new Error(`member ${to} is not a peer of this one`);
-    if (this.#transfers.has(to)) throw new Error(`a snapshot is on its way to member ${to} already`);
+    if (this.#transfers.has(to)) throw new Error(`a snapshot is already being sent to member ${to}`);
     const { hello } = this.#running;
     const transfer = new SnapshotTransfer(this.#options, hello, link.peer, link.traffic, this.#bucket, offer, chunks);
     this.#transfers.set(to, transfer);
@@ -142,7 +142,9 @@ class SocketNetwork implements TcpNetwork {
 
   #drop(id: MemberId, link: PeerLink, own: Hello): void {
     const isRemoved = id <= this.#lastMemberId;
-    const reason = isRemoved ? `member ${id} was removed from cluster ${own.clusterId}` : `member ${id} is not listed`;
+    const reason = isRemoved
+      ? `member ${id} was removed from cluster ${own.clusterId}`
+      : `member ${id} is not in the membership`;
     this.#links.delete(id);
     this.#transfers.get(id)?.stop(reason);
     this.#running!.intake.stop(id, reason);
@@ -187,7 +189,7 @@ class SocketNetwork implements TcpNetwork {
   #forgetUnknownPeer(id: MemberId, link: PeerLink): void {
     if (link.isListed || this.#links.get(id) !== link) return;
     this.#links.delete(id);
-    void link.close('this member does not list you', null);
+    void link.close("the peer is not in this member's membership", null);
   }
 
   /** Looks for signs of life on all connections, with one timer for all. */

@@ -118,7 +118,7 @@ export class OutgoingStream {
     connection.established(
       {
         frame: (body) => {
-          throw new ProtocolError(`a frame of type ${body[0]} came on a stream that only sends`);
+          throw new ProtocolError(`received a frame of type ${body[0]} on a send-only stream`);
         },
         ended: (end) => {
           // Two processes with one identity displace each other's streams: without backoff they would do so in a loop.

@@ -18,10 +18,10 @@ export function certificatesIn(file: Buffer): readonly [PemCertificate, ...PemCe
       return { pem, certificate: new X509Certificate(pem) };
     } catch {
       const line = text.slice(0, index).split('\n').length;
-      throw new Error(`the certificate that begins in line ${line} is damaged`);
+      throw new Error(`the certificate that starts on line ${line} is damaged`);
     }
   });
-  if (first === undefined) throw new Error('it holds no certificate in PEM');
+  if (first === undefined) throw new Error('it contains no PEM certificate');
   return [first, ...others];
 }
 

@@ -52,7 +52,8 @@ export function readMaterial(paths: TlsPaths): { readonly material: Material; re
   const { certPath, keyPath, caPath } = paths;
   const chain = checked('cert', certPath, () => certificatesIn(cert));
   checked('key', keyPath, () => {
-    if (!chain[0].certificate.checkPrivateKey(privateKeyIn(key))) throw new Error(`it is not the key of ${certPath}`);
+    if (!chain[0].certificate.checkPrivateKey(privateKeyIn(key)))
+      throw new Error(`it is not the private key of ${certPath}`);
   });
   const own = { cert: joined(chain), key };
   const material = ca === undefined ? own : { ...own, ca: checked('ca', caPath!, () => caCertificatesIn(ca)) };
@@ -81,9 +82,7 @@ export function privateKeyIn(pem: Buffer): KeyObject {
   } catch {
     // Of an encrypted key OpenSSL only says that it was interrupted, or that decryption failed.
     const isEncrypted = pem.includes('ENCRYPTED');
-    throw new Error(
-      isEncrypted ? 'it is encrypted: give a key without a passphrase' : 'it holds no private key in PEM',
-    );
+    throw new Error(isEncrypted ? 'it is encrypted: use a key without a passphrase' : 'it contains no PEM private key');
   }
 }
 

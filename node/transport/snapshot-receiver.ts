@@ -101,5 +101,5 @@ function answer(connection: Connection, type: number, message: string): void {
 }
 
 function unexpected(frame: Buffer): ProtocolError {
-  return new ProtocolError(`a frame of type ${frame[0]} came out of its turn in a snapshot's transfer`);
+  return new ProtocolError(`unexpected frame of type ${frame[0]} in a snapshot transfer`);
 }

@@ -121,7 +121,7 @@ export class SnapshotTransfer {
       connection.writer.raw(chunk);
       if (!connection.writer.end()) {
         throw new Error(
-          `a chunk of ${chunk.length} bytes is over the limit of ${this.#options.maxFrameBytes} bytes a frame`,
+          `a chunk of ${chunk.length} bytes exceeds the frame size limit of ${this.#options.maxFrameBytes} bytes`,
         );
       }
       inFlight += 1;
@@ -182,7 +182,7 @@ function checkAck(frame: Buffer): void {
 function rejected(frame: Buffer): Error {
   if (frame[0] === FrameType.SnapshotDeclined) return new SnapshotRejected('the peer declined the snapshot');
   if (frame[0] === FrameType.SnapshotFailed) {
-    return new SnapshotRejected(`the peer could not take the snapshot: ${new BodyReader(frame).text()}`);
+    return new SnapshotRejected(`the peer could not install the snapshot: ${new BodyReader(frame).text()}`);
   }
-  return new ProtocolError(`a frame of type ${frame[0]} came out of its turn in a snapshot's transfer`);
+  return new ProtocolError(`unexpected frame of type ${frame[0]} in a snapshot transfer`);
 }

@@ -122,7 +122,9 @@ export class ReloadingTls {
     const isAllowed = (allowedName: string): boolean =>
       names.some((name) => matches(allowedName, name)) || checkServerIdentity(allowedName, certificate) === undefined;
     if (allowed.some(isAllowed)) return null;
-    return new Error(`the certificate is for ${names.join(', ') || 'no name'}, allowed are ${allowed.join(', ')}`);
+    return new Error(
+      `the certificate is for ${names.join(', ') || 'no name'}, but the allowed names are ${allowed.join(', ')}`,
+    );
   }
 
   #refresh(): void {

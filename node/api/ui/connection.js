@@ -28,7 +28,7 @@ export class Connection {
     this.#connect();
     setInterval(() => {
       const isSilent = performance.now() - this.#heardAtMs > mostSilenceMs;
-      if (this.#isLive && isSilent) this.#lose(`${location.host} does not answer`);
+      if (this.#isLive && isSilent) this.#lose(`${location.host} is not responding`);
     }, 500);
   }
 
@@ -43,7 +43,7 @@ export class Connection {
     });
     source.addEventListener('member', ({ data }) => this.#listener.event(JSON.parse(data)));
     source.addEventListener('error', () => {
-      this.#lose(`no connection to ${location.host}, trying again`);
+      this.#lose(`lost the connection to ${location.host}, reconnecting`);
       // A browser tries again after a broken connection, and gives up for good after an answer such as a proxy's 503.
       if (source.readyState === EventSource.CLOSED) setTimeout(() => this.#connect(), reconnectMs);
     });

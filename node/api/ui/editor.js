@@ -42,7 +42,7 @@ export class Editor {
       void this.#carryOut(() => this.#write());
     });
     this.#delete.addEventListener('click', () => {
-      if (isAskedTwice(this.#delete, 'really delete?')) void this.#carryOut(() => this.#remove());
+      if (isAskedTwice(this.#delete, 'confirm delete')) void this.#carryOut(() => this.#remove());
     });
     this.#close.addEventListener('click', () => this.#leave());
     this.#dialog.addEventListener('cancel', (event) => {
@@ -50,7 +50,7 @@ export class Editor {
       this.#leave();
     });
     this.#value.addEventListener('input', () => {
-      if (this.#style !== null) this.#say(isJson(this.#value.value) ? 'JSON' : 'This is no longer JSON.');
+      if (this.#style !== null) this.#say(isJson(this.#value.value) ? 'JSON' : 'The value is not valid JSON.');
     });
     this.#key.addEventListener('input', () => {
       // What was known belongs to another key.
@@ -101,7 +101,7 @@ export class Editor {
 
   async #write() {
     const key = this.#openKey();
-    if (key.key === '') throw new Error('a key has at least one character');
+    if (key.key === '') throw new Error('the key must not be empty');
     const text = this.#style === null ? this.#value.value : putTogether(this.#value.value, this.#style);
     await writeKey(key, text, this.#known?.revision ?? null, this.#known?.lease ?? null);
     this.#dialog.close();
@@ -113,11 +113,11 @@ export class Editor {
   }
 
   async #putBack(/** @type {Value} */ old) {
-    if (this.#isTyped()) throw new Error('save what you typed first, or close the key');
+    if (this.#isTyped()) throw new Error('save or discard your changes first');
     const key = this.#openKey();
     await writeKey(key, old.bytes, this.#known?.revision ?? null, this.#known?.lease ?? null);
     await this.open(key);
-    this.#say(`the value of revision ${old.revision} is back`, 'good');
+    this.#say(`restored the value of revision ${old.revision}`, 'good');
   }
 
   async #carryOut(/** @type {() => Promise<void>} */ act) {
@@ -137,14 +137,14 @@ export class Editor {
   async #showConflict() {
     const present = await readKey(this.#openKey());
     this.#known = present;
-    this.#say('Nothing was saved.', 'bad');
+    this.#say('Not saved: the key has changed.', 'bad');
     const happened =
       present === null
-        ? 'This key does not exist any more.'
-        : `Meanwhile the key has this value, of revision ${present.revision}:`;
+        ? 'This key no longer exists.'
+        : `The key now has this value, from revision ${present.revision}:`;
     setText(byId('conflict-title'), happened);
     setText(byId('conflict-value'), present === null ? '' : readBytes(present.bytes).text.slice(0, longestConflict));
-    setText(this.#save, present === null ? 'create it with my text' : 'save my text over it');
+    setText(this.#save, present === null ? 'create with my value' : 'overwrite with my value');
     byId('conflict-take').hidden = present === null;
     this.#delete.hidden = present === null;
     this.#conflict.hidden = false;
@@ -159,7 +159,7 @@ export class Editor {
   }
 
   #leave() {
-    if (!this.#isTyped() || isAskedTwice(this.#close, 'drop what I typed')) this.#dialog.close();
+    if (!this.#isTyped() || isAskedTwice(this.#close, 'discard changes')) this.#dialog.close();
   }
 
   /** Gives the buttons that ask a second time their first texts. */
@@ -184,10 +184,10 @@ function isAskedTwice(/** @type {Element} */ button, /** @type {string} */ quest
 
 /** @param {Value | null} value @param {boolean} isNew @param {boolean} isText @param {boolean} isJsonLaidOut */
 function describe(value, isNew, isText, isJsonLaidOut) {
-  if (value === null) return isNew ? 'A key that exists already is not overwritten.' : 'This key does not exist.';
+  if (value === null) return isNew ? 'Saving does not overwrite an existing key.' : 'This key does not exist.';
   const facts = [`revision ${value.revision}`, sizeText(value.bytes.length)];
-  if (value.lease !== null) facts.push(`kept by lease ${value.lease}`);
-  if (isJsonLaidOut) facts.push('JSON in one line, laid out here');
-  if (!isText) facts.push('not text, so that it cannot be edited here');
+  if (value.lease !== null) facts.push(`attached to lease ${value.lease}`);
+  if (isJsonLaidOut) facts.push('single-line JSON, formatted for display');
+  if (!isText) facts.push('binary value, not editable here');
   return facts.join(', ');
 }

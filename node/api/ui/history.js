@@ -69,7 +69,7 @@ export class History {
     const { text } = readBytes(old.bytes.subarray(0, previewBytes));
     const value = element('code', {}, old.bytes.length > previewBytes ? `${text}…` : text);
     if (old.revision === this.#present) return element('li', {}, note, value);
-    const button = element('button', { type: 'button' }, 'put back');
+    const button = element('button', { type: 'button' }, 'restore');
     button.addEventListener('click', () => this.#putBack(old));
     return element('li', {}, note, value, button);
   }
@@ -87,11 +87,11 @@ function authorship(/** @type {Change} */ { time, before, user, lease_ended }) {
   if (time !== undefined) words.push(clockOf(new Date(time)));
   if (before !== undefined) words.push(`before ${clockOf(new Date(before))}`);
   if (user !== undefined) words.push(`by ${user}`);
-  if (lease_ended) words.push('because its lease had ended');
+  if (lease_ended) words.push('because its lease ended');
   return words;
 }
 
 function beginningOf(/** @type {Change | undefined} */ oldest) {
   const isCreation = oldest?.type === 'put' && oldest.item.version === 1;
-  return isCreation ? `created at revision ${oldest.item.mod_revision}` : 'What was before that is compacted.';
+  return isCreation ? `created at revision ${oldest.item.mod_revision}` : 'Earlier history has been compacted.';
 }

@@ -90,7 +90,7 @@ export class KeyList {
 
   #show(/** @type {import('./listing.js').Page} */ { rows, count: keyCount, revision, next }) {
     const { prefix, contains, from } = this.#place;
-    const keys = `${count(keyCount)} ${keyCount === 1 ? 'key' : 'keys'}${from === '' ? '' : ' from here on'}`;
+    const keys = `${count(keyCount)} ${keyCount === 1 ? 'key' : 'keys'}${from === '' ? '' : ' from this page on'}`;
     const what = contains === '' ? keys : `${count(rows.length)} found in ${keys}`;
     this.#say(`${what}, revision ${count(revision)}`);
     setLink(this.#up, prefix === '' ? null : hashOf({ prefix: folderAbove(prefix) }));
@@ -134,10 +134,10 @@ export class KeyList {
       this.#rows.replaceChildren();
       this.#shown = '';
       this.#logIn.ask();
-      return this.#say('this cluster has users: log in', 'bad');
+      return this.#say('authentication is enabled: log in', 'bad');
     }
     const isForbidden = error instanceof Refusal && error.code === 'permission_denied';
-    this.#say(`${messageOf(error)}${isForbidden ? ': show a prefix that the user may read' : ''}`, 'bad');
+    this.#say(`${messageOf(error)}${isForbidden ? ': enter a prefix that this user can read' : ''}`, 'bad');
   }
 }
 

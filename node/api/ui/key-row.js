@@ -51,11 +51,11 @@ export function drawKey(
   const text = keyText(item);
   const name = element('button', { class: 'name', type: 'button' }, text.slice(nameFrom, nameFrom + longestName));
   const hasValue = item.value !== undefined || item.value_base64 !== undefined;
-  const value = hasValue ? preview(item.value, item.value_base64) : 'too large to show here';
+  const value = hasValue ? preview(item.value, item.value_base64) : 'too large to display';
   const position = line.indexOf(item);
   const state = [];
   if (position >= 0) {
-    const words = position === 0 ? 'holds the lock' : `waits, number ${position} in line`;
+    const words = position === 0 ? 'holds the lock' : `waiting, position ${position} in the queue`;
     const since = momentOf(item.create_revision, ' since ');
     state.push(
       element('div', { class: 'lock' }, element('span', { class: position === 0 ? 'holds' : 'waits' }, words), since),

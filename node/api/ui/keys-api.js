@@ -117,7 +117,7 @@ export class Refusal extends Error {
   compactedRevision;
 
   constructor(/** @type {Partial<import('../../../client/types.ts').ApiErrorBody['error']>} */ error, status = 0) {
-    super(error.message ?? `the member answers with ${status}`);
+    super(error.message ?? `the member returned HTTP ${status}`);
     this.code = error.code;
     this.compactedRevision = error.compacted_revision ?? 0;
   }

@@ -85,7 +85,7 @@ function noteOf(
   /** @type {{ first: number, last: number }} */ window,
 ) {
   const { status, error } = member;
-  if (status === undefined) return error ?? 'nothing is known of it';
+  if (status === undefined) return error ?? 'no status available';
   if (status.state === 'Parked') return `${status.reason}: ${status.message ?? ''}`;
   const last = status.last_index ?? 0;
   return last < window.first && window.last > 0 ? `${count(window.last - last)} entries behind` : '';

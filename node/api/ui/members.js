@@ -72,7 +72,7 @@ export function changesBetween(/** @type {ClusterView | null} */ before, /** @ty
     const old = earlier.get(keyOf(member));
     earlier.delete(keyOf(member));
     if (old === undefined) {
-      changes.push({ kind: 'membership', text: `${member.name} is a member now` });
+      changes.push({ kind: 'membership', text: `${member.name} joined the cluster` });
       continue;
     }
     const [was, is] = [roleOf(old), roleOf(member)];
@@ -81,14 +81,15 @@ export function changesBetween(/** @type {ClusterView | null} */ before, /** @ty
     if (is === 'unreachable') {
       const text = `${member.name} is unreachable: ${member.error}`;
       changes.push({ kind: 'lost', text, time_ms: lastHeardMs(member, after) });
-    } else if (was === 'unreachable') changes.push({ kind: 'found', text: `${member.name} is back as ${is}` });
+    } else if (was === 'unreachable')
+      changes.push({ kind: 'found', text: `${member.name} is reachable again as ${is}` });
     else if (is === 'parked')
       changes.push({ kind: 'lost', text: `${member.name} is parked: ${member.status?.reason}` });
     else if (is === 'candidate')
-      changes.push({ kind: 'election', text: `${member.name} stands for election in term ${term}` });
-    else if (was === 'learner') changes.push({ kind: 'membership', text: `${member.name} has become a voter` });
+      changes.push({ kind: 'election', text: `${member.name} is a candidate in term ${term}` });
+    else if (was === 'learner') changes.push({ kind: 'membership', text: `${member.name} was promoted to voter` });
     else if (is === 'follower' && was === 'leader')
-      changes.push({ kind: 'election', text: `${member.name} no longer leads` });
+      changes.push({ kind: 'election', text: `${member.name} is no longer the leader` });
   }
   for (const gone of earlier.values()) changes.push({ kind: 'membership', text: `${gone.name} is no longer a member` });
   const [oldLeader, newLeader] = [leaderOf(before), leaderOf(after)];
@@ -96,7 +97,7 @@ export function changesBetween(/** @type {ClusterView | null} */ before, /** @ty
   // A leader of whom nothing was known before may have led for long.
   const isNews = before.members.some((member) => member.id === newLeader?.id && roleOf(member) !== 'unknown');
   if (newLeader !== null && !isSame && isNews) {
-    changes.push({ kind: 'leader', text: `${newLeader.name} leads in term ${newLeader.status?.term}` });
+    changes.push({ kind: 'leader', text: `${newLeader.name} is the leader in term ${newLeader.status?.term}` });
   } else if (newLeader === null && oldLeader !== null) {
     changes.push({ kind: 'lost', text: 'no leader is known' });
   }
@@ -124,7 +125,7 @@ export function describeLeader(
 ) {
   if (event.kind !== 'RoleChanged' || event.leader === 0) return null;
   const name = view.members.find(({ id }) => id === event.leader)?.name ?? `member ${event.leader}`;
-  return { kind: 'leader', text: `${name} leads in term ${event.term}` };
+  return { kind: 'leader', text: `${name} is the leader in term ${event.term}` };
 }
 
 /** A sentence for an event of the answering member between two views; null for events that the views show better. */
@@ -134,7 +135,7 @@ export function describeEvent(
 ) {
   switch (event.kind) {
     case 'ElectionStarted':
-      return { kind: 'election', text: `${self} starts an election for term ${event.term}: ${event.reason}` };
+      return { kind: 'election', text: `${self} started an election for term ${event.term}: ${event.reason}` };
     case 'MembershipChanged':
       return {
         kind: 'membership',

@@ -50,10 +50,10 @@ function tilesOf(/** @type {Scrape} */ now, /** @type {Scrape | null} */ before)
   const lag = sample('nodejs_eventloop_lag_p99_seconds');
   return [
     ['requests/s', rate('quorate_http_requests_total')],
-    ['mean request', mean('quorate_http_request_seconds')],
-    ['mean log write', mean('quorate_log_append_seconds')],
-    ['mean quorum', mean('quorate_quorum_seconds')],
-    ['event loop p99', lag === undefined ? '–' : `${(lag * 1000).toFixed(1)} ms`],
+    ['mean request latency', mean('quorate_http_request_seconds')],
+    ['mean log write latency', mean('quorate_log_append_seconds')],
+    ['mean commit latency', mean('quorate_quorum_seconds')],
+    ['event loop delay p99', lag === undefined ? '–' : `${(lag * 1000).toFixed(1)} ms`],
     ['memory', bytes(sample('process_resident_memory_bytes'))],
   ];
 }

@@ -11,7 +11,7 @@ export async function logIn(/** @type {string} */ name, /** @type {string} */ pa
   const response = await fetch('v3/auth/authenticate', { method: 'POST', body: JSON.stringify({ name, password }) });
   const answer = await response.json().catch(() => null);
   if (!response.ok) {
-    const message = answer?.message ?? `the member answers with ${response.status}`;
+    const message = answer?.message ?? `the member returned HTTP ${response.status}`;
     throw new Error(message.replace(/^etcdserver: /, ''));
   }
   user = { name, password, token: answer.token };

@@ -185,7 +185,7 @@ export class Gateway {
       this.#bufferedBytes -= bytes;
     }
     try {
-      return parseDocuments(documentText(Buffer.concat(chunks), 'the body'));
+      return parseDocuments(documentText(Buffer.concat(chunks), 'the request body'));
     } catch (error) {
       throw new GrpcError(Code.InvalidArgument, (error as Error).message);
     }

@@ -30,7 +30,8 @@ function objectOf(type: protobuf.Type, json: unknown, at: string, depth: number)
     const field = fieldOf(type, name);
     if (field === undefined || value === null) continue;
     const group = field.partOf?.name ?? `.${field.name}`;
-    if (isTaken.has(group)) throw invalid(`${at}.${name} is given twice, or beside another of its kind`);
+    if (isTaken.has(group))
+      throw invalid(`${at}.${name} is given twice, or together with another field of the same oneof`);
     isTaken.add(group);
     const where = `${at}.${name}`;
     if (field.repeated) {
@@ -67,7 +68,7 @@ function fieldValue(field: protobuf.Field, value: unknown, at: string, depth: nu
     case 'string':
       // A text that is not well-formed holds half of a surrogate pair, which JSON can say and UTF-8 cannot.
       if (typeof value === 'string' && value.isWellFormed()) return value;
-      throw invalid(`${at} must be text`);
+      throw invalid(`${at} must be a string`);
     case 'bool':
       if (typeof value === 'boolean') return value;
       throw invalid(`${at} must be true or false`);
@@ -89,7 +90,7 @@ function integerOf(value: unknown, at: string, type: string): bigint {
   const integer = BigInt(value as string | number | bigint);
   const bits = type.endsWith('64') ? 64 : 32;
   const fits = type.startsWith('u') ? BigInt.asUintN(bits, integer) : BigInt.asIntN(bits, integer);
-  if (fits !== integer) throw invalid(`${at} is out of the range of ${type}`);
+  if (fits !== integer) throw invalid(`${at} is out of range for ${type}`);
   return integer;
 }
 

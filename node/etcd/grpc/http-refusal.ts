@@ -2,7 +2,7 @@
 import { encodeHeaders } from '../../http2/hpack/encode.ts';
 import type { Receiver, Stream } from '../../http2/stream.ts';
 
-const TEXT = Buffer.from('gRPC is asked by POST.\n');
+const TEXT = Buffer.from('gRPC requires the POST method.\n');
 const HEADERS = encodeHeaders([
   [':status', '405'],
   ['content-type', 'text/plain'],

@@ -92,7 +92,7 @@ export class ProtoReader {
   packedIntegers(into: number[]): void {
     const end = this.#lengthEnd();
     while (this.#at < end) into.push(this.integer());
-    if (this.#at > end) throw new MalformedMessage('a packed field runs over its length');
+    if (this.#at > end) throw new MalformedMessage('a packed field exceeds its length');
   }
 
   /** Passes over a field that is not known. */
@@ -157,5 +157,5 @@ export class ProtoReader {
 }
 
 function truncated(): MalformedMessage {
-  return new MalformedMessage('it ends in the middle of a field');
+  return new MalformedMessage('the message ends in the middle of a field');
 }

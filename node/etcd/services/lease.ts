@@ -35,7 +35,7 @@ export function leaseMethods(etcd: EtcdContext): Methods {
     '/etcdserverpb.Lease/LeaseGrant': unary(grantRequest.decode, grantResponse.encode, async ({ ID, TTL }, call) => {
       if (TTL > MAX_LEASE_TTL_SECONDS) throw refusal(etcd, call, etcdError('leaseTtlTooLarge'));
       if (ID < 0n) {
-        throw refusal(etcd, call, new GrpcError(Code.InvalidArgument, 'etcdserver: a lease id must not be negative'));
+        throw refusal(etcd, call, new GrpcError(Code.InvalidArgument, 'etcdserver: a lease ID must not be negative'));
       }
       // The member chooses an id where there is none, and raises the time to what an election could take.
       const ttlSeconds = TTL < 1n ? 1 : Number(TTL);

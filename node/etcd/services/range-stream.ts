@@ -21,7 +21,7 @@ export async function rangeStream(
   const range = toRange(request);
   // Like etcd, accept a sort target that comes without an order. It means ascending.
   if ((range.sort !== null && request.sortOrder !== NO_SORT_ORDER) || hasBounds(range)) {
-    throw new GrpcError(Code.Unimplemented, 'etcdserver: range stream takes no sort order and no bounds on revisions');
+    throw new GrpcError(Code.Unimplemented, 'etcdserver: range stream does not support sorting or revision filters');
   }
   const consistency = request.serializable ? 'serializable' : 'linearizable';
   if (consistency === 'linearizable') etcd.assertNotLearner();

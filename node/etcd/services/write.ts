@@ -24,6 +24,6 @@ export async function write<K extends Kind>(
   const isWanted = (): boolean => !call.isOver;
   const result = await etcd.memberOf(call).propose(command, { timeoutMs, maxWaitMs, isWanted });
   if (result.kind === 'Failed') throw errorOfCode(result.code, result.message);
-  if (result.kind !== kind) throw new Error(`a ${command.kind} was answered with ${result.kind}`);
+  if (result.kind !== kind) throw new Error(`unexpected result ${result.kind} for ${command.kind}`);
   return result as ResultOf<K>;
 }

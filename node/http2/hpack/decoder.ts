@@ -75,7 +75,7 @@ export class HpackDecoder {
 
   #resize(): void {
     const maxBytes = this.#integer(0x1f);
-    if (maxBytes > this.#maxTableBytes) throw new HpackError(`a table of ${maxBytes} bytes was not allowed`);
+    if (maxBytes > this.#maxTableBytes) throw new HpackError(`dynamic table size ${maxBytes} exceeds the limit`);
     this.#hasChanged = true;
     this.#table.resize(maxBytes);
   }

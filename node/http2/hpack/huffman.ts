@@ -40,11 +40,10 @@ export function decodeHuffman(bytes: Uint8Array, start: number, end: number): st
         length += 1;
       }
       state = next[edge]!;
-      if (state === FAILED) throw new HpackError('a Huffman string holds the end-of-string symbol');
+      if (state === FAILED) throw new HpackError('a Huffman string contains the end-of-string symbol');
     }
   }
-  if (mayEnd[state] !== 1)
-    throw new HpackError('a Huffman string ends in padding that is no beginning of end-of-string');
+  if (mayEnd[state] !== 1) throw new HpackError('a Huffman string has invalid padding');
   return scratch.toString('latin1', 0, length);
 }
 

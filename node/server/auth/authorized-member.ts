@@ -341,7 +341,7 @@ export class AuthorizedMember implements Member {
       token === undefined
         ? state.users.find(({ name }) => name === certificateName())
         : tokens.userOf(state, token, nowMs(), concernsKeys);
-    if (!user) throw unauthenticated('this cluster has users: show a token (POST /v3/auth/authenticate)');
+    if (!user) throw unauthenticated('authentication is enabled: send a token from POST /v3/auth/authenticate');
     this.#userName = user.name;
     return user.name;
   }

@@ -54,7 +54,8 @@ export class JwtTokens implements Tokens {
     const current = state.enabledAt === state.revision ? state.revision - 1 : state.revision;
     const oldest = concernsKeys ? current : (user?.changedAt ?? 0);
     if (revision < oldest || revision > state.revision) throw outdated();
-    if (user === undefined) throw new RequestError('permission_denied', `user '${username}' of the token is not known`);
+    if (user === undefined)
+      throw new RequestError('permission_denied', `the token's user '${username}' does not exist`);
     return user;
   }
 
@@ -101,6 +102,6 @@ function decodeJson(text: string): Readonly<Record<string, unknown>> | null {
 function outdated(): RequestError {
   return new RequestError(
     'auth_outdated',
-    'the token is of another revision of users and roles than the present one: fetch a new one',
+    'the token was issued for a different revision of users and roles: authenticate again',
   );
 }

@@ -71,7 +71,10 @@ export class SpaceReclaimer {
       await this.#running;
     }
     if (this.#isHeld) {
-      throw new RequestError('not_ready', 'no disk space is given back now: this member stops, or installs a snapshot');
+      throw new RequestError(
+        'not_ready',
+        'cannot reclaim disk space while this member is stopping or installing a snapshot',
+      );
     }
     return this.#start(true);
   }

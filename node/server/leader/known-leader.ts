@@ -62,7 +62,7 @@ export class KnownLeader {
     const seconds = Math.round(this.missingMs / 1000);
     throw new RequestError(
       'no_leader',
-      `this member has known no leader for ${seconds} s, so it cannot tell what is new: ask another one`,
+      `this member has had no leader for ${seconds} s, so its data may be stale: use another member`,
     );
   }
 
@@ -83,7 +83,7 @@ export class KnownLeader {
   noLeader(): RequestError {
     return new RequestError(
       'no_leader',
-      'no leader is known: no quorum of members can be reached, or an election is under way',
+      'no leader is known: a quorum of members is unreachable, or an election is in progress',
     );
   }
 

@@ -89,8 +89,7 @@ export class LeaderCalls {
     const hasBegun = to !== NO_MEMBER && (await replica.leadership.transfer(to));
     if (!hasBegun && !replica.leader.isSelf) throw replica.leader.notLeader();
     if (!hasBegun) {
-      const why =
-        body.to === null ? 'no other voter can be reached' : `member ${to} is not a voter that can be reached`;
+      const why = body.to === null ? 'no other voter is reachable' : `member ${to} is not a reachable voter`;
       throw new RequestError('transfer_failed', `leadership stays with member ${replica.id}: ${why}`);
     }
     const { term } = replica.leader;
@@ -102,7 +101,7 @@ export class LeaderCalls {
       body.timeoutMs,
     );
     if (replica.leader.isKnown && !replica.leader.isSelf) return replica.leader.id;
-    throw new RequestError('transfer_failed', `member ${to} did not take over in time`);
+    throw new RequestError('transfer_failed', `member ${to} did not become leader in time`);
   }
 
   async #raiseFormat({ format, timeoutMs }: CallBody<'raiseFormat'>): Promise<null> {
@@ -143,7 +142,7 @@ export class LeaderCalls {
       { timeoutMs: leftMs() },
     );
     if (result.kind === 'Failed') throw refusalOf(result);
-    if (result.kind !== 'Membership') throw new Error(`a change of membership resulted in ${result.kind}`);
+    if (result.kind !== 'Membership') throw new Error(`unexpected result ${result.kind} for a membership change`);
     // The answer waits until the joint configuration is left: the caller's next change needs the index of the final
     // one.
     await this.#with.conditions.until(() => replica.state.membership?.leaving === null, leftMs());

@@ -67,7 +67,7 @@ function learnerBehind(id: number, membership: Membership, status: RaftStatus): 
   if (progress === undefined) return null; // this leader has no such peer: the store checks again
   const lag = status.lastIndex - progress.match;
   if (progress.state === 'Replicate' && progress.isRecentlyActive && lag <= MAX_PROMOTION_LAG_ENTRIES) return null;
-  const why = progress.isRecentlyActive ? `it is ${lag} entries behind` : 'the leader has not heard of it lately';
+  const why = progress.isRecentlyActive ? `it is ${lag} entries behind` : 'the leader has not heard from it recently';
   return { code: 'learner_not_in_sync', message: `member ${id} cannot become a voter yet: ${why}` };
 }
 
@@ -80,6 +80,8 @@ function withoutQuorum(voters: readonly number[], status: RaftStatus): Rejection
   if (present >= quorumOf(voters.length)) return null;
   return {
     code: 'quorum_at_risk',
-    message: `of the ${voters.length} voters that this would leave, only ${present} can be reached: bring members back or remove dead ones first`,
+    message:
+      `only ${present} of the ${voters.length} remaining voters would be reachable: restore the unreachable ` +
+      'members or remove them first',
   };
 }

@@ -18,7 +18,7 @@ export type LeaderCallHandlers = Omit<CallHandlers, 'reportSpace' | 'hash'>;
 /** The member that was asked is of an older version and does not know the call, so it has done nothing. */
 export class UnknownCall extends RequestError {
   constructor(member: MemberId, name: string) {
-    const message = `member ${member} does not know the call '${name}': bring all members to this version first`;
+    const message = `member ${member} does not support the call '${name}': upgrade all members to this version first`;
     super('invalid_request', message);
   }
 }
@@ -75,7 +75,7 @@ export class Calls {
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
     this.#waiting.set(id, { to, deadlineMs, resolve, reject });
     this.#send(to, { kind: 'Call', id, method: name, body });
-    const what = `the answer of member ${to} to '${name}'`;
+    const what = `the response of member ${to} to '${name}'`;
     const { ok, error } = read(replySchema, await promise, what);
     if (error === undefined) return read(callSchemas[name].answer, ok, what);
     throw errorOf(error, to, name);
@@ -111,7 +111,7 @@ export class Calls {
     for (const [id, waiting] of this.#waiting) {
       if (waiting.to !== from) continue;
       this.#waiting.delete(id);
-      waiting.reject(new RequestError('outcome_unknown', `the connection to member ${from} broke before it answered`));
+      waiting.reject(new RequestError('outcome_unknown', `the connection to member ${from} broke before it responded`));
     }
   }
 
@@ -119,7 +119,7 @@ export class Calls {
     for (const [id, waiting] of this.#waiting) {
       if (waiting.deadlineMs > nowMs) continue;
       this.#waiting.delete(id);
-      waiting.reject(new RequestError('timeout', `member ${waiting.to} did not answer in time`));
+      waiting.reject(new RequestError('timeout', `member ${waiting.to} did not respond in time`));
     }
   }
 
@@ -141,7 +141,7 @@ function read<T>(schema: z.ZodType<T>, json: unknown, what: string): T {
   if (result.success) return result.data;
   const [issue] = result.error.issues;
   const place = issue?.path.join('.') || 'its root';
-  throw new RequestError('internal', `${what} cannot be read at ${place}: ${issue?.message}`);
+  throw new RequestError('internal', `${what} is invalid at ${place}: ${issue?.message}`);
 }
 
 function describe(error: unknown): Failure {

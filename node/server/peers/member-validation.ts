@@ -12,7 +12,7 @@ type Addressed = { readonly name: string; readonly peerAddress: string };
 /** @throws RequestError invalid_request */
 export function assertValidName(name: string): void {
   if (!NAME.test(name))
-    throw invalid(`"${name}" is no name for a member: give 1 to 253 letters, digits, ".", "_" and "-"`);
+    throw invalid(`"${name}" is not a valid member name: use 1 to 253 letters, digits, ".", "_" and "-"`);
 }
 
 /** @throws RequestError invalid_request */
@@ -40,7 +40,7 @@ export function assertValidInitialMembers(
   for (const field of ['id', 'name', 'peerAddress', 'incarnation'] as const) {
     const values = founders.map((initialMember) => initialMember[field]);
     const twice = values.find((value, at) => values.indexOf(value) !== at);
-    if (twice !== undefined) throw invalid(`two founders have the ${WORDS[field]} ${twice}`);
+    if (twice !== undefined) throw invalid(`two initial members have the ${WORDS[field]} ${twice}`);
   }
 }
 

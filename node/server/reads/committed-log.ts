@@ -82,6 +82,8 @@ export class CommittedLog {
 }
 
 function entriesGone(index: number, firstIndex: number): RequestError {
-  const message = `the log of this member begins at ${firstIndex}, entry ${index} is gone: ask another member, or take a new snapshot`;
+  const message =
+    `entry ${index} has been truncated, and this member's log starts at ${firstIndex}: use another member, or ` +
+    'take a new snapshot';
   return new RequestError('entries_gone', message, { first_index: firstIndex });
 }

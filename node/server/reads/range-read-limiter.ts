@@ -113,6 +113,6 @@ export class RangeReadLimiter {
 function late(): RequestError {
   return new RequestError(
     'overloaded',
-    'this member has more large reads to answer than it can in time; try again later, ask for less at once, or ask another member',
+    'this member is overloaded with large reads; retry later, request fewer keys at a time, or use another member',
   );
 }

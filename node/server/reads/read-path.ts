@@ -87,9 +87,9 @@ export class ReadPath {
 }
 
 function notApplied(isStalled: boolean): RequestError {
-  const why = isStalled ? 'its RocksDB takes no writes' : 'it is behind';
+  const why = isStalled ? 'RocksDB has stalled writes' : 'it is lagging';
   return new RequestError(
     'not_ready',
-    `this member has not applied in time what the read has to see, ${why}: ask another one`,
+    `this member did not apply the entries that the read requires in time, because ${why}: use another member`,
   );
 }

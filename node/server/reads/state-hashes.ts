@@ -46,7 +46,8 @@ export class StateHashes {
     const asked = voters.map(async (member) => {
       hashes.set(member, await this.of(member, revision));
       const agreed = agreedHash(hashes, voters);
-      if (agreed === null) throw new RequestError('corrupt', `no quorum has the same keys at revision ${revision}`);
+      if (agreed === null)
+        throw new RequestError('corrupt', `no quorum of members has identical keys at revision ${revision}`);
       return agreed;
     });
     try {

@@ -78,7 +78,7 @@ export class OutgoingSnapshots {
     try {
       // To open a snapshot takes time. An offer in a term that another member has won would pass this one off as its leader.
       const term = this.#events.leadingTerm();
-      if (term === null) throw new Error('this member does not lead any more');
+      if (term === null) throw new Error('this member is no longer the leader');
       const content = header.filesBytes === undefined ? 'rows' : 'files';
       this.#observer.log('info', 'snapshot_send_started', { to, index: header.index, term: header.term, content });
       await this.#network.sendSnapshot(to, { id, term, header }, (from) => this.#counted(source.chunks(from)));

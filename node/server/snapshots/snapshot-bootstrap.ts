@@ -40,7 +40,7 @@ export class SnapshotBootstrap {
       });
       this.#underWay = { given, outcome };
     } else if (!isDeepStrictEqual(this.#underWay.given, given)) {
-      const message = 'this member is taking another founding record: wait for its end';
+      const message = 'this member is processing a different bootstrap record: wait for it to finish';
       return Promise.reject(new RequestError('grant_conflict', message));
     }
     return this.#underWay.outcome;
@@ -54,13 +54,17 @@ export class SnapshotBootstrap {
   async #take(given: BootstrapRecord, source: string): Promise<BootstrapRecord> {
     const { fetch, found, show } = this.#with;
     const snapshotPath = withoutSecrets(source);
-    show(`reads the snapshot to begin with, ${snapshotPath}`);
+    show(`reading the initial snapshot ${snapshotPath}`);
     try {
       const { path, sha256, release } = await fetch(source, this.#stopping.signal);
       try {
         if (given.snapshotSha256 !== undefined && given.snapshotSha256 !== sha256) {
-          const what = `what this member would begin with from ${snapshotPath} has SHA-256 ${sha256}, not ${given.snapshotSha256}`;
-          const advice = 'give all founders the same snapshot, and the same version where it is one of etcd';
+          const what =
+            `the initial snapshot from ${snapshotPath} has SHA-256 ${sha256} on this member, not ` +
+            `${given.snapshotSha256}`;
+          const advice =
+            'give all initial members the same snapshot and, for an etcd snapshot, run the same Quorate version ' +
+            'on all of them';
           throw new RequestError('invalid_request', `${what}: ${advice}`);
         }
         return await found({ ...given, snapshotPath, snapshotSha256: sha256 }, path);
@@ -68,7 +72,7 @@ export class SnapshotBootstrap {
         await release();
       }
     } catch (error) {
-      show(`empty: could not begin with a snapshot: ${error instanceof Error ? error.message : error}`);
+      show(`no data: could not bootstrap from the snapshot: ${error instanceof Error ? error.message : error}`);
       throw error;
     }
   }

@@ -179,7 +179,7 @@ export class AppliedState {
     } catch (error) {
       if (this.#isStopped) throw closed('Stopping');
       if (this.#phase === 'Following' && this.store === store) throw error;
-      throw new RequestError('not_ready', 'this member takes a snapshot in place of its state: ask another one');
+      throw new RequestError('not_ready', 'this member is installing a snapshot: use another member');
     }
   }
 
@@ -250,7 +250,7 @@ export class AppliedState {
     const missing = `${Math.ceil(missingBytes / 2 ** 20)} MiB`;
     throw new RequestError(
       'no_space',
-      `the disk space of what was deleted is not given back: that takes ${missing} more free space than there is meanwhile`,
+      `cannot reclaim the disk space of deleted data: this temporarily requires ${missing} more free space`,
     );
   }
 
@@ -326,5 +326,5 @@ export class AppliedState {
 }
 
 function stateless(): RequestError {
-  return new RequestError('not_ready', 'this member has no state yet: it waits for its first snapshot');
+  return new RequestError('not_ready', 'this member has no data yet: it is waiting for its first snapshot');
 }

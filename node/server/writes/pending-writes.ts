@@ -193,7 +193,11 @@ export class PendingWrites {
       if (pending.term === 0) continue;
       this.#uncertain.add(pending.sequence);
       if (pending.isIdempotent) again.push(pending);
-      else this.reject(pending, outcomeUnknown('this member received a snapshot in place of the entries that tell'));
+      else
+        this.reject(
+          pending,
+          outcomeUnknown('this member received a snapshot instead of the entries that contain the result'),
+        );
     }
     this.#lowestTerm = Number.MAX_SAFE_INTEGER;
     this.putBack(again);
@@ -224,7 +228,7 @@ export class PendingWrites {
       const latestMs = term === 0 ? Number.POSITIVE_INFINITY : sinceMs + timeoutMs;
       const lastNewsMs = Math.max(sinceMs, Math.min(this.lastAppliedMs, latestMs));
       if (nowMs < Math.min(deadlineMs, lastNewsMs + timeoutMs)) continue;
-      this.reject(pending, term === 0 ? noLeader() : outcomeUnknown('no answer from a quorum in time'));
+      this.reject(pending, term === 0 ? noLeader() : outcomeUnknown('a quorum did not acknowledge it in time'));
     }
     this.#dropAnswered();
   }
@@ -237,7 +241,7 @@ export class PendingWrites {
     if (this.#pending.size >= this.#maxCount || this.#bytes + pending.data.length > this.#maxBytes) {
       throw new RequestError(
         'overloaded',
-        `${this.#pending.size} writes (${this.#bytes} bytes) are already waiting: retry later`,
+        `${this.#pending.size} writes (${this.#bytes} bytes) are already pending: retry later`,
       );
     }
     this.#bytes += pending.data.length;
@@ -270,13 +274,13 @@ export class PendingWrites {
 function changeLost(): RequestError {
   return new RequestError(
     'no_leader',
-    'the leader changed before the change of membership was committed: it did not happen, ask again',
+    'the leader changed before the membership change was committed, so it had no effect: retry it',
   );
 }
 
 export function outcomeUnknown(why: string): RequestError {
   return new RequestError(
     'outcome_unknown',
-    `the write may or may not have happened: ${why}. Retry with an Idempotency-Key, or read first`,
+    `the write may or may not have been applied: ${why}. Retry with an Idempotency-Key, or read the key first`,
   );
 }

@@ -173,13 +173,15 @@ function valueBytes({ value }: Put): number {
 function full({ prefix }: PrefixLimit, used: string): RequestError {
   return new RequestError(
     'limit_reached',
-    `'${textOfPrefix(prefix)}' has ${used}: delete some, or have its limit raised (in its RaftUser, or by quorate limit set)`,
+    `'${textOfPrefix(prefix)}' has ${used}: delete keys, or raise the quota (in the RaftUser, or with quorate ` +
+      'limit set)',
   );
 }
 
 function tooFast({ prefix, writesPerSecond }: PrefixLimit): RequestError {
   return new RequestError(
     'rate_limited',
-    `'${textOfPrefix(prefix)}' may be written ${writesPerSecond} times a second: try again in a moment, or have its limit raised (in its RaftUser, or by quorate limit set)`,
+    `'${textOfPrefix(prefix)}' is limited to ${writesPerSecond} writes per second: retry shortly, or raise the ` +
+      'quota (in the RaftUser, or with quorate limit set)',
   );
 }

@@ -17,12 +17,12 @@ export function refusedConfiguration(reason: Refusal, notLeader: () => RequestEr
     case 'NotCommittedInTerm':
       return new RequestError(
         'configuration_pending',
-        'an earlier change of membership is not finished, or the leader is new: ask again shortly',
+        'an earlier membership change is still in progress, or the leader is new: retry shortly',
       );
     case 'JointConfiguration':
       return new RequestError(
         'configuration_joint',
-        'a change of several voters is under way: ask again when it is finished',
+        'a change of several voters is in progress: retry when it has finished',
       );
     case 'UncommittedLimit':
       return uncommittedLimit();
@@ -35,24 +35,24 @@ export function refusedConfiguration(reason: Refusal, notLeader: () => RequestEr
 }
 
 function uncommittedLimit(): RequestError {
-  return new RequestError('overloaded', 'too many bytes wait for a quorum to make them durable: retry later');
+  return new RequestError('overloaded', 'too many bytes are waiting to be committed: retry later');
 }
 
 function unappliedLimit(): RequestError {
-  return new RequestError('overloaded', 'too many committed bytes wait for the leader to apply them: retry later');
+  return new RequestError(
+    'overloaded',
+    'too many committed bytes are waiting to be applied on the leader: retry later',
+  );
 }
 
 export function noSpace(): RequestError {
   return new RequestError(
     'no_space',
-    "a member's disk is nearly full: deletes and compaction still work; free space or grow the volume",
+    "a member's disk is nearly full: deletes and compaction still work; free up space or expand the volume",
   );
 }
 
 /** The error for a write that its own leader could not hand to the core before its time was over. */
 export function notItsTurn(): RequestError {
-  return new RequestError(
-    'overloaded',
-    'the writes before this one were not committed and applied in time: retry later',
-  );
+  return new RequestError('overloaded', 'earlier writes were not committed and applied in time: retry later');
 }

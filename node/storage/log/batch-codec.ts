@@ -187,7 +187,7 @@ export function readBatch(source: Buffer, frame: Frame): Batch {
   const first = count > 0 ? take() : 0;
   for (let i = 0; i < count; i++) {
     const end = at + ENTRY_BYTES + bytes.readUInt32LE(at + 9);
-    if (end > bytes.length) throw new RangeError('an entry reaches beyond its batch');
+    if (end > bytes.length) throw new RangeError('an entry extends beyond its batch');
     entries.push({
       index: first + i,
       term: readUint53(bytes, at),
@@ -196,7 +196,7 @@ export function readBatch(source: Buffer, frame: Frame): Batch {
     });
     at = end;
   }
-  if (at !== bytes.length) throw new RangeError('bytes are left over in a batch');
+  if (at !== bytes.length) throw new RangeError('a batch has trailing bytes');
   return { kept, hardState, configuration, entries };
 }
 

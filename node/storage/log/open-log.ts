@@ -24,7 +24,7 @@ export async function openLog(options: LogOptions): Promise<OpenedLog> {
   const written = numbers.slice(0, await countWritten(options, numbers));
   for (const number of numbers.slice(written.length, -1)) await checkUnwritten(options, number);
   if (written.length === 0 && numbers[0] !== undefined && numbers[0] !== 1) {
-    throw new DataDamaged(segmentPath(directory, numbers[0]), 0, 'the oldest segment holds nothing');
+    throw new DataDamaged(segmentPath(directory, numbers[0]), 0, 'the oldest segment is empty');
   }
   const replay = new Replay();
   const inventory = new Inventory();
@@ -110,17 +110,17 @@ async function scan(
 
 function checkHeader({ incarnation }: LogOptions, path: string, number: number, bytes: Buffer): SegmentHeader {
   const header = decodeSegmentHeader(bytes);
-  if (header === null) throw new DataDamaged(path, 0, 'the header of the segment is not what was written');
+  if (header === null) throw new DataDamaged(path, 0, 'the segment header is corrupt');
   if (header.format > LOG_FORMAT) throw new NewerFormat(path, header.format, LOG_FORMAT);
-  if (header.number !== number) throw new DataDamaged(path, 0, `the file holds segment ${header.number}`);
+  if (header.number !== number) throw new DataDamaged(path, 0, `the file contains segment ${header.number}`);
   if (bytes.length < header.sizeBytes) {
-    throw new DataDamaged(path, bytes.length, `the file was ${header.sizeBytes} bytes long, its end is missing`);
+    throw new DataDamaged(path, bytes.length, `the file is truncated: it was ${header.sizeBytes} bytes long`);
   }
   if (header.incarnation !== incarnation) {
     throw new DataDamaged(
       path,
       0,
-      `the file belongs to incarnation ${header.incarnation}, the folder to ${incarnation}`,
+      `the file belongs to incarnation ${header.incarnation}, but the data directory to ${incarnation}`,
     );
   }
   return header;

@@ -23,13 +23,13 @@ export function encodePiece(entries: readonly Entry[], number: number): Buffer {
  * @throws NewerFormat
  */
 export async function* readPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<readonly Entry[]> {
-  const pieces = readBatches('the log of the member', chunks, SEED);
+  const pieces = readBatches("the member's log", chunks, SEED);
   try {
     for (let number = 1; ; number++) {
       const next = await pieces.next();
       if (next.done && next.value) return;
       if (next.done || next.value.sequence !== number)
-        throw new Error(`piece ${number} of the log is not what was sent`);
+        throw new Error(`piece ${number} of the log is corrupt or out of order`);
       yield next.value.batch.entries;
     }
   } finally {

@@ -62,7 +62,7 @@ export class Replay {
   add(batch: Batch): void {
     const { kept, entries } = batch;
     if (this.#state === null) {
-      if (kept === null) throw new Error('the oldest segment does not begin with what was before it');
+      if (kept === null) throw new Error('the oldest segment does not record the state of the log before it');
       this.#state = { ...EMPTY_LOG, base: kept.base, lastIndex: kept.lastIndex };
     }
     this.#state = nextState(this.#state, batch);

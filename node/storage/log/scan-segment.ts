@@ -47,14 +47,15 @@ export function scanSegment({ file, bytes, seed, previousSequence, isNewest }: S
   }
   const tornEnd = lastNonZero(bytes, end);
   if (tornEnd > end) {
-    if (!isNewest) throw new DataDamaged(file, end, 'a batch is not what was written, and later segments follow it');
+    if (!isNewest) throw new DataDamaged(file, end, 'a batch is corrupt, and later segments follow it');
     const next = (lastSequence ?? 0) + 1;
     const later = findFrameAfter(bytes, end, seed, next);
     if (later !== null) {
-      throw new DataDamaged(file, end, `batch ${next} is not what was written, and batch ${later.sequence} follows it`);
+      throw new DataDamaged(file, end, `batch ${next} is corrupt, and batch ${later.sequence} follows it`);
     }
   }
-  if (lastSequence === null) throw new DataDamaged(file, end, 'the oldest segment has no whole batch to begin with');
+  if (lastSequence === null)
+    throw new DataDamaged(file, end, 'the oldest segment does not start with a complete batch');
   return { batches, lastSequence, end, tornEnd };
 }
 

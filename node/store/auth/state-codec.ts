@@ -38,7 +38,7 @@ export function decodeAuth(text: string): AuthState | null {
   try {
     return JSON.parse(text) as AuthState;
   } catch {
-    throw new DamagedRecord('the users and roles of a command are no JSON');
+    throw new DamagedRecord('the users and roles in a command are not valid JSON');
   }
 }
 
@@ -55,6 +55,6 @@ export function decodeAuthChange(number: number, text: string): AuthChange {
   try {
     return { kind, ...(JSON.parse(text) as object) } as AuthChange;
   } catch {
-    throw new DamagedRecord(`a change of users and roles, ${kind}, is no JSON`);
+    throw new DamagedRecord(`the auth change ${kind} is not valid JSON`);
   }
 }

@@ -62,13 +62,13 @@ export class ByteReader {
   /** Throws unless everything was taken: bytes left over mean that writer and reader disagree. */
   end(): void {
     if (this.#position !== this.#buffer.length) {
-      throw new DamagedRecord(`a record has ${this.#buffer.length - this.#position} bytes too many`);
+      throw new DamagedRecord(`a record has ${this.#buffer.length - this.#position} trailing bytes`);
     }
   }
 
   #take(length: number): number {
     const start = this.#position;
-    if (length > this.#buffer.length - start) throw new DamagedRecord('a record ends too early');
+    if (length > this.#buffer.length - start) throw new DamagedRecord('a record is truncated');
     this.#position = start + length;
     return start;
   }

@@ -242,7 +242,7 @@ function readPut(reader: ByteReader): Put {
   const keepsValue = (flags & PUT_KEEP_VALUE) !== 0;
   const keepsLease = (flags & PUT_KEEP_LEASE) !== 0;
   if ((keepsValue && value.length > 0) || (keepsLease && lease !== 0n)) {
-    throw new DamagedRecord('a put keeps the value or the lease that the key has, and brings another one');
+    throw new DamagedRecord("a put both keeps and sets the key's value or lease");
   }
   return {
     kind: 'Put',

@@ -139,7 +139,7 @@ function readResult(reader: ByteReader): Result {
     case Kind.Failed:
       return { kind: 'Failed', code: reader.text() as StoreErrorCode, message: reader.text() };
     default:
-      throw new DamagedRecord(`a remembered answer has the unknown kind ${kind}`);
+      throw new DamagedRecord(`a stored result has the unknown kind ${kind}`);
   }
 }
 
@@ -162,7 +162,7 @@ function readOperationResult(reader: ByteReader, kind: number): TxnResult['resul
       };
     }
     default:
-      throw new DamagedRecord(`a remembered answer of a transaction has the unknown kind ${kind}`);
+      throw new DamagedRecord(`a stored transaction result has the unknown kind ${kind}`);
   }
 }
 

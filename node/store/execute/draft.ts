@@ -300,7 +300,7 @@ export class Draft {
     if (stored !== null && !this.#keys.has(keyText)) this.rememberVersion(key, keyText, stored);
     const entry = this.#loaded(keyText);
     const previous = entry.version;
-    invariant(previous !== null, 'only a key that is there can be deleted');
+    invariant(previous !== null, 'only an existing key can be deleted');
     if (previous.lease !== 0n) this.leases.detach(previous.lease, keyText, key);
     entry.version = null;
     this.#markChanged(entry);
@@ -313,7 +313,7 @@ export class Draft {
   async clear(keys: Keys): Promise<number> {
     const source = this.source(0, keys);
     const counts = this.#counts;
-    invariant(counts !== null, 'a draft that is only read from deletes nothing');
+    invariant(counts !== null, 'a read-only draft cannot delete');
     const count = await source.count(keys);
     // A range without keys would take the place of the next one, by which the row of that is found.
     if (count === 0) return 0;
@@ -356,7 +356,7 @@ export class Draft {
   async deleteAhead(keys: readonly Buffer[]): Promise<void> {
     const { reader, prewrite } = this.#stored;
     const counts = this.#counts;
-    invariant(counts !== null && prewrite !== null, 'a draft that is only read from deletes nothing');
+    invariant(counts !== null && prewrite !== null, 'a read-only draft cannot delete');
     this.prewrittenDeletes ??= new PrewrittenDeletes(reader, counts, this.authorship);
     const stored = await this.prewrittenDeletes.find(keys);
     for (const [n, key] of keys.entries()) {

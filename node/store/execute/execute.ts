@@ -84,10 +84,7 @@ function authorshipOf({ user, command }: Proposal, draft: Draft): Authorship | n
 function refuseByAuth(auth: AuthState, { authRevision, command }: Proposal): Failed | null {
   if (!auth.isEnabled || authRevision === auth.revision) return null;
   if (authRevision === undefined && isOfMembers(command)) return null;
-  return failed(
-    'auth_outdated',
-    'users or roles have changed while the request was on its way: it was not carried out',
-  );
+  return failed('auth_outdated', 'users or roles changed while the request was in flight, so it had no effect');
 }
 
 function execute(draft: Draft, command: Command, index: number): Result | Promise<Result> {
@@ -167,10 +164,10 @@ function run(draft: Draft, command: Command, index: number): Result | Promise<Re
 
 function refusedAsCorrupt(members: readonly number[]): Failed {
   const named = members.filter((id) => id !== 0);
-  const whose = named.length > 0 ? `member ${named.join(', ')} holds` : 'members hold';
+  const whose = named.length > 0 ? `member ${named.join(', ')}` : 'some members';
   return failed(
     'corrupt',
-    `${whose} other keys than the rest of the cluster: nothing is written until that is settled`,
+    `the keys of ${whose} differ from the rest of the cluster: writes are rejected until the CORRUPT alarm is cleared`,
   );
 }
 

@@ -44,7 +44,13 @@ export function withAnswer(window: AnswerWindow, sizeBytes: number): AnswerWindo
   return { generation: window.generation, answers };
 }
 
-/** Whether a refusal is worth remembering: one that depends on the request alone comes out the same again. */
+/**
+ * Whether a failure is stored with its idempotency key. One that depends only on the request is not: a retry fails the
+ * same way.
+ *
+ * The message of a stored failure is replicated state, and its length counts toward `sizeBytes`. Rewording it requires a
+ * new data format, or members of two versions would disagree on when the window is full.
+ */
 export function isDecidedByState(refusal: Failed): boolean {
   return refusal.code !== 'invalid_request' && refusal.code !== 'duplicate_key';
 }

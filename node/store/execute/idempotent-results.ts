@@ -67,7 +67,7 @@ export class IdempotentResults {
     if (known.row.subarray(0, FINGERPRINT_BYTES).equals(fingerprint)) {
       return decodeResult(known.row.subarray(FINGERPRINT_BYTES));
     }
-    return failed('idempotency_key_reused', `the idempotency key ${key} was used for another request`);
+    return failed('idempotency_key_reused', `the idempotency key ${key} was already used for a different request`);
   }
 
   add({ key, fingerprint }: Idempotency, result: Result): void {
@@ -85,6 +85,7 @@ export class IdempotentResults {
 function full(limits: AnswerLimits): Failed {
   return failed(
     'too_many_idempotency_keys',
-    `the answers of ${limits.keys} idempotency keys or ${limits.sizeBytes} bytes are remembered: retry in some minutes, or without a key`,
+    `the store has reached its limit of ${limits.keys} idempotency keys or ${limits.sizeBytes} bytes of stored ` +
+      'results: retry in a few minutes, or without a key',
   );
 }

@@ -36,11 +36,12 @@ export function applyMembershipChange(
   if (expectedConfigIndex !== membership.configIndex) {
     return failed(
       'config_index_mismatch',
-      `the membership is that of index ${membership.configIndex}, not ${expectedConfigIndex}: read it again and decide anew`,
+      `the membership is at config index ${membership.configIndex}, not ${expectedConfigIndex}: read it again ` +
+        'before retrying',
     );
   }
   if (membership.leaving !== null) {
-    return failed('configuration_joint', 'another change of membership is under way: wait for it to end');
+    return failed('configuration_joint', 'another membership change is in progress: wait for it to finish');
   }
   invariant(index > membership.configIndex, `entry ${index} changes the newer membership ${membership.configIndex}`);
   switch (change.kind) {
@@ -113,7 +114,7 @@ function updateAddress(
 }
 
 function taken(what: string, { id, name }: MemberRecord): Failed {
-  return failed('member_exists', `${what} is held by member ${id} (${name}): remove it first`);
+  return failed('member_exists', `${what} is in use by member ${id} (${name}): remove that member first`);
 }
 
 export function isUnclaimed({ incarnation }: MemberRecord): boolean {
@@ -121,7 +122,7 @@ export function isUnclaimed({ incarnation }: MemberRecord): boolean {
 }
 
 function notStarted(id: number): Failed {
-  return failed('invalid_request', `member ${id} has not started: nobody has joined from its peer address yet`);
+  return failed('invalid_request', `member ${id} has not started: no member has joined from its peer address yet`);
 }
 
 function heldBy(member: MemberRecord, name: string, peerAddress: string, incarnation: string): string | null {
@@ -143,7 +144,7 @@ function remove(membership: Membership, id: number, index: number): { membership
   if (!isMember(membership, id)) return notFound(id);
   const voters = membership.voters.filter((voter) => voter !== id);
   if (voters.length === 0)
-    return failed('last_voter', `member ${id} is the last voter: without it there is no cluster`);
+    return failed('last_voter', `member ${id} is the last voter, and a cluster requires at least one`);
   const members = membership.members.filter((member) => member.id !== id);
   return { membership: { ...membership, configIndex: index, members, voters }, id };
 }
@@ -155,7 +156,7 @@ function replaceVoters(
 ): { membership: Membership; id: number } | Failed {
   const voters = ascending([...new Set(target)]);
   if (voters.length === 0)
-    return failed('last_voter', 'the new set of voters is empty: without a voter there is no cluster');
+    return failed('last_voter', 'the new set of voters is empty, and a cluster requires at least one voter');
   const unknown = voters.find((id) => !isMember(membership, id));
   if (unknown !== undefined) return notFound(unknown);
   const unclaimed = membership.members.find((member) => isUnclaimed(member) && voters.includes(member.id));

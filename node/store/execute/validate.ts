@@ -24,21 +24,21 @@ export function validate(command: Command, maxTxnOperations: number = DEFAULT_TX
     case 'Range':
       return validateRange(command);
     case 'Compact':
-      return isCount(command.revision) ? null : invalid('a revision must be an integer from 0 on');
+      return isCount(command.revision) ? null : invalid('a revision must be a non-negative integer');
     case 'LeaseGrant':
       return validateGrant(command.id, command.ttlSeconds);
     case 'LeaseRevoke':
-      return isLeaseId(command.id) ? null : invalid('a lease id must be from 1 to 2^63 - 1');
+      return isLeaseId(command.id) ? null : invalid('a lease ID must be from 1 to 2^63 - 1');
     case 'RaiseFormat':
-      return isCount(command.format) ? null : invalid('a format must be an integer from 0 on');
+      return isCount(command.format) ? null : invalid('a format must be a non-negative integer');
     case 'NoteTime':
-      return isCount(command.timeMs) && isCount(command.wallMs) ? null : invalid('times must be integers from 0 on');
+      return isCount(command.timeMs) && isCount(command.wallMs) ? null : invalid('times must be non-negative integers');
     case 'Replay':
       return validateReplay(command);
     case 'Follow':
       return command.revision === null || isCount(command.revision)
         ? null
-        : invalid('a revision must be an integer from 0 on');
+        : invalid('a revision must be a non-negative integer');
     case 'SetLimit':
       return validateLimit(command);
     case 'LeaseExpire':
@@ -83,61 +83,62 @@ function validateTxnParts(txn: Txn, depth: number): Failed | null {
 function validatePut(put: Put): Failed | null {
   if (put.key.length === 0) return noKey();
   const { lease } = put;
-  return lease === 0n || lease === 'Keep' || isLeaseId(lease) ? null : invalid('a lease id must be from 1 to 2^63 - 1');
+  return lease === 0n || lease === 'Keep' || isLeaseId(lease) ? null : invalid('a lease ID must be from 1 to 2^63 - 1');
 }
 
 function validateRange(range: Range): Failed | null {
   const counts = [range.revision, range.minModRevision, range.minCreateRevision];
-  if (!counts.every(isCount)) return invalid('revisions must be integers from 0 on');
+  if (!counts.every(isCount)) return invalid('revisions must be non-negative integers');
   const limits = [range.limit, range.maxModRevision, range.maxCreateRevision];
   if (!limits.every((limit) => limit === null || (isCount(limit) && limit > 0))) {
-    return invalid('the limit and upper bounds must be integers from 1 on');
+    return invalid('the limit and upper bounds must be positive integers');
   }
   return validateKeys(range);
 }
 
 function validateCompare(compare: Compare): Failed | null {
   if (compare.target !== 'Value' && compare.target !== 'Lease' && !isCount(compare.number)) {
-    return invalid('a comparison is with an integer from 0 on');
+    return invalid('a comparison requires a non-negative integer');
   }
-  if (compare.target === 'Lease' && compare.lease < 0n) return invalid('a comparison is with a lease from 0 on');
+  if (compare.target === 'Lease' && compare.lease < 0n) return invalid('a comparison requires a non-negative lease ID');
   return validateKeys(compare);
 }
 
 function validateReplay({ previous, revision, compactedRevision, events, leases, endedLeases }: Replay): Failed | null {
   if (![previous, revision, compactedRevision].every(isCount) || previous > revision) {
-    return invalid('revisions that are replayed must be integers that rise');
+    return invalid('replayed revisions must be increasing integers');
   }
   for (const { item } of events) {
     if (item.key.length === 0) return noKey();
-    if (item.createRevision > revision) return invalid('a key cannot be older than its creation');
+    if (item.createRevision > revision)
+      return invalid("a key's create revision cannot be later than its modification revision");
   }
   for (const { id, ttlSeconds } of leases) {
     const invalidLease = validateGrant(id, ttlSeconds);
     if (invalidLease !== null) return invalidLease;
   }
-  return endedLeases.every(isLeaseId) ? null : invalid('a lease id must be from 1 to 2^63 - 1');
+  return endedLeases.every(isLeaseId) ? null : invalid('a lease ID must be from 1 to 2^63 - 1');
 }
 
 function validateGrant(id: LeaseId, ttlSeconds: number): Failed | null {
-  if (!isLeaseId(id)) return invalid('a lease id must be from 1 to 2^63 - 1');
+  if (!isLeaseId(id)) return invalid('a lease ID must be from 1 to 2^63 - 1');
   if (isCount(ttlSeconds) && ttlSeconds >= 1 && ttlSeconds <= MAX_LEASE_TTL_SECONDS) return null;
-  return invalid(`a lease lives from 1 to ${MAX_LEASE_TTL_SECONDS} seconds`);
+  return invalid(`a lease TTL must be from 1 to ${MAX_LEASE_TTL_SECONDS} seconds`);
 }
 
 function validateLimit({ prefix, keys, bytes, writesPerSecond }: SetLimit): Failed | null {
   if (prefix.length === 0 || prefix.length > MAX_PREFIX_BYTES)
-    return invalid(`the prefix of a limit has from 1 to ${MAX_PREFIX_BYTES} bytes`);
+    return invalid(`the prefix of a quota must have 1 to ${MAX_PREFIX_BYTES} bytes`);
   const limits = [keys, bytes, writesPerSecond];
   return limits.every((limit) => limit === null || (isCount(limit) && limit > 0))
     ? null
-    : invalid('limits must be integers from 1 on');
+    : invalid('limits must be positive integers');
 }
 
 function validateKeys(keys: Keys): Failed | null {
   if (keys.key.length === 0) return noKey();
   return keys.rangeEnd?.length === 0
-    ? invalid('the end of a range must not be empty: one zero byte means no end')
+    ? invalid('the range end must not be empty: use a single zero byte for a range without an end')
     : null;
 }
 

@@ -35,7 +35,7 @@ export class LeaseDraft {
 
   /** Removes a lease, whose keys must have been deleted before. */
   remove(id: LeaseId): void {
-    invariant(this.get(id) !== null, 'only a lease that is there can be removed');
+    invariant(this.get(id) !== null, 'only an existing lease can be removed');
     this.#changed.set(id, null);
     this.count -= 1;
   }

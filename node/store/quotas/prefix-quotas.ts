@@ -47,11 +47,11 @@ export function withLimit(limits: readonly PrefixLimit[], limit: PrefixLimit): r
     const [one, other] = [prefix, near.prefix].map(textOfPrefix);
     return failed(
       'invalid_request',
-      `'${one}' and '${other}' share keys, and a key has one limit: remove the other first`,
+      `'${one}' and '${other}' overlap, and a key can have only one quota: remove the existing quota first`,
     );
   }
   if (others.length >= MAX_LIMITS)
-    return failed('invalid_request', `there are ${MAX_LIMITS} limits, as many as there may be`);
+    return failed('invalid_request', `the cluster already has the maximum of ${MAX_LIMITS} quotas`);
   return [...others, limit].sort((a, b) => a.prefix.compare(b.prefix));
 }
 

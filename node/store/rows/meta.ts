@@ -61,8 +61,7 @@ export const appliedRowKey: Buffer = APPLIED;
 
 export async function readMeta(engine: EngineReader): Promise<Meta> {
   const [applied, cluster] = await engine.getMany([APPLIED, CLUSTER]);
-  if (!applied || !cluster)
-    throw new DamagedRecord('the state has no rows of its own: it was never founded or restored');
+  if (!applied || !cluster) throw new DamagedRecord('the store has no metadata: it was never bootstrapped or restored');
   return {
     applied: decodeApplied(applied),
     cluster: decodeCluster(cluster),
@@ -139,6 +138,6 @@ function versioned(row: Buffer, newest: number): ByteReader {
   const reader = new ByteReader(row);
   const version = reader.u8();
   if (version > newest)
-    throw new DamagedRecord(`a row of the store itself has version ${version}, this build knows ${newest}`);
+    throw new DamagedRecord(`a metadata row has version ${version}, but this build supports up to ${newest}`);
   return reader;
 }

@@ -87,7 +87,7 @@ export class RevisionSource implements RowSource {
         invariant(row != null, `event ${at.revision}.${at.sub}, which a later one names, is not in history`);
         const event = decodeEvent(at, row);
         if (at.revision > this.#revision) {
-          invariant(event.previous !== null, `nothing leads on from event ${at.revision}.${at.sub}`);
+          invariant(event.previous !== null, `event ${at.revision}.${at.sub} has no previous version`);
           return [{ n, at: event.previous }];
         }
         versions[n] = toVersion(event);

@@ -211,6 +211,6 @@ export class WatchHub implements WatchedStore, ReadStore {
 }
 
 function compacted(revision: number, compactedRevision: number): StoreError {
-  const message = `revision ${revision} is compacted: the oldest that can be watched from is ${compactedRevision}`;
+  const message = `revision ${revision} is compacted: the oldest revision that can be watched is ${compactedRevision}`;
   return new StoreError('compacted', message, compactedRevision);
 }

@@ -54,7 +54,10 @@ async function answer(
       return liftCorrupt(member, Number(request.memberID), call);
     default:
       member.assertRoot();
-      throw new GrpcError(Code.InvalidArgument, 'etcdserver: alarms are raised by what they tell of, not by request');
+      throw new GrpcError(
+        Code.InvalidArgument,
+        'etcdserver: alarms are raised automatically and cannot be activated by request',
+      );
   }
 }
 
@@ -62,7 +65,7 @@ async function liftCorrupt(member: AuthorizedMember, memberId: number, call: Cal
   const command = { kind: 'MarkCorrupt', members: [memberId], isCorrupt: false } as const;
   const result = await member.propose(command, { timeoutMs: call.timeoutMs });
   if (result.kind === 'Failed') throw errorOfCode(result.code, result.message);
-  if (result.kind !== 'Corrupt') throw new Error(`lifting the mark of a member resulted in ${result.kind}`);
+  if (result.kind !== 'Corrupt') throw new Error(`unexpected result ${result.kind} for clearing a CORRUPT alarm`);
   return result.members.map((memberID) => ({ memberID, alarm: CORRUPT }));
 }
 

@@ -46,7 +46,7 @@ export async function snapshot(etcd: EtcdContext, call: Call, send: Send<Snapsho
 async function inTime(room: Promise<void>, maxStallMs: number): Promise<void> {
   const { promise: stalled, reject } = Promise.withResolvers<never>();
   const timer = setTimeout(
-    () => reject(new GrpcError(Code.DeadlineExceeded, `nothing was taken for ${maxStallMs / 1000} s`)),
+    () => reject(new GrpcError(Code.DeadlineExceeded, `the client read no data for ${maxStallMs / 1000} s`)),
     maxStallMs,
   );
   await Promise.race([room, stalled]).finally(() => clearTimeout(timer));

@@ -49,7 +49,7 @@ function answerTo(request: Request, known: Descriptors, services: readonly strin
     return { all_extension_numbers_response: { base_type_name: base, extension_number: [] } };
   }
   if (request.file_containing_extension !== undefined) return notFound();
-  return { error_response: { error_code: Code.InvalidArgument, error_message: 'this request asks for nothing' } };
+  return { error_response: { error_code: Code.InvalidArgument, error_message: 'the reflection request is empty' } };
 }
 
 function filesOr(files: readonly Uint8Array[] | null): Answer {

@@ -12,7 +12,8 @@ export class RevisionTooLarge extends Error {
 
   constructor(revision: number, maxBytes: number) {
     super(
-      `revision ${revision} has more than ${maxBytes} bytes of events for this watch: read the keys anew, or ask for fragments`,
+      `revision ${revision} has more than ${maxBytes} bytes of events for this watch: read the keys again, or ` +
+        'enable the fragment option',
     );
     this.revision = revision;
   }
