@@ -7,7 +7,7 @@ import { readCaCertificates } from '../node/transport/pem-files.ts';
 import { readInput } from './input.ts';
 import { reportError } from './report-error.ts';
 
-const WHY = 'its rights keep this user out: mend them, or run this as another user';
+const WHY = 'permission denied: fix the file permissions, or run as a user with access';
 
 /** A file that this process may not read until the test ends. */
 async function closedFile(t: TestContext): Promise<string> {

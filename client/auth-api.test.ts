@@ -29,3 +29,23 @@ test('a change that a member refuses because it stops goes to the next one', asy
 test('a fault of a member ends a call at once', async () => {
   await assert.rejects(withFirstMember(500, 'a fault').read('user/list', {}), { code: 'internal' });
 });
+
+test('reports a missing leader instead of an unreachable cluster', async () => {
+  // Like a member, this one reports the missing leader only on request. Otherwise the call would time out.
+  const fetch: typeof globalThis.fetch = async (_url, init) => {
+    if (new Headers(init?.headers).get('grpc-metadata-hasleader') !== 'true') throw new Error('no response');
+    return Response.json({ code: 14, message: 'etcdserver: no leader' }, { status: 503 });
+  };
+  const auth = new AuthApi({ endpoints: ['http://a'], fetch, timeoutMs: 1 });
+  const noLeader = { code: 'no_leader', message: /^no leader is known: a quorum/ };
+  await assert.rejects(auth.read('user/list', {}), noLeader);
+  await assert.rejects(auth.change('role/add', {}), noLeader);
+  await assert.rejects(auth.setEnabled(true), noLeader);
+});
+
+test('names the root role when permission is denied', async () => {
+  await assert.rejects(withFirstMember(403, 'etcdserver: permission denied').read('user/list', {}), {
+    code: 'permission_denied',
+    message: /requires the root role$/,
+  });
+});

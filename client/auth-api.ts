@@ -1,6 +1,7 @@
 /** The calls about users and roles, for the command line and the operator. They are etcd's, by its JSON gateway: `/v3/auth/`. */
 import type { Caller, Request } from './caller.ts';
 import { createCaller } from './create-caller.ts';
+import { REQUIRE_LEADER } from './login.ts';
 import type { ClientOptions } from './options.ts';
 import type { ApiErrorBody, ApiErrorCode } from './types.ts';
 
@@ -10,7 +11,7 @@ export class AuthApi {
 
   constructor(options: ClientOptions) {
     const { fetch = globalThis.fetch } = options;
-    this.#caller = createCaller({ ...options, fetch: async (url, init) => inWordsOfHttpApi(await fetch(url, init)) });
+    this.#caller = createCaller({ ...options, fetch: async (url, init) => toHttpApiError(await fetch(url, init)) });
     this.#changeTimeoutMs = options.attemptTimeoutMs ?? options.timeoutMs;
   }
 
@@ -33,7 +34,7 @@ export class AuthApi {
   }
 
   #post<Answer>(call: string, request: Omit<Request, 'method' | 'path'>): Promise<Answer> {
-    return this.#caller.json({ method: 'POST', path: `/v3/auth/${call}`, ...request }, {});
+    return this.#caller.json({ method: 'POST', path: `/v3/auth/${call}`, headers: REQUIRE_LEADER, ...request }, {});
   }
 }
 
@@ -46,15 +47,22 @@ const codes: readonly (readonly [refusal: RegExp, code: ApiErrorCode])[] = [
   [/server stopped/, 'stopping'],
 ];
 
-const ROOT_STAYS =
-  'the root user and the root role are required while authentication is enabled; run quorate auth disable first';
+/** Replaces those of etcd's messages that name no cause. */
+const EXPLANATIONS: ReadonlyMap<string, string> = new Map([
+  [
+    'invalid auth management',
+    'the root user and the root role are required while authentication is enabled; run quorate auth disable first',
+  ],
+  ['no leader', 'no leader is known: a quorum of members is unreachable, or an election is in progress'],
+  ['permission denied', 'permission denied: this call requires the root role'],
+]);
 
-async function inWordsOfHttpApi(response: Response): Promise<Response> {
+async function toHttpApiError(response: Response): Promise<Response> {
   if (response.ok) return response;
   const body = (await response.json().catch(() => null)) as { message?: string } | null;
   const refusal = body?.message?.replace(/^etcdserver: /, '');
   if (refusal === undefined) return new Response(null, response);
-  const message = refusal === 'invalid auth management' ? ROOT_STAYS : refusal;
+  const message = EXPLANATIONS.get(refusal) ?? refusal;
   const error: ApiErrorBody['error'] = { code: codeOf(response.status, refusal), message };
   return Response.json({ error }, response);
 }

@@ -3,6 +3,9 @@ import { Caller, type CallerOptions, type Request } from './caller.ts';
 import { Credentials } from './credentials.ts';
 import { QuorateError } from './errors.ts';
 
+/** Makes a member without a leader fail a call to the etcd gateway at once. Otherwise it waits, and looks unreachable. */
+export const REQUIRE_LEADER: Readonly<Record<string, string>> = { 'grpc-metadata-hasleader': 'true' };
+
 /**
  * Fetches tokens by name and password. The first calls show none: the members themselves say whether they have users,
  * and one that belongs to no cluster yet could not let anybody in.
@@ -19,8 +22,7 @@ export function logIn(
   const request: Request = {
     method: 'POST',
     path: '/v3/auth/authenticate',
-    // Without this a member waits for a leader in silence, and looks like one that is away.
-    headers: { 'grpc-metadata-hasleader': 'true' },
+    headers: REQUIRE_LEADER,
     body: { name, password },
     isRepeatable: true,
     isReadOnly: true,

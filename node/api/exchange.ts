@@ -11,7 +11,7 @@ import { certificateNameOf } from '../server/auth/certificate-name.ts';
 import { RequestError } from '../server/request-error.ts';
 import { LARGE_RESPONSE_BYTES } from '../server/response-budget.ts';
 import type { Member } from '../server/types.ts';
-import { bearerToken } from './admin-auth.ts';
+import { bearerToken, hasAdminToken } from './admin-auth.ts';
 import type { ApiContext } from './context.ts';
 import { ClientGone, errorBody, httpStatusOf, isPassing } from './errors.ts';
 import { parseQuery, type Query } from './query.ts';
@@ -20,6 +20,9 @@ import { awaitsContinue, DRAINABLE_BYTES } from './unread-body.ts';
 
 /** Up to this size of body it costs less to join head and body into one text than to have Node write two pieces. */
 const oneWriteBytes = 8 * 1024;
+
+const ADMIN_TOKEN_IS_NO_USER =
+  'the admin token does not authorize this call: authentication is enabled, so log in as a user with permission on the keys';
 
 export class Exchange {
   readonly api: ApiContext;
@@ -152,6 +155,17 @@ export class Exchange {
     if (isPassing(code)) headers.push('Retry-After', '1');
     if (code === 'unauthenticated') headers.push('WWW-Authenticate', 'Bearer realm="quorate administration"');
     this.send(httpStatusOf(code), headers, JSON.stringify(errorBody(code, message, detail)));
+  }
+
+  /** Like `fail`, but explains why the admin token was rejected by a call that requires a user. */
+  async failExplained(error: unknown): Promise<void> {
+    const { adminAuth, logger } = this.api;
+    const isAdminToken =
+      error instanceof RequestError &&
+      error.code === 'unauthenticated' &&
+      (await hasAdminToken(this.request.headers.authorization, adminAuth.tokenFile, logger));
+    if (isAdminToken) this.refuse('unauthenticated', ADMIN_TOKEN_IS_NO_USER);
+    else this.fail(error);
   }
 
   fail(error: unknown): void {

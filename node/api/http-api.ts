@@ -88,7 +88,7 @@ async function serve(exchange: Exchange, route: Route, parameters: Readonly<Reco
     if (route.access !== 'Probe') exchange.admit();
     await handler(exchange, parameters);
   } catch (error) {
-    exchange.fail(error);
+    await exchange.failExplained(error);
   }
 }
 

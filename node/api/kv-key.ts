@@ -60,7 +60,7 @@ export async function serveKeyInPath(exchange: Exchange): Promise<void> {
         exchange.refuse('method_not_allowed', `a key supports the methods ${keyMethods}`, {}, ['Allow', keyMethods]);
     }
   } catch (error) {
-    exchange.fail(error);
+    await exchange.failExplained(error);
   }
 }
 

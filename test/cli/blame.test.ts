@@ -57,7 +57,7 @@ test('who has written a key is told by the cluster, and by the archived log', { 
   assert.equal((await ok('blame', 'config/colour', '--limit=1', '--json', ANN)).match(/"user":"ann"/g)?.length, 1);
   const { code, stderr } = await cluster.run(['blame', 'secret', ANN]);
   assert.equal(code, 1);
-  assert.match(stderr, /user 'ann' has no right to this/);
+  assert.match(stderr, /user 'ann' lacks read permission on key 'secret'/);
 
   const archived = await until('the log to be archived', async () => {
     const told = await ok('backup', 'blame', 'config/', '--prefix', '--since', '2026-01-01', '--from', backups);

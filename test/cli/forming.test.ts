@@ -80,7 +80,7 @@ test(
     await three.status(hasNoData);
     const refused = await run(['member', 'add', three.endpoint], { env });
     assert.equal(refused.code, 1);
-    assert.match(refused.stderr, /the name 'm3' is held by member 3, .*: remove 3 first, or --replace 3\n$/);
+    assert.match(refused.stderr, /the name 'm3' is in use by member 3, .*: remove member 3 first, or use --replace 3\n$/);
     assert.equal((await one.client.cluster()).members.length, 3);
     const replaced = await run(['member', 'add', three.endpoint, '--replace', '3'], { env });
     assert.match(replaced.stderr, /^m3 has joined as member 4\n$/);
@@ -116,7 +116,7 @@ test('a member that is told of fewer addresses than members ends, and says what 
   await using program = one.start('--bootstrap-expect=3', `--join=${one.endpoint}`);
   const { code, stderr } = await program.ended;
   assert.equal(code, 1);
-  assert.match(stderr, /quorate: --bootstrap-expect 3 with 1 URLs in --join: list the client URLs of all 3/);
+  assert.match(stderr, /quorate: --bootstrap-expect is 3, but --join has 1 URLs: list the client URLs of all 3/);
 });
 
 test('members join a cluster of one by --join, and leave it by member remove', limits, async () => {

@@ -43,7 +43,7 @@ describe('quorate limit', { timeout: 240_000 }, () => {
       const answer = await fetch(`${endpoint}/v3/kv/put`, { method: 'POST', body });
       const { code, message } = (await answer.json()) as { code: number; message: string };
       assert.equal(code, 8);
-      assert.match(message, /^etcdserver: mvcc: database space exceeded: 'a\/' has 2 of 2 keys: delete some, or have/);
+      assert.match(message, /^etcdserver: mvcc: database space exceeded: 'a\/' has 2 of 2 keys: delete keys, or raise/);
       await member.put('a/2', 'another value');
       await member.put('b/1', '1');
     }
@@ -98,8 +98,8 @@ describe('quorate limit', { timeout: 240_000 }, () => {
     await ok('user', 'grant-role', 'team', 'team', root);
     await ok('put', 'a/2', '3', '--user=team:pass');
     for (const args of [['set', 'a/', '--keys=9'], ['remove', 'a/'], ['list']]) {
-      assert.match(await refused('limit', ...args, '--user=team:pass'), /user 'team' has no right to this/);
-      assert.match(await refused('limit', ...args), /this cluster has users/);
+      assert.match(await refused('limit', ...args, '--user=team:pass'), /user 'team' does not have the root role/);
+      assert.match(await refused('limit', ...args), /authentication is enabled/);
     }
     assert.match(await ok('limit', 'list', root), /a\/ +2 of 2/);
   });

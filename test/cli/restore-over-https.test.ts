@@ -30,7 +30,7 @@ test("a snapshot is fetched from a server of the user's own authority, once it i
   };
   assert.match(
     await fetchWith([]),
-    /^quorate: https:.* has a certificate of an unknown authority: .* NODE_EXTRA_CA_CERTS\n$/,
+    /^quorate: https:.* has a certificate from an unknown CA: set NODE_EXTRA_CA_CERTS .*\n$/,
   );
-  assert.match(await fetchWith([{ name: 'NODE_EXTRA_CA_CERTS', value: files.caPath! }]), /is no whole snapshot/);
+  assert.match(await fetchWith([{ name: 'NODE_EXTRA_CA_CERTS', value: files.caPath! }]), /is not a complete snapshot/);
 });

@@ -138,7 +138,7 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     assert.match(await rewind('timed', `--to=${time}`, '--yes'), /^restore\ttimed\n/);
     const { code, stderr } = await cluster.run(['rewind', 'timed', '--to=2001-02-03T04:05:06Z']);
     assert.equal(code, 1);
-    assert.match(stderr, /no revision is known of 2001-02-03T04:05:06.000Z: the oldest that is known is 20/);
+    assert.match(stderr, /no revision is recorded for 2001-02-03T04:05:06.000Z: the oldest recorded time is 20/);
   });
 
   test('says how far history reaches', async () => {

@@ -64,10 +64,10 @@ test(
     const binary = `${caPath}.der`;
     writeFileSync(binary, new X509Certificate(readFileSync(caPath)).raw);
     const cases: readonly [args: readonly string[], why: string][] = [
-      [[`--ca=${keyPath}`], `${keyPath}: it holds no certificate in PEM`],
-      [[`--ca=${binary}`], `${binary}: it holds no certificate in PEM`],
-      [[`--cert=${certPath}`, `--key=${caPath}`], `${caPath}: it holds no private key in PEM`],
-      [[`--cert=${caPath}`, `--key=${keyPath}`, `--ca=${caPath}`], `${keyPath}: it is not the key of ${caPath}`],
+      [[`--ca=${keyPath}`], `${keyPath}: it contains no PEM certificate`],
+      [[`--ca=${binary}`], `${binary}: it contains no PEM certificate`],
+      [[`--cert=${certPath}`, `--key=${caPath}`], `${caPath}: it contains no PEM private key`],
+      [[`--cert=${caPath}`, `--key=${keyPath}`, `--ca=${caPath}`], `${keyPath}: it is not the private key of ${caPath}`],
     ];
     for (const [args, why] of cases) {
       const { code, stderr } = await run(['get', 'a', '--endpoints=https://127.0.0.1:1', ...args]);

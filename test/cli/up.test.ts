@@ -42,7 +42,7 @@ test('up runs a cluster, stops all of it on Ctrl-C, and goes on with the same da
 
   const second = await run(args);
   assert.equal(second.code, 1);
-  assert.match(second.stderr, /^quorate: the data folder .* is in use by another process.*\n$/);
+  assert.match(second.stderr, /^quorate: the data directory .* is in use by another process.*\n$/);
   const elsewhere = await run(['up', `--port=${port}`, `--data-dir=${directory.path}/other`]);
   assert.equal(elsewhere.code, 1);
   assert.match(elsewhere.stderr, new RegExp(`^quorate: port ${port}, which member m1 needs, is in use: .*\n$`));
@@ -163,12 +163,12 @@ test('node says in one line what is wrong, and exits 1', limits, async () => {
     [['--listen-client=192.0.2.1:1', own[0]!], /192\.0\.2\.1:1: this machine has no such address/],
     [
       [`--data-dir=${directory.path}/file`],
-      /^quorate: cannot use the data folder .*: choose another with --data-dir\n$/,
+      /^quorate: cannot use the data directory .*: choose another with --data-dir\n$/,
     ],
-    [[`--data-dir=${directory.path}/of-up`], /^quorate: .* is a folder of quorate up, .*\n$/],
+    [[`--data-dir=${directory.path}/of-up`], /^quorate: .* was created by quorate up .*\n$/],
     [
       [own[0]!, `--listen-client=127.1:${port + 1}`, own[2]!],
-      /^quorate: --listen-peer: .* is where --listen-client listens: .*\n$/,
+      /^quorate: --listen-peer: .* is already used by --listen-client: .*\n$/,
     ],
     [
       [own[0]!, `--client-tls-cert=${directory.path}/no`, `--client-tls-key=${directory.path}/file`],
@@ -200,5 +200,5 @@ function isAlive(pid: number): boolean {
 test('a data folder that cannot be made ends `up` with a sentence, where Node tries for ever', async () => {
   const { code, stderr } = await run(['up', '--data-dir=/proc/none']);
   assert.equal(code, 1);
-  assert.match(stderr, /^quorate: cannot use the data folder \/proc\/none: .*: choose another with --data-dir\n$/);
+  assert.match(stderr, /^quorate: cannot use the data directory \/proc\/none: .*: choose another with --data-dir\n$/);
 });

@@ -45,7 +45,7 @@ describe('users, roles and rights', { timeout: 240_000 }, () => {
     await ok(['user', 'add', 'root', '--new-password-file=-'], 'secret\n');
     await ok(['auth', 'enable']);
     assert.equal(JSON.parse(await ok(['auth', 'status', '--json'])).enabled, true);
-    assert.match(await refused(['get', 'a']), /this cluster has users.*; give the right --user/);
+    assert.match(await refused(['get', 'a']), /authentication is enabled.*; give the right --user/);
     const nameless = await cluster.run(['get', 'a', `--password-file=${passwords.root}`]);
     assert.equal(nameless.stderr, 'quorate: --password-file needs the name of its user: give --user\n');
     assert.match(await refused(['user', 'list']), /user name is empty; give the right --user/);
@@ -58,7 +58,7 @@ describe('users, roles and rights', { timeout: 240_000 }, () => {
     const { code } = await run(['get', 'a'], { env: { ...cluster.env, QUORATE_USER: 'root:secret' } });
     assert.equal(code, 0);
     await ok(['auth', 'enable', ...root]);
-    assert.match(await refused(['user', 'delete', 'root', ...root]), /root and its role must stay/);
+    assert.match(await refused(['user', 'delete', 'root', ...root]), /the root user and the root role are required/);
   });
 
   test('a user may what its roles permit', async () => {
@@ -70,7 +70,7 @@ describe('users, roles and rights', { timeout: 240_000 }, () => {
     const app = ['--user=app', `--password-file=${passwords.app}`];
     await ok(['put', 'app/x', '1', ...app]);
     assert.equal(await ok(['get', 'a', ...app]), '1');
-    assert.match(await refused(['put', 'a', '1', ...app]), /user 'app' has no right to this/);
+    assert.match(await refused(['put', 'a', '1', ...app]), /user 'app' lacks write permission on key 'a'/);
     assert.match(await refused(['user', 'list', ...app]), /permission denied/);
     const table = 'ROLE  RIGHT      KEYS\napp   read       a\napp   readwrite  app/ --prefix\n';
     assert.equal(await ok(['user', 'get', 'app', ...app]), table);
@@ -78,9 +78,9 @@ describe('users, roles and rights', { timeout: 240_000 }, () => {
     assert.match(await ok(['user', 'get', 'root', ...root]), /^root +readwrite +'' --prefix$/m);
     assert.deepEqual(JSON.parse(await ok(['user', 'list', '--json', ...root])), ['app', 'root']);
     await ok(['role', 'revoke-permission', 'app', 'app/', '--prefix', ...root]);
-    assert.match(await refused(['get', 'app/x', ...app]), /no right/);
+    assert.match(await refused(['get', 'app/x', ...app]), /lacks read permission/);
     await ok(['user', 'revoke-role', 'app', 'app', ...root]);
-    assert.match(await refused(['get', 'a', ...app]), /no right/);
+    assert.match(await refused(['get', 'a', ...app]), /lacks read permission/);
     await ok(['role', 'delete', 'app', ...root]);
     assert.equal(await ok(['role', 'list', ...root]), '');
     await ok(['user', 'delete', 'app', ...root]);
@@ -90,7 +90,7 @@ describe('users, roles and rights', { timeout: 240_000 }, () => {
   test('a password is asked for on the terminal, and not shown', async () => {
     const added = await onTerminal(['user', 'add', 'me', ...root], ['typed', 'typed']);
     assert.match(added, /new password of me: \r\nonce more: \r\nuser 'me' is added/);
-    assert.match(await onTerminal(['get', 'a', '--user=me'], ['typed']), /^password of me: \r\n.*no right/);
+    assert.match(await onTerminal(['get', 'a', '--user=me'], ['typed']), /^password of me: \r\n.*lacks read permission/);
     assert.match(await onTerminal(['user', 'passwd', 'me', ...root], ['one', 'two']), /two different passwords/);
     // A process that leads a session of its own has no terminal, wherever the tests were started.
     const alone = spawn(process.execPath, ['cli/main.ts', 'get', 'a', '--user=me'], { detached: true });

@@ -45,9 +45,9 @@ test('three teams log in with their Secrets, and reach their own keys; a wrong p
   await isSettled(cluster);
   for (const team of teams) await untilReady(cluster, team, /logs in with the Secret/);
   const traffic = await startTraffic(cluster, { user: await giveRootPassword(cluster) });
-  assert.match((await put(cluster, 'nobody', null, 'anybody', [])).log, /this cluster has users/);
+  assert.match((await put(cluster, 'nobody', null, 'anybody', [])).log, /authentication is enabled/);
   assert.equal((await put(cluster, 'orders', 'orders', 'orders/1', [])).phase, 'Succeeded');
-  assert.match((await put(cluster, 'elsewhere', 'bills', 'orders/1', [])).log, /no right to this/);
+  assert.match((await put(cluster, 'elsewhere', 'bills', 'orders/1', [])).log, /lacks write permission on key/);
   const wrong = { name: 'QUORATE_USER', value: `${await loginOf(cluster, 'stock')}-wrong` };
   assert.match((await put(cluster, 'wrong', 'stock', 'stock/1', [wrong])).log, /authentication failed/);
 
@@ -94,7 +94,7 @@ test('an application that shows its certificate reaches its own keys, and admini
   });
   await untilReady(cluster, 'orders', /logs in/);
   assert.equal((await run(cluster, 'own', 'orders', ['put', 'orders/1', 'value'])).phase, 'Succeeded');
-  assert.match((await run(cluster, 'other', 'orders', ['put', 'bills/1', 'value'])).log, /no right to this/);
+  assert.match((await run(cluster, 'other', 'orders', ['put', 'bills/1', 'value'])).log, /lacks write permission on key/);
   assert.match((await run(cluster, 'admin', 'orders', ['member', 'list'])).log, /not an administrator's/);
 });
 

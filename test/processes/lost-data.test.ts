@@ -29,7 +29,7 @@ test('a member that lost its data does not act under its old id, and takes its p
 
     const others = cluster.client(cluster.members.filter((member) => member !== victim));
     const newcomer = cluster.client([victim]);
-    await assert.rejects(joinCluster(others, newcomer), /remove .* first, or --replace/);
+    await assert.rejects(joinCluster(others, newcomer), /remove .* first, or use --replace/);
     assert.equal((await cluster.answerOf(victim)).state, 'Parked');
 
     const id = await joinCluster(others, newcomer, { replace: before.member_id! });

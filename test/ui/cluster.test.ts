@@ -92,11 +92,11 @@ test('an election is followed as it happens, down to the member that is gone', i
   set(2, { role: 'Candidate', term: 4, leader: 0 });
   apis[1]!.member.emit({ kind: 'ElectionStarted', term: 4, reason: 'the leader is silent' });
   await page.locator('#ring .role-candidate', { hasText: 'm2' }).waitFor();
-  await eventText(page, 'm2 starts an election for term 4: the leader is silent');
+  await eventText(page, 'm2 started an election for term 4: the leader is silent');
   set(2, { role: 'Leader', term: 4, leader: 2, peers: [peer(3, 98)] });
   set(3, { term: 4, leader: 2 });
   await page.locator('#ring .role-leader', { hasText: 'm2' }).waitFor();
-  await eventText(page, 'm2 leads in term 4');
+  await eventText(page, 'm2 is the leader in term 4');
   assert.notEqual(url, apis[1]!.url);
 });
 
@@ -111,7 +111,7 @@ test('what has happened before the page was opened is told, too, and once', inBr
   const page = await openPage(t, url, '#cluster');
   await eventText(page, 'm3 is unreachable');
   const told = page.locator('#event-list li span');
-  const before = ['m1 leads in term 3', 'm1 starts an election for term 3: the leader is silent'];
+  const before = ['m1 is the leader in term 3', 'm1 started an election for term 3: the leader is silent'];
   assert.deepEqual((await told.allTextContents()).slice(0, 2), before);
   const lostMs = Date.parse((await page.locator('#event-list li time').last().getAttribute('datetime'))!);
   assert.ok(Date.now() - lostMs >= lastContactMs);
@@ -139,7 +139,7 @@ test('a member that is not there yet, or any more, is said to be so', inBrowser,
   await page.locator('#ring .role-parked', { hasText: 'm3' }).waitFor();
   await page.locator('tr[data-member="m3"]', { hasText: 'NoData: waits to be told' }).waitFor();
   await apis[0]!.server.close(0);
-  await page.locator('#connection:not(.live)', { hasText: 'no connection' }).waitFor();
+  await page.locator('#connection:not(.live)', { hasText: 'lost the connection' }).waitFor();
 });
 
 test('a member that hangs is not called live, and nobody is drawn as if well', inBrowser, async (t) => {
@@ -150,7 +150,7 @@ test('a member that hangs is not called live, and nobody is drawn as if well', i
   const { member } = apis[0]!;
   // The connection stays open, as that of a frozen process does.
   member.status = () => new Promise(() => undefined);
-  await page.locator('#connection:not(.live)', { hasText: 'does not answer' }).waitFor();
+  await page.locator('#connection:not(.live)', { hasText: 'is not responding' }).waitFor();
   await page.locator('#ring .role-unknown').nth(2).waitFor();
   assert.equal(await page.locator('[data-fact="leader"]').textContent(), '–');
   assert.equal(await page.locator('.strip').first().isVisible(), false);

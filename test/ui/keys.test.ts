@@ -42,7 +42,7 @@ test('keys come first, in folders and in pages, and stay text', inBrowser, async
   assert.equal(await page.locator('#key-rows tr').count(), 50);
   await page.click('#next-page');
   await rowOf(page, 'value 59').waitFor();
-  await noteOf(page, '10 keys from here on');
+  await noteOf(page, '10 keys from this page on');
   assert.equal(await page.locator('#next-page').isVisible(), false);
   await page.goBack();
   await rowOf(page, 'value 49').waitFor();
@@ -158,7 +158,7 @@ test('a conflict shows both values, and keeps what was typed', inBrowser, async 
   await api.request('/v1/kv/a', { method: 'DELETE' });
   await page.fill('#editor-value', 'again');
   await page.click('#editor-save');
-  await page.locator('#conflict', { hasText: 'does not exist any more' }).waitFor();
+  await page.locator('#conflict', { hasText: 'no longer exists' }).waitFor();
   await page.click('#editor-save');
   await rowOf(page, 'again').waitFor();
 });
@@ -177,7 +177,7 @@ test('what a key was before can be put back, page by page', inBrowser, async (t)
   await page.locator('#history-note', { hasText: 'created at revision 2' }).waitFor();
   assert.equal(await changes.count(), 12);
   await changes.filter({ hasText: '\\x00binary' }).locator('button').click();
-  await page.locator('#editor-note', { hasText: 'the value of revision 3 is back' }).waitFor();
+  await page.locator('#editor-note', { hasText: 'restored the value of revision 3' }).waitFor();
   assert.equal(await storedUnder(api, 'a'), '\0binary');
 });
 
@@ -217,7 +217,7 @@ test('who holds a lock is told, who waits, and since when', inBrowser, async (t)
   await rowOf(page, `job/locked by worker 1 ${since}`).waitFor();
   await page.click('text=job/');
   await rowOf(page, `worker 1holds the lock ${since}`).waitFor();
-  await rowOf(page, `worker 2waits, number 1 in line ${since}`).waitFor();
+  await rowOf(page, `worker 2waiting, position 1 in the queue ${since}`).waitFor();
 });
 
 test('bytes that are no text are shown alike in the list and in the dialog', inBrowser, async (t) => {

@@ -22,11 +22,11 @@ test('in a cluster with users one logs in, and out', inBrowser, async (t) => {
     await page.fill('#password', password);
     await page.press('#password', 'Enter');
   };
-  await note('this cluster has users: log in');
+  await note('authentication is enabled: log in');
   await logIn('wrong');
   await page.locator('#log-in-note', { hasText: 'invalid user ID or password' }).waitFor();
   await logIn('p');
-  await note("user 'app' has no right to this: show a prefix that the user may read");
+  await note("user 'app' lacks read permission on the whole keyspace: enter a prefix that this user can read");
   await page.fill('#prefix', 'app/');
   await page.press('#prefix', 'Enter');
   await note('1 key,');
@@ -41,7 +41,7 @@ test('in a cluster with users one logs in, and out', inBrowser, async (t) => {
 
   await changePassword('new');
   await page.click('#filter button[type=submit]');
-  await note('this cluster has users: log in');
+  await note('authentication is enabled: log in');
   assert.equal(await page.locator('#key-rows tr').count(), 0);
   await logIn('new');
   await note('1 key,');
@@ -50,6 +50,6 @@ test('in a cluster with users one logs in, and out', inBrowser, async (t) => {
     '[{},{},""]',
   );
   await page.locator('#log-out', { hasText: 'log out app' }).click();
-  await note('this cluster has users: log in');
+  await note('authentication is enabled: log in');
   assert.equal(await page.locator('#key-rows tr').count(), 0);
 });

@@ -34,9 +34,9 @@ for (const release of releasesUnderTest) {
       if (release.newestFormat < 5) {
         // Members that do not know the entry would stop at it.
         const follow = client.at(first.url).followCluster({ source: 'f0f0f0f0f0f0f0f0', revision: null });
-        await assert.rejects(follow, /bring all members to this version first/);
+        await assert.rejects(follow, /upgrade all members to this version first/);
         const limit = client.at(first.url).setLimit('a/', { keys: 1 });
-        await assert.rejects(limit, /bring all members to this version first/);
+        await assert.rejects(limit, /upgrade all members to this version first/);
       }
       await growAndShrink(client, cluster, load, newcomerRuns);
     }

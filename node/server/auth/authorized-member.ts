@@ -43,6 +43,7 @@ import type {
   WriteOptions,
 } from '../types.ts';
 import type { PrefixStatus } from '../writes/quota-guard.ts';
+import { describeAttachedKey, describeKeys, permissionDenied, rootRequired } from './permission-errors.ts';
 import type { Tokens } from './user-tokens.ts';
 
 /** How a caller shows who it is; both may be missing. */
@@ -203,7 +204,7 @@ export class AuthorizedMember implements Member {
   ): Promise<{ readonly lease: Lease; readonly remainingSeconds: number; readonly keys: readonly Buffer[] }> {
     this.#check(userNeeds);
     const found = await this.#inner.timeToLive(lease, withKeys, options);
-    this.#check(toAll(found.keys.map(alone), 'Read'));
+    this.#checkAttached(found.keys, 'Read', lease);
     return found;
   }
 
@@ -216,13 +217,13 @@ export class AuthorizedMember implements Member {
 
   async leaseKeys(lease: LeaseId, options: RequestOptions): Promise<readonly Buffer[]> {
     const keys = await this.#inner.leaseKeys(lease, options);
-    this.#check(toAll(keys.map(alone), 'Read'));
+    this.#checkAttached(keys, 'Read', lease);
     return keys;
   }
 
   async visitLeaseKeys(visit: (keys: readonly Buffer[]) => void, options: RequestOptions): Promise<void> {
     await this.#inner.visitLeaseKeys((keys) => {
-      this.#check(toAll(keys.map(alone), 'Read'));
+      this.#checkAttached(keys, 'Read', null);
       visit(keys);
     }, options);
   }
@@ -307,11 +308,23 @@ export class AuthorizedMember implements Member {
   }
 
   /** @throws RequestError unauthenticated, permission_denied */
-  #check({ rank, keys }: Needs): void {
+  #check({ rank, keys }: Needs, describe: (keys: Keys) => string = describeKeys): void {
     const state = this.#inner.auth();
     if (!state.isEnabled) return;
     const name = this.#nameIn(state, keys.length > 0);
-    if (rank === 'Root' ? !isRoot(state, name) : !keys.every((need) => permits(state, name, need))) throw denied(name);
+    if (rank === 'Root' && !isRoot(state, name)) throw rootRequired(name);
+    const missing = keys.find((need) => !permits(state, name, need));
+    if (missing !== undefined) throw permissionDenied(name, missing.right, describe(missing));
+  }
+
+  /**
+   * Checks a permission on the keys of leases. The caller did not name these keys and may not be allowed to know them, so
+   * the error names only the lease.
+   *
+   * @param lease null for the keys of all leases
+   */
+  #checkAttached(keys: readonly Buffer[], right: Need['right'], lease: LeaseId | null): void {
+    this.#check(toAll(keys.map(alone), right), () => describeAttachedKey(lease));
   }
 
   /**
@@ -321,7 +334,7 @@ export class AuthorizedMember implements Member {
   async #checkLease(lease: LeaseId, options: RequestOptions): Promise<void> {
     if (this.#mayDoAll) return;
     const keys = await this.#inner.leaseKeys(lease, options);
-    this.#check(toAll(keys.map(alone), 'Write'));
+    this.#checkAttached(keys, 'Write', lease);
   }
 
   get #mayDoAll(): boolean {
@@ -356,10 +369,6 @@ function toAll(ranges: readonly Keys[], right: Need['right']): Needs {
 
 function alone(key: Buffer): Keys {
   return { key, rangeEnd: null };
-}
-
-function denied(name: string): RequestError {
-  return new RequestError('permission_denied', `user '${name}' has no right to this`);
 }
 
 function unauthenticated(message: string): RequestError {

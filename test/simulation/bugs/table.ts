@@ -102,7 +102,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'reads the cut index after the flush',
-    finds: /entries between are lost/,
+    finds: /entries in between are lost/,
     file: 'node/server/disk/log-truncation.ts',
     find: 'const coveredIndex = appliedIndex();\n    await flush();',
     replace: 'await flush();\n    const coveredIndex = appliedIndex();',
@@ -111,7 +111,7 @@ export const bugs: readonly Bug[] = [
   },
   {
     name: 'cuts what is applied without a flush',
-    finds: /entries between are lost/,
+    finds: /entries in between are lost/,
     file: 'node/server/disk/log-truncation.ts',
     find: '    await flush();\n',
     replace: '',
