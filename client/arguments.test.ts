@@ -154,7 +154,7 @@ test('keys and values are text or bytes, wherever they stand', async (t) => {
   };
   for (const [place, call] of Object.entries(places)) {
     for (const wrong of notBytes) {
-      const named = new RegExp(`${place.split(' ')[1]}'? is .*; it must be text or bytes .*JSON.stringify`);
+      const named = new RegExp(`${place.split(' ')[1]}'? is .*; it must be a string or a Uint8Array; .*JSON.stringify`);
       await assert.rejects(async () => call(wrong as never), refused(named), `${place}: ${typeof wrong}`);
     }
   }

@@ -89,7 +89,7 @@ test('a founder whose data was wiped is refused, with what to do about its old p
 test('a founder that starts or stops is waited for', async () => {
   for (const reason of ['Starting', 'Stopped'] as const) {
     const step = await nextBootstrapStep(views(empty('m1'), { ...empty('m2'), reason }));
-    assert.deepEqual(step, { kind: 'Wait', message: "waiting for 'm2' at http://m2 (it starts or stops)" });
+    assert.deepEqual(step, { kind: 'Wait', message: "waiting for 'm2' at http://m2 (it is starting or stopping)" });
   }
 });
 
@@ -97,7 +97,7 @@ test('a member of a cluster that was not founded by a record makes the others st
   const joined: ApiStatus = { ...empty('m1'), state: 'Member', cluster_id: 'aaaaaaaaaaaaaaaa' };
   const step = await nextBootstrapStep(views(joined, empty('m2')));
   assert.ok(step.kind === 'Refuse');
-  assert.match(step.message, /'m2' .* is empty .* start it with --join/);
+  assert.match(step.message, /'m2' .* has no data .* start it with --join/);
 });
 
 for (const [why, statuses, message] of [
@@ -119,7 +119,7 @@ for (const [why, statuses, message] of [
       { ...empty('m1'), initial_cluster: ['m1=a', 'm2=b'] },
       { ...empty('m2'), initial_cluster: ['m2=b', 'm3=c'] },
     ],
-    /give all the same --initial-cluster/,
+    /give all members the same --initial-cluster/,
   ],
 ] as [string, ApiStatus[], RegExp][]) {
   test(`founders do not become a cluster: ${why}`, async () => {

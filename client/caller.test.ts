@@ -258,7 +258,7 @@ test('an attempt that the deadline cut short does not hide why the one before it
   // The client sets the timer for its backoff right after `onRetry`.
   const onRetry = (): void => queueMicrotask(() => time.advance(1_000));
   const client = createClient({ endpoints: [member.url], timeoutMs: 2_000, onRetry });
-  await assert.rejects(client.get('a'), { message: /^no member answered: .*: (?!no answer within).*$/ });
+  await assert.rejects(client.get('a'), { message: /^no member answered: .*: (?!no response within).*$/ });
   assert.equal(member.asked.length, 2);
 });
 
@@ -316,7 +316,7 @@ test('a port that does not speak HTTP, as that for peers, is named', async (t) =
   const { port } = peers.address() as AddressInfo;
   const fetch = mockTime(t).slowFetch(100);
   const call = createClient({ endpoints: [`http://127.0.0.1:${port}`], timeoutMs: 100, fetch }).get('a');
-  await assert.rejects(call, /does not speak HTTP; is it a member's client port/);
+  await assert.rejects(call, /does not speak HTTP; check that this is a member's client port/);
 });
 
 test('something that is not Quorate is named', async () => {
@@ -332,7 +332,7 @@ test('something that is not Quorate is named', async () => {
 
 test('options that cannot work are refused when the client is made', () => {
   assert.throws(() => createClient({ endpoints: [] }), isCode('invalid_request'));
-  assert.throws(() => createClient({ endpoints: ['127.0.0.1'] }), /write it like http/);
+  assert.throws(() => createClient({ endpoints: ['127.0.0.1'] }), /is not a URL such as http/);
   assert.throws(() => createClient({ endpoints: ['http://a'], timeoutMs: 60_001 }), isCode('invalid_request'));
 });
 

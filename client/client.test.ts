@@ -171,7 +171,7 @@ test('a backup from a member that hangs half way is an error soon', async (t) =>
   const next = reading.next();
   await turn();
   time.advance(6_000);
-  await assert.rejects(next, { code: 'unreachable', message: /nothing came for 6 s/ });
+  await assert.rejects(next, { code: 'unreachable', message: /no data received for 6 s/ });
 });
 
 function isUnreachable(error: unknown): boolean {

@@ -50,10 +50,10 @@ test('a member that was added by its address alone is claimed', () => {
 test('a name or address of another data folder is refused unless it is to be replaced', () => {
   const byName = nextJoinStep(newcomer, clusterOf(member(1), member(3)), 9, {});
   assert.ok(byName.kind === 'Refuse');
-  assert.match(byName.message, /name 'm3' is held by member 3.*remove 3 first, or --replace 3/);
+  assert.match(byName.message, /name 'm3' is in use by member 3.*remove member 3 first, or use --replace 3/);
   const byAddress = nextJoinStep({ ...newcomer, name: 'x' }, clusterOf(member(1), member(3)), 9, { replace: 1 });
   assert.ok(byAddress.kind === 'Refuse');
-  assert.match(byAddress.message, /address m3:2380 is held by member 3/);
+  assert.match(byAddress.message, /address m3:2380 is in use by member 3/);
   assert.deepEqual(nextJoinStep(newcomer, clusterOf(member(1), member(3)), 9, { replace: 3 }), {
     kind: 'Remove',
     id: 3,
@@ -119,7 +119,7 @@ test('joinCluster waits for a newcomer that is just being stopped', async () => 
     },
   });
   await assert.rejects(joining, { name: 'AbortError' });
-  assert.deepEqual(waits, ["waiting to join: 'm3' starts or stops"]);
+  assert.deepEqual(waits, ["waiting to join: 'm3' is starting or stopping"]);
 });
 
 test('joinCluster says once why it waits for a cluster that does not answer', async () => {

@@ -108,7 +108,7 @@ test('an abort ends the wait for a token, and other calls get it all the same', 
   const other = client.put('a', '1');
   controller.abort(reason);
   await assert.rejects(aborted, reason);
-  await assert.rejects(late, { code: 'unreachable', message: /token .* in time/ });
+  await assert.rejects(late, { code: 'unreachable', message: /timed out .* token/ });
   token.resolve(await etcd.tokenOf(user, password));
   assert.ok((await other).revision > 0);
 });
@@ -138,7 +138,7 @@ test('a write whose answer was lost may have happened, whatever comes of logging
   };
   const unknown = (then: string) => ({
     code: 'outcome_unknown',
-    message: `the write may have happened: an answer was lost, and then: ${then}`,
+    message: `the write may have been applied: a response was lost, and the retry failed: ${then}`,
   });
   await assert.rejects(put({ token: 'void' }, []), unknown('unauthenticated'));
   await assert.rejects(put({ user, password }, [], wrongPassword), unknown('authentication failed'));
@@ -178,7 +178,7 @@ test('where logging in has used up the time of a call, the error says so, and no
   const client = createClient({ endpoints: ['http://a'], fetch, user, password, timeoutMs: 5_000 });
   await assert.rejects(client.put('a', '1'), {
     code: 'unreachable',
-    message: "http://a: no answer within 1 ms; 4999 of the call's 5000 ms had passed when it had its token",
+    message: 'http://a: no response within 1 ms; getting the token took 4999 ms of the 5000 ms timeout',
   });
 });
 
@@ -188,11 +188,11 @@ test('a log-in waits for a leader, and says that there is none where none comes'
   const refused = Promise.withResolvers<QuorateError>();
   const client = createClient({ endpoints, user, password, onRetry: refused.resolve });
   const patient = client.get('a');
-  const message = `${endpoints[0]} knows no leader, and a log-in needs one`;
+  const message = `${endpoints[0]} has no leader, and logging in requires one`;
   assert.equal((await Promise.race([refused.promise, patient.then(() => null)]))?.message, message);
   await assert.rejects(client.put('a', '1', { timeoutMs: 1 }), {
     code: 'no_leader',
-    message: `the token for the call did not come in time: ${message}`,
+    message: `timed out while waiting for an authentication token: ${message}`,
   });
   etcd.member.isLeaderLost = false;
   assert.equal(await patient, null);
@@ -212,7 +212,7 @@ test('a log-in that is late is explained by the member that has answered, not by
   const client = createClient({ endpoints: ['http://a', 'http://b', 'http://c'], fetch, user, password });
   const first = client.put('a', '1');
   await asked.promise;
-  await assert.rejects(client.put('a', '1', { timeoutMs: 1 }), { code: 'no_leader', message: /http:\/\/a knows no/ });
+  await assert.rejects(client.put('a', '1', { timeoutMs: 1 }), { code: 'no_leader', message: /http:\/\/a has no/ });
   back.resolve(wrongPassword());
   await assert.rejects(first, { code: 'unauthenticated' });
 });
@@ -226,7 +226,7 @@ test('a log-in that gives up tells of the missing leader, though the member that
   };
   const fetch = answering([tokenRefused], [noLeader, awayUntilTheEnd]);
   const client = createClient({ endpoints: ['http://a', 'http://b'], fetch, user, password });
-  await assert.rejects(client.put('a', '1'), { code: 'no_leader', message: /http:\/\/a knows no leader/ });
+  await assert.rejects(client.put('a', '1'), { code: 'no_leader', message: /http:\/\/a has no leader/ });
 });
 
 test('a log-in does not begin at members that have just left the call without an answer', async () => {
@@ -245,5 +245,5 @@ test('a log-in does not begin at members that have just left the call without an
 test('a client has a token, or a user with a password', () => {
   const endpoints = ['http://127.0.0.1:2379'];
   for (const half of [{ user }, { password }, { user, password, token: 'a' }])
-    assert.throws(() => createClient({ endpoints, ...half }), /user and password together, or a token/);
+    assert.throws(() => createClient({ endpoints, ...half }), /both user and password, or a token/);
 });

@@ -48,8 +48,17 @@ test('what was mistaken about TLS is said', async (t) => {
   const time = mockTime(t);
   const call = (endpoint: string, fetch?: typeof globalThis.fetch) =>
     createClient({ endpoints: [endpoint], timeoutMs: 1000, fetch: time.slowFetch(1000, fetch) }).get('a');
-  await assert.rejects(call(url.replace('https:', 'http:')), /without an answer; is it https:\/\/ there\?$/);
-  await assert.rejects(call(url, trusting(server)), /without an answer; does it want a client certificate, /);
-  await assert.rejects(call(url, trusting(own)), /no authority that is trusted here has signed its certificate; /);
-  await assert.rejects(call(plain.url.replace('http:', 'https:')), /does not speak TLS; is it http:\/\/ there\?$/);
+  await assert.rejects(
+    call(url.replace('https:', 'http:')),
+    /without a response; try https:\/\/ instead of http:\/\/$/,
+  );
+  await assert.rejects(
+    call(url, trusting(server)),
+    /without a response; check whether it requires a client certificate, /,
+  );
+  await assert.rejects(call(url, trusting(own)), /certificate is not signed by a trusted CA; /);
+  await assert.rejects(
+    call(plain.url.replace('http:', 'https:')),
+    /does not speak TLS; try http:\/\/ instead of https:\/\/$/,
+  );
 });

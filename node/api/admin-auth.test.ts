@@ -155,9 +155,9 @@ test('a client certificate of an administrator is as good as a token, and anothe
   assert.equal((await read({})).status, 401);
   const foreign = await read(of(paths.foreign));
   assert.equal(foreign.status, 401, 'a certificate of another authority is none');
-  assert.match(foreign.body, /was rejected: no authority in --client-tls-ca has issued it/);
+  assert.match(foreign.body, /was rejected: it was not issued by a CA in --client-tls-ca/);
   await issue(authority, paths.other, ['app.example.org'], [FOR_SERVERS]);
-  assert.match((await read(of(paths.other))).body, /was rejected: it is not for clients/);
+  assert.match((await read(of(paths.other))).body, /was rejected: it is not a client certificate/);
   await issue(authority, paths.other, ['app.example.org']);
   assert.equal((await read(of(paths.other), {}, '/v1/status')).status, 200, 'only administration is guarded');
 });

@@ -118,18 +118,18 @@ for (const [what, method, path, body, message] of [
   ['a cluster id of another length', 'POST', '/v1/recover', { cluster_id: 'c2', nonce: 'n' }, /cluster_id: must be 16/],
   ['the cluster id zero', 'POST', '/v1/recover', { cluster_id: '0'.repeat(16), nonce: 'n' }, /must not be zero/],
   ['a misspelt field', 'POST', '/v1/cluster/transfer-leader', { too: 1 }, /too/],
-  ['a founding without founders', 'POST', '/v1/bootstrap', { cluster_id, founders: [] }, /the body\.founders/],
+  ['a founding without founders', 'POST', '/v1/bootstrap', { cluster_id, founders: [] }, /^body\.founders/],
   [
     'an incarnation that is none',
     'POST',
     '/v1/cluster/members',
     { name: 'a', peer_address: 'h', incarnation: 'x' },
-    /the body\.incarnation: must be 32/,
+    /^body\.incarnation: must be 32/,
   ],
   ['a voter twice', 'PUT', '/v1/cluster/members', { voters: [1, 1] }, /twice/],
   ['an empty voter set', 'PUT', '/v1/cluster/members', { voters: [] }, /voters/],
-  ['a member id that is none', 'DELETE', '/v1/cluster/members/x', {}, /'x'; it must be a whole number/],
-  ['a list', 'POST', '/v1/join', [], /the body/],
+  ['a member id that is none', 'DELETE', '/v1/cluster/members/x', {}, /'x'; it must be a positive integer/],
+  ['a list', 'POST', '/v1/join', [], /^body/],
 ] as const) {
   test(`${what} is refused before the member hears of it`, async (t) => {
     const { request, member } = await startTestApi(t);

@@ -159,10 +159,11 @@ export class Exchange {
 
   /** Like `fail`, but explains why the admin token was rejected by a call that requires a user. */
   async failExplained(error: unknown): Promise<void> {
-    const { adminAuth, logger } = this.api;
+    const { member, adminAuth, logger } = this.api;
     const isAdminToken =
       error instanceof RequestError &&
       error.code === 'unauthenticated' &&
+      member.auth().isEnabled &&
       (await hasAdminToken(this.request.headers.authorization, adminAuth.tokenFile, logger));
     if (isAdminToken) this.refuse('unauthenticated', ADMIN_TOKEN_IS_NO_USER);
     else this.fail(error);

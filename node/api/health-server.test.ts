@@ -53,7 +53,7 @@ test('from the question whether it may be stopped on, the member is not ready, o
   assert.equal((await get('/prestop')).status, 200);
   for (const answer of [await get('/readyz'), await request('/readyz')]) {
     assert.equal(answer.status, 503);
-    assert.match(await answer.text(), /about to stop/);
+    assert.match(await answer.text(), /shutting down/);
   }
   const written = await put('/v1/kv/a', 'v');
   assert.deepEqual([written.status, written.headers.get('connection')], [200, 'close'], 'served, and sent elsewhere');

@@ -102,8 +102,8 @@ test('what the store refuses of a transaction has the store’s reason', async (
 });
 
 for (const [what, body, message] of [
-  ['no body', '', /the body is empty/],
-  ['no JSON', '{', /the body is not JSON/],
+  ['no body', '', /the request body is empty/],
+  ['no JSON', '{', /the request body is not JSON/],
   ['no UTF-8', Buffer.from([0x22, 0xff, 0x22]), /not UTF-8/],
   ['a number', '7', /must be a JSON object/],
 ] as const) {

@@ -118,7 +118,7 @@ test('what a client expects and no server gives is refused in the one shape of e
   const { error } = JSON.parse(await text(response));
   assert.deepEqual(error, {
     code: 'invalid_request',
-    message: 'the header Expect may be 100-continue, and nothing else',
+    message: 'the Expect header supports only 100-continue',
   });
 });
 

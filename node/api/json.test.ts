@@ -36,6 +36,6 @@ test('a value that was not asked for is absent, and so is a lease that is none',
 test('lease ids are decimal strings of positive 64-bit integers', () => {
   assert.equal(parseLeaseId('9223372036854775807', 'it'), 2n ** 63n - 1n);
   for (const bad of ['0', '01', '-1', '9223372036854775808', '1.0', '0x1', '', 7, null]) {
-    assert.throws(() => parseLeaseId(bad, 'it'), { code: 'invalid_request', message: /it must be a lease id/ });
+    assert.throws(() => parseLeaseId(bad, 'it'), { code: 'invalid_request', message: /it must be a lease ID/ });
   }
 });

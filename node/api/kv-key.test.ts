@@ -104,7 +104,7 @@ test('the empty key and a broken escape are refused', async (t) => {
   assert.equal((await errorOf(await put('/v1/kv/', 'v'))).status, 400);
   assert.equal((await errorOf(await put('/v1/kv?key=', 'v'))).status, 400);
   assert.match((await errorOf(await request('/v1/kv/%zz'))).message, /%25/);
-  assert.match((await errorOf(await put('/v1/kv', 'v'))).message, /name the key/);
+  assert.match((await errorOf(await put('/v1/kv', 'v'))).message, /the key is missing/);
 });
 
 test('an absent key is 404 in the one shape of errors, with the revision that was read', async (t) => {

@@ -58,5 +58,5 @@ for (const tag of ['7', '"7" "8"', '"7', '"7", *', '', ' , ']) {
 
 test('a list that would be a transaction too large is refused', () => {
   const tags = Array.from({ length: 129 }, (_, at) => `"${at}"`).join();
-  assert.throws(() => preconditions({ 'if-none-match': tags }), /128 revisions at most/);
+  assert.throws(() => preconditions({ 'if-none-match': tags }), /at most 128 revisions/);
 });

@@ -37,7 +37,7 @@ test('nothing said is null, which callers decide about', () => assert.equal(keys
 
 for (const [query, message] of [
   ['key=', /the key is empty/],
-  ['key=a&prefix=b', /'key' alone/],
+  ['key=a&prefix=b', /'key' cannot be combined/],
   ['from=b&to=a', /the range is empty/],
   ['prefix=a&from=b', /the range is empty/],
   ['to=', /'to' is empty/],

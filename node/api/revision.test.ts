@@ -19,7 +19,7 @@ test('a time of which nothing is known is refused with the oldest that is', asyn
   member.revisionAt = async () => ({ isKnown: false, compactedRevision: 5, oldestWallMs });
   const { status, code, message } = await errorOf(await request('/v1/revision?at=2026-12-18T13:05:00Z'));
   assert.deepEqual([status, code], [410, 'compacted']);
-  assert.match(message, /2026-12-18T13:05:00\.000Z: the oldest that is known is 2026-12-18T14:00:00\.000Z$/);
+  assert.match(message, /2026-12-18T13:05:00\.000Z: the oldest recorded time is 2026-12-18T14:00:00\.000Z$/);
 });
 
 test('only a time of RFC 3339 is taken', async (t) => {

@@ -32,7 +32,7 @@ async function startPort(t: TestContext, clientCertificates: ClientCertificates)
 
 const REFUSED = {
   address: '127.0.0.1',
-  reason: 'its certificate counts for nothing: no authority in --client-tls-ca has issued it',
+  reason: 'the client certificate was rejected: it was not issued by a CA in --client-tls-ca',
 };
 
 for (const clientCertificates of ['Request', 'Require'] as const) {

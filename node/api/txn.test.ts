@@ -5,7 +5,7 @@ import { errorOf, startTestApi } from './testing/start-test-api.ts';
 import { decodeTxn } from './txn.ts';
 
 const decode = (json: unknown, maxRequestBytes = 1000) =>
-  decodeTxn(objectOf(json, 'the body'), { maxRequestBytes, maxTxnOperations: 128 });
+  decodeTxn(objectOf(json, 'body'), { maxRequestBytes, maxTxnOperations: 128 });
 const key = Buffer.from('k');
 
 test('compares and operations become the store’s', () => {
@@ -45,10 +45,10 @@ test('compares and operations become the store’s', () => {
 });
 
 for (const [what, json, message] of [
-  ['a list', [], /the body must be a JSON object/],
-  ['an unknown field', { fi: [] }, /unknown field 'fi'; it may have if, then, else/],
+  ['a list', [], /^body must be a JSON object/],
+  ['an unknown field', { fi: [] }, /unknown field 'fi'; allowed fields are if, then, else/],
   ['an operation of two kinds', { then: [{ put: { key: 'k', value: '' }, get: { key: 'k' } }] }, /exactly one of put/],
-  ['an operation of no kind', { then: [{}] }, /the body\.then\[0\] must hold exactly one/],
+  ['an operation of no kind', { then: [{}] }, /^body\.then\[0\] must contain exactly one/],
   ['a misspelt field of an operation', { then: [{ delete: { key: 'k', prefx: true } }] }, /unknown field 'prefx'/],
   ['a put without a value', { then: [{ put: { key: 'k' } }] }, /then\[0\]\.put\.value is missing/],
   ['a put without a key', { then: [{ put: { value: 'v' } }] }, /put\.key is missing/],
@@ -58,9 +58,13 @@ for (const [what, json, message] of [
   ['a compare of nothing', { if: [{ key: 'k' }] }, /exactly one of value/],
   ['a compare of two things', { if: [{ key: 'k', version: 1, exists: true }] }, /exactly one of value/],
   ['an unknown comparison', { if: [{ key: 'k', version: 1, comparison: '>=' }] }, /comparison must be one of = != > </],
-  ['exists with a comparison', { if: [{ key: 'k', exists: true, comparison: '=' }] }, /takes no 'comparison'/],
-  ['a negative revision', { if: [{ key: 'k', mod_revision: -1 }] }, /whole number from 0/],
-  ['a lease as a number', { then: [{ put: { key: 'k', value: '', lease: 9 } }] }, /must be a lease id/],
+  [
+    'exists with a comparison',
+    { if: [{ key: 'k', exists: true, comparison: '=' }] },
+    /cannot be combined with 'comparison'/,
+  ],
+  ['a negative revision', { if: [{ key: 'k', mod_revision: -1 }] }, /non-negative integer/],
+  ['a lease as a number', { then: [{ put: { key: 'k', value: '', lease: 9 } }] }, /must be a lease ID/],
   ['a prefix with a range end', { then: [{ get: { key: 'k', prefix: true, range_end: 'z' } }] }, /not both/],
 ] as const) {
   test(`${what} is refused, and the message says where`, () => {
@@ -79,13 +83,13 @@ test('a branch holds at most 128 operations, nested ones included', () => {
 test('nesting has an end', () => {
   let json: object = {};
   for (let depth = 0; depth < 100; depth++) json = { then: [{ txn: json }] };
-  assert.throws(() => decode(json), { code: 'invalid_request', message: /nest deeper/ });
+  assert.throws(() => decode(json), { code: 'invalid_request', message: /nested more than/ });
 });
 
 test('keys and values together are bounded', () => {
   assert.throws(() => decode({ then: [{ put: { key: 'k', value: 'v'.repeat(1000) } }] }), {
     code: 'too_large',
-    message: /1001 bytes; 1000 are allowed/,
+    message: /1001 bytes of keys and values; the limit is 1000/,
   });
 });
 
@@ -115,5 +119,5 @@ test('a byte order mark, as editors on Windows save it, is no part of the body, 
   const text = '{"then":[{"put":{"key":"k","value":"\u00fc"}}]}';
   assert.equal((await send(Buffer.from(`\ufeff${text}`))).status, 200);
   const { status, message } = await errorOf(await send(Buffer.from(text, 'latin1')));
-  assert.deepEqual([status, message], [400, 'the body is not UTF-8']);
+  assert.deepEqual([status, message], [400, 'the request body is not UTF-8']);
 });

@@ -78,18 +78,18 @@ test('elections, leaders, failures and membership become sentences', () => {
   const election = view(member(1, 'connect ECONNREFUSED'), member(2, { role: 'Candidate', term: 4 }));
   assert.deepEqual(texts(calm, election), [
     'm1 is unreachable: connect ECONNREFUSED',
-    'm2 stands for election in term 4',
+    'm2 is a candidate in term 4',
     'no leader is known',
   ]);
   const after = view(member(1, { role: 'Follower', term: 4 }), member(2, { role: 'Leader', term: 4 }));
-  assert.deepEqual(texts(election, after), ['m1 is back as follower', 'm2 leads in term 4']);
+  assert.deepEqual(texts(election, after), ['m1 is reachable again as follower', 'm2 is the leader in term 4']);
   assert.deepEqual(texts(after, view(member(2, { role: 'Leader', term: 4 }), member(3, { role: 'Learner' }))), [
-    'm3 is a member now',
+    'm3 joined the cluster',
     'm1 is no longer a member',
   ]);
   assert.equal(
     describeEvent({ time_ms: 0, kind: 'ElectionStarted', term: 5, reason: 'silence' }, 'm1')?.text,
-    'm1 starts an election for term 5: silence',
+    'm1 started an election for term 5: silence',
   );
 });
 

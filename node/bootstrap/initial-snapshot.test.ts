@@ -94,7 +94,7 @@ test('what is not there is said at once', async (t) => {
   const { bring, directory, serve } = await place(t);
   await assert.rejects(bring(join(directory, 'none')), { code: 'invalid_request', message: /ENOENT/ });
   const url = await serve((_request, response) => response.writeHead(404).end());
-  await assert.rejects(bring(`${url}?secret=1`), { code: 'invalid_request', message: /\/s answers 404/ });
+  await assert.rejects(bring(`${url}?secret=1`), { code: 'invalid_request', message: /\/s returned HTTP 404/ });
   assert.deepEqual(await readdir(directory), []);
 });
 

@@ -75,9 +75,12 @@ test('a wrong value names the setting, the value and what is allowed, in one lin
     "quorate.yaml: log-level: 'loud' must be one of debug, info, warn, error, silent",
   );
   assert.match(refusal({ flags: { 'listen-client': '2379' } }), /^--listen-client: '2379' must be HOST:PORT/);
-  assert.match(refusal({ flags: { join: 'localhost:2379' } }), /^--join: 'localhost:2379' must be URLs such as/);
+  assert.match(
+    refusal({ flags: { join: 'localhost:2379' } }),
+    /^--join: 'localhost:2379' must be a comma-separated list of URLs such as/,
+  );
   assert.match(refusal({ flags: { 'bootstrap-expect': '8', join: 'http://a:1' } }), /a whole number from 1 to 7$/);
-  assert.match(refusal({ flags: { 'initial-cluster': 'a=http://h:1,a=http://h:2' } }), /no name or URL twice/);
+  assert.match(refusal({ flags: { 'initial-cluster': 'a=http://h:1,a=http://h:2' } }), /unique names and URLs/);
 });
 
 test('two wrong values are two lines', () => {
@@ -111,7 +114,7 @@ test('a file that is not there or not YAML is one line', () => {
     message: "cannot read the settings in x.yaml: ENOENT: no such file or directory, open 'x.yaml'",
   });
   assert.doesNotMatch(refusal({ file: 'a: [1' }), /\n/);
-  assert.match(refusal({ file: '- a\n- b' }), /must hold lines like/);
+  assert.match(refusal({ file: '- a\n- b' }), /must be a YAML mapping, with lines like/);
 });
 
 test('durations, sizes and lists may be written as people write them', () => {
@@ -152,10 +155,10 @@ test('a way to a cluster that is typed replaces another from the environment', (
 test('what contradicts itself is refused', () => {
   const cases: [Flags, RegExp][] = [
     [{ 'initial-cluster': 'a=http://h:1', join: 'http://b:1' }, /^--join: .* choose one way/],
-    [{ 'bootstrap-expect': '3' }, /^--bootstrap-expect: '3' needs --join/],
-    [{ replace: '3' }, /^--replace: '3' needs --join/],
-    [{ 'listen-client': '0.0.0.0:2379' }, /give --advertise-client-url too/],
-    [{ 'listen-peer': '[::]:2380' }, /give --advertise-peer too/],
+    [{ 'bootstrap-expect': '3' }, /^--bootstrap-expect: '3' requires --join/],
+    [{ replace: '3' }, /^--replace: '3' requires --join/],
+    [{ 'listen-client': '0.0.0.0:2379' }, /also set --advertise-client-url/],
+    [{ 'listen-peer': '[::]:2380' }, /also set --advertise-peer/],
     [{ 'peer-tls-cert': 'c.pem' }, /^--peer-tls-cert: 'c.pem' needs --peer-tls-key and --peer-tls-ca/],
     [{ 'client-tls-key': 'k.pem' }, /needs --client-tls-cert/],
     [{ 'client-tls-require-client-cert': true }, /needs --client-tls-ca/],
@@ -223,9 +226,9 @@ test('a path with what a shell would have taken away or filled in is refused, un
     '"/var/lib/quorate"': /^QUORATE_DATA_DIR: '"\/var\/lib\/quorate"' has quotes/,
     "'/data'": /has quotes/,
     '~/quorate': /begins with '~'/,
-    '$HOME/quorate': /has a variable/,
-    '/data/$(POD_NAME)': /has a variable/,
-    '/data/{{hostname}}': /has a template/,
+    '$HOME/quorate': /contains a variable/,
+    '/data/$(POD_NAME)': /contains a variable/,
+    '/data/{{hostname}}': /contains a template/,
     'file:///data': /is a URL/,
   };
   for (const [path, why] of Object.entries(mistakes)) {

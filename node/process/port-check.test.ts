@@ -16,14 +16,14 @@ test('one place for two listeners is refused, whatever the two call it', async (
   ]) {
     const [first, second] = [one!, other!].map((host) => ({ host, port }));
     const said = new RegExp(
-      `^--listen-peer: '${other}:${port}' is where --listen-client listens: choose another port$`,
+      `^--listen-peer: '${other}:${port}' is already used by --listen-client: choose another port$`,
     );
     await assert.rejects(assertCanListen({ listenClient: first!, listenPeer: second!, listenHealth: null }), {
       name: 'ConfigError',
       message: said,
     });
     await assert.rejects(assertCanListen({ listenClient: first!, listenPeer: free, listenHealth: second! }), {
-      message: /^--listen-health: .* is where --listen-client listens/,
+      message: /^--listen-health: .* is already used by --listen-client/,
     });
   }
 });

@@ -300,7 +300,7 @@ test('an incarnation is drawn once', async () => {
 test('each grant is taken once, again when equal, and excludes the others', async () => {
   const directory = await open(new FaultyDisk());
   await assert.rejects(directory.acceptRecovery({ clusterId: CLUSTER, nonce: 'n' }, 1, []), GrantConflict);
-  await assert.rejects(directory.acceptBootstrap(BOOTSTRAP, 2), /not among the founders/);
+  await assert.rejects(directory.acceptBootstrap(BOOTSTRAP, 2), /not one of the initial members/);
   const foreign = { ...BOOTSTRAP, founders: [{ ...BOOTSTRAP.founders[0]!, incarnation: 'f'.repeat(32) }] };
   await assert.rejects(directory.acceptBootstrap(foreign, 1), /has incarnation f+/);
   await Promise.all([
@@ -309,7 +309,7 @@ test('each grant is taken once, again when equal, and excludes the others', asyn
   ]);
   await assert.rejects(directory.acceptBootstrap({ ...BOOTSTRAP, clusterId: '00000000000000bb' }, 1), GrantConflict);
   await assert.rejects(directory.acceptJoin(JOIN), GrantConflict);
-  await assert.rejects(directory.acceptRecovery({ clusterId: CLUSTER, nonce: 'n' }, 1, []), /needs a new id/);
+  await assert.rejects(directory.acceptRecovery({ clusterId: CLUSTER, nonce: 'n' }, 1, []), /requires a new ID/);
   const recovery = { clusterId: '00000000000000cc', nonce: 'n' };
   await directory.acceptRecovery(recovery, 1, []);
   const { engine } = directory;
@@ -317,7 +317,7 @@ test('each grant is taken once, again when equal, and excludes the others', asyn
   assert.equal(directory.engine, engine);
   await assert.rejects(
     directory.acceptRecovery({ clusterId: '00000000000000dd', nonce: 'n' }, 1, []),
-    /nonce n has recovered/,
+    /nonce n was already used to recover/,
   );
   await directory.acceptRecovery({ clusterId: '00000000000000dd', nonce: 'another' }, 1, []);
   await directory.markRemoved();
@@ -417,7 +417,7 @@ test('what no crash leaves is refused', async () => {
     await assert.rejects(open(disk), (error) => {
       assert.ok(error instanceof DataDamaged);
       assert.match(error.message, what);
-      if (!/identity is damaged.*(missing, though|checksum)/s.test(error.message))
+      if (!/identity is damaged.*(missing, although|checksum)/s.test(error.message))
         assert.equal(error.identity?.incarnation, INCARNATION);
       return true;
     });
@@ -434,8 +434,8 @@ test('what no crash leaves is refused', async () => {
   await refused(/segments are missing/, (disk) => forget(disk, /segment/));
   await refused(/state-1 is missing/, async (disk) => disk.remove(join(DIRECTORY, 'state-1')));
   await refused(/the log ends at 30/, (disk) => rewriteState(disk, 31, 1));
-  await refused(/began with 1/, (disk) => rewriteState(disk, 0, 1));
-  await refused(/of term 2, the log has it with term 1/, (disk) => rewriteState(disk, 20, 2));
+  await refused(/started at 1/, (disk) => rewriteState(disk, 0, 1));
+  await refused(/with term 2, but the log has it with term 1/, (disk) => rewriteState(disk, 20, 2));
   await refused(/does not match its checksum/, (disk) => {
     const path = join(DIRECTORY, 'identity');
     const content = Buffer.from(disk.content(path));
@@ -455,7 +455,7 @@ test('a state that is older than the log begins is refused', async () => {
   });
   await directory.log.truncatePrefix({ index: 2, term: 1 });
   await directory.close();
-  await assert.rejects(open(disk), /applied 1, but the log begins after 2/);
+  await assert.rejects(open(disk), /applied index 1, but the log starts after 2/);
 });
 
 test('a founder can begin with the rows of a backup', async () => {

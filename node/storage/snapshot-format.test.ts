@@ -103,7 +103,7 @@ test('a chunk in the place of another is damage', async () => {
   const disk = await fileOf(Buffer.concat([chunks[0]!, chunks[2]!, chunks[1]!]));
   await assert.rejects(
     verifySnapshotFile(disk.boot().disk, '/data/s'),
-    /^SnapshotDamaged: \/data\/s is no whole snapshot: chunk 1 .* does not match its hash/,
+    /^SnapshotDamaged: \/data\/s is not a complete snapshot: chunk 1 .* does not match its hash/,
   );
 });
 

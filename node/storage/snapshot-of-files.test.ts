@@ -206,7 +206,7 @@ test('files that lack a table, or have a name that leads elsewhere, are refused'
   };
   const names = (await readdir(kept)).sort();
   for (const lacking of names) await assert.rejects(sent(names.filter((name) => name !== lacking)), SnapshotDamaged);
-  await assert.rejects(sent(names, '../'), /has a file of the name/);
+  await assert.rejects(sent(names, '../'), /contains the invalid file name/);
   assert.deepEqual(await readdir(joiner.path), ['identity']);
   await sent(names);
 });
@@ -226,7 +226,7 @@ test('files that could fill the disk, with what is merged of them during their c
   const source = (await leader.directory.openSnapshotOfFiles(headerOf))!;
   let freeBytes = 2 ** 29 + 2 * source.header.filesBytes! - 1;
   const joiner = await joinerPlace(t, { ...systemDisk, freeBytes: async () => freeBytes });
-  await assert.rejects(receive(joiner.directory, source), /too little room/);
+  await assert.rejects(receive(joiner.directory, source), /too little free disk space/);
   assert.deepEqual(await statesIn(joiner), []);
   freeBytes += 1;
   await receive(joiner.directory, source);

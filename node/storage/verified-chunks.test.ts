@@ -48,6 +48,6 @@ test('what breaks off or is changed ends before the last chunk, so that it looks
   assert.ok(changed.written.length < whole.length);
   assert.match(
     (await passed(Buffer.concat([whole, header]), 1000)).error?.message ?? '',
-    /goes on after its last chunk/,
+    /trailing data after its last chunk/,
   );
 });

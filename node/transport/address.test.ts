@@ -21,7 +21,7 @@ test('what is no address is refused by name', () => {
     'host:1x',
   ]) {
     assert.throws(() => parseAddress(wrong), {
-      message: `"${wrong}" is not an address: give HOST:PORT, an IPv6 host in brackets`,
+      message: `"${wrong}" is not an address: use HOST:PORT, with an IPv6 host in brackets`,
     });
   }
 });

@@ -106,7 +106,7 @@ test('a body that ends too early is never taken for another one', () => {
 test('the length of a frame is checked before memory is taken for it', () => {
   const header = Buffer.alloc(8);
   header.writeUInt32LE(MAX_FRAME_BYTES + 1);
-  assert.throws(() => decode([header]), /a frame of 1048577 bytes was announced, allowed are 1 to 1048576/);
+  assert.throws(() => decode([header]), /a frame of 1048577 bytes was announced, but the size must be 1 to 1048576/);
 });
 
 test('a frame over the limit is left out and what was gathered before and after it stays', () => {

@@ -28,7 +28,7 @@ test('another cluster is refused, and both cluster ids are named', () => {
 test('a caller that wants another member is refused, and both ids are named', () => {
   const refusal = refuseCaller(OWN, ROSTER, helloOf(2), { id: 3, incarnation: 'incarnation-3' });
   assert.equal(refusal?.code, 'MemberIdMismatch');
-  assert.match(refusal.message, /member 3 is expected.*member 1 answers/);
+  assert.match(refusal.message, /expected member 3.*member 1 responded/);
 });
 
 test('a caller that expects an earlier life of this member is refused, without blame for its own', () => {

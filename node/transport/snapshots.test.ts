@@ -77,7 +77,7 @@ test('a receiver that cannot write tells the sender why and is told that the tra
   const { one } = await pair(t, { snapshotOffered: inbox.offered });
   await assert.rejects(
     one.network.sendSnapshot(2, OFFER, new Source(30).chunks),
-    /could not take the snapshot: the disk is full/,
+    /could not install the snapshot: the disk is full/,
   );
   await until(() => inbox.aborts.length === 1);
   assert.equal(inbox.isInstalled, false);
@@ -89,7 +89,7 @@ test('a receiver that cannot install tells the sender why', async (t) => {
   const { one } = await pair(t, { snapshotOffered: inbox.offered });
   await assert.rejects(
     one.network.sendSnapshot(2, OFFER, new Source(3).chunks),
-    /could not take the snapshot: the content is damaged/,
+    /could not install the snapshot: the content is damaged/,
   );
   assert.deepEqual(inbox.aborts, []);
 });
@@ -111,7 +111,7 @@ test('a chunk over the frame limit is an error of the sender', async (t) => {
   const { one } = await pair(t, { snapshotOffered: inbox.offered }, { maxFrameBytes: CHUNK_BYTES });
   await assert.rejects(
     one.network.sendSnapshot(2, OFFER, new Source(1).chunks),
-    /a chunk of 20000 bytes is over the limit of 20000 bytes/,
+    /a chunk of 20000 bytes exceeds the frame size limit of 20000 bytes/,
   );
 });
 
@@ -121,7 +121,7 @@ test('one transfer a peer at a time', async (t) => {
   const first = one.network.sendSnapshot(2, OFFER, new Source(10).chunks);
   await assert.rejects(
     one.network.sendSnapshot(2, OFFER, new Source(10).chunks),
-    /a snapshot is on its way to member 2 already/,
+    /a snapshot is already being sent to member 2/,
   );
   await first;
   await one.network.sendSnapshot(2, OFFER, new Source(10).chunks);
@@ -160,7 +160,10 @@ test('a sender that stops aborts the transfer on both sides', async (t) => {
   const inbox = new Inbox();
   inbox.beforeWrite = () => new Promise((resolve) => setTimeout(resolve, 5));
   const { one } = await pair(t, { snapshotOffered: inbox.offered });
-  const rejected = assert.rejects(one.network.sendSnapshot(2, OFFER, new Source(1000).chunks), /this member stops/);
+  const rejected = assert.rejects(
+    one.network.sendSnapshot(2, OFFER, new Source(1000).chunks),
+    /this member is stopping/,
+  );
   await until(() => inbox.chunks.length > 3);
   await one.network.close();
   await rejected;

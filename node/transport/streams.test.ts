@@ -268,7 +268,10 @@ test('garbage instead of a hello closes the connection and is logged with the re
   await ended(socket);
   const [entry] = one.logged;
   assert.equal(entry?.event, 'peer_handshake_failed');
-  assert.match(String(entry.fields['reason']), /a frame of 542393671 bytes was announced, allowed are 1 to 16384/);
+  assert.match(
+    String(entry.fields['reason']),
+    /a frame of 542393671 bytes was announced, but the size must be 1 to 16384/,
+  );
 });
 
 test('garbage after the handshake closes the stream with a goodbye that says why', async (t) => {
@@ -293,7 +296,7 @@ test('a caller that says its hello too slowly is cut off', async (t) => {
   const dripping = setInterval(() => socket.write(Buffer.from([9])), 10);
   t.after(() => clearInterval(dripping));
   await ended(socket);
-  await until(() => one.logged.some(({ fields }) => fields['reason'] === 'no hello in time'));
+  await until(() => one.logged.some(({ fields }) => fields['reason'] === 'the handshake timed out'));
 });
 
 test('a port in use is an error of start', async (t) => {

@@ -10,7 +10,7 @@ import { connect as connectTls, type TLSSocket } from 'node:tls';
 import { until } from '../../test/harness/until.ts';
 import { parseAddress } from './address.ts';
 import { type Ca, issue, makeCa, makeTlsPaths, replaceFile } from './testing/certificates.ts';
-import { call, ended, linkAll, startMember, type TestMember, startRelay } from './testing/members.ts';
+import { call, ended, linkAll, startMember, startRelay, type TestMember } from './testing/members.ts';
 import { ReloadingTls, type TlsFiles } from './tls.ts';
 
 const SILENT = { info: () => {}, warn: () => {} };
@@ -75,7 +75,7 @@ test('a caller with a certificate of another authority gets no further than TLS'
   const pair = { cert: readFileSync(files.certPath), key: readFileSync(files.keyPath) };
   await ended(connectTls({ host, port, rejectUnauthorized: false, ...pair }));
   await until(() =>
-    logs(one.member, 'peer_tls_failed', /"127\.0\.0\.1:\d{2,}".*the caller's certificate is not accepted: UNABLE_TO/),
+    logs(one.member, 'peer_tls_failed', /"127\.0\.0\.1:\d{2,}".*the peer's certificate was rejected: UNABLE_TO/),
   );
 });
 
@@ -116,9 +116,11 @@ test('a certificate for another name is refused by the one that dials, and by th
   const good = await secureMember(t, 1, authority, { certificate: ['db-0.db.default.svc'], allowedNames: names });
   const bad = await secureMember(t, 2, authority, { certificate: ['web.default.svc'], allowedNames: names });
   good.member.network.setPeers([bad.member.peer()], 2);
-  await until(() => logs(good.member, 'peer_not_connected', /web\.default\.svc.*allowed are \*\.db\.default\.svc/));
+  await until(() =>
+    logs(good.member, 'peer_not_connected', /web\.default\.svc.*allowed names are \*\.db\.default\.svc/),
+  );
   bad.member.network.setPeers([good.member.peer()], 2);
-  await until(() => logs(good.member, 'peer_tls_failed', /web\.default\.svc.*allowed are \*\.db\.default\.svc/));
+  await until(() => logs(good.member, 'peer_tls_failed', /web\.default\.svc.*allowed names are \*\.db\.default\.svc/));
   assert.deepEqual([...good.member.connected, ...bad.member.connected], []);
 });
 
@@ -192,19 +194,19 @@ test('at the start, a file that cannot be used is an error that names it, and wh
   const [cert, key] = [certPath, keyPath].map((path) => readFileSync(path, 'utf8')) as [string, string];
   for (const text of ['', 'not a key', cert]) {
     writeFileSync(keyPath, text);
-    refused('key', `cannot use ${keyPath}: it holds no private key in PEM`);
+    refused('key', `cannot use ${keyPath}: it contains no PEM private key`);
   }
   for (const type of ['pkcs8', 'sec1'] as const) {
     writeFileSync(
       keyPath,
       createPrivateKey(key).export({ type, format: 'pem', cipher: 'aes-128-cbc', passphrase: 'p' }),
     );
-    refused('key', `cannot use ${keyPath}: it is encrypted: give a key without a passphrase`);
+    refused('key', `cannot use ${keyPath}: it is encrypted: use a key without a passphrase`);
   }
   await issue(authority, { ...files, certPath: `${certPath}.other` }, ['127.0.0.1']);
-  refused('key', `cannot use ${keyPath}: it is not the key of ${certPath}`);
+  refused('key', `cannot use ${keyPath}: it is not the private key of ${certPath}`);
   writeFileSync(certPath, key);
-  refused('cert', `cannot use ${certPath}: it holds no certificate in PEM`);
+  refused('cert', `cannot use ${certPath}: it contains no PEM certificate`);
   writeFileSync(certPath, cert);
   writeFileSync(keyPath, key);
   rmSync(caPath);
@@ -239,7 +241,7 @@ test('a damaged certificate in a file of several is refused with its line', asyn
   replaceFile(files.caPath, `${authority.pem.trimEnd()}\n${broken}\n`);
   assert.throws(() => new ReloadingTls(files, SILENT), {
     file: 'ca',
-    message: `cannot use ${files.caPath}: the certificate that begins in line ${lines.length + 1} is damaged`,
+    message: `cannot use ${files.caPath}: the certificate that starts on line ${lines.length + 1} is damaged`,
   });
 });
 
@@ -252,7 +254,10 @@ test('a file of authorities that holds none is an error at the start, and change
   for (const none of ['', key]) {
     replaceFile(files.caPath, none);
     assert.equal(tls.serverOptions('Require').ca?.toString(), caCertificates);
-    assert.throws(() => new ReloadingTls(files, SILENT), { file: 'ca', message: /ca\.crt: it holds no certificate/ });
+    assert.throws(() => new ReloadingTls(files, SILENT), {
+      file: 'ca',
+      message: /ca\.crt: it contains no PEM certificate/,
+    });
   }
 });
 

@@ -80,7 +80,10 @@ test(
     await three.status(hasNoData);
     const refused = await run(['member', 'add', three.endpoint], { env });
     assert.equal(refused.code, 1);
-    assert.match(refused.stderr, /the name 'm3' is in use by member 3, .*: remove member 3 first, or use --replace 3\n$/);
+    assert.match(
+      refused.stderr,
+      /the name 'm3' is in use by member 3, .*: remove member 3 first, or use --replace 3\n$/,
+    );
     assert.equal((await one.client.cluster()).members.length, 3);
     const replaced = await run(['member', 'add', three.endpoint, '--replace', '3'], { env });
     assert.match(replaced.stderr, /^m3 has joined as member 4\n$/);

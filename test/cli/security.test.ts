@@ -67,7 +67,10 @@ test(
       [[`--ca=${keyPath}`], `${keyPath}: it contains no PEM certificate`],
       [[`--ca=${binary}`], `${binary}: it contains no PEM certificate`],
       [[`--cert=${certPath}`, `--key=${caPath}`], `${caPath}: it contains no PEM private key`],
-      [[`--cert=${caPath}`, `--key=${keyPath}`, `--ca=${caPath}`], `${keyPath}: it is not the private key of ${caPath}`],
+      [
+        [`--cert=${caPath}`, `--key=${keyPath}`, `--ca=${caPath}`],
+        `${keyPath}: it is not the private key of ${caPath}`,
+      ],
     ];
     for (const [args, why] of cases) {
       const { code, stderr } = await run(['get', 'a', '--endpoints=https://127.0.0.1:1', ...args]);

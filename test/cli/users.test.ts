@@ -90,7 +90,10 @@ describe('users, roles and rights', { timeout: 240_000 }, () => {
   test('a password is asked for on the terminal, and not shown', async () => {
     const added = await onTerminal(['user', 'add', 'me', ...root], ['typed', 'typed']);
     assert.match(added, /new password of me: \r\nonce more: \r\nuser 'me' is added/);
-    assert.match(await onTerminal(['get', 'a', '--user=me'], ['typed']), /^password of me: \r\n.*lacks read permission/);
+    assert.match(
+      await onTerminal(['get', 'a', '--user=me'], ['typed']),
+      /^password of me: \r\n.*lacks read permission/,
+    );
     assert.match(await onTerminal(['user', 'passwd', 'me', ...root], ['one', 'two']), /two different passwords/);
     // A process that leads a session of its own has no terminal, wherever the tests were started.
     const alone = spawn(process.execPath, ['cli/main.ts', 'get', 'a', '--user=me'], { detached: true });

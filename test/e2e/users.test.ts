@@ -94,7 +94,10 @@ test('an application that shows its certificate reaches its own keys, and admini
   });
   await untilReady(cluster, 'orders', /logs in/);
   assert.equal((await run(cluster, 'own', 'orders', ['put', 'orders/1', 'value'])).phase, 'Succeeded');
-  assert.match((await run(cluster, 'other', 'orders', ['put', 'bills/1', 'value'])).log, /lacks write permission on key/);
+  assert.match(
+    (await run(cluster, 'other', 'orders', ['put', 'bills/1', 'value'])).log,
+    /lacks write permission on key/,
+  );
   assert.match((await run(cluster, 'admin', 'orders', ['member', 'list'])).log, /not an administrator's/);
 });
 

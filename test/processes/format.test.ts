@@ -58,7 +58,9 @@ test('the format rises when the last member speaks it; until then the old build 
     assert.equal(code, 1);
     assert.match(
       stderr,
-      new RegExp(`^quorate: the data in ${backup} has format ${NEWEST_FORMAT + 1}, but this version supports formats up to`),
+      new RegExp(
+        `^quorate: the data in ${backup} has format ${NEWEST_FORMAT + 1}, but this version supports formats up to`,
+      ),
     );
     assert.equal(existsSync(restored), false);
   } finally {

@@ -171,9 +171,9 @@ test('text that is not UTF-8 is refused, not repaired: another password would be
     fetch(`${url}/v3/auth/user/add`, { method: 'POST', body: new Uint8Array(body) });
   const latin1 = await add(Buffer.from('{"name":"zoe","password":"gr\u00fcn"}', 'latin1'));
   assert.equal(latin1.status, 400);
-  assert.match(await latin1.text(), /the body is not UTF-8/);
+  assert.match(await latin1.text(), /the request body is not UTF-8/);
   const half = await add(Buffer.from('{"name":"zoe\\ud800"}'));
-  assert.match(await half.text(), /name must be text/);
+  assert.match(await half.text(), /name must be a string/);
   const marked = await add(Buffer.from('\ufeff{"name":"zoe","password":"gr\u00fcn"}'));
   assert.equal(marked.status, 200);
 });
@@ -211,7 +211,7 @@ test('health follows readiness, and other paths are for others', async (t) => {
   const leaving = await fetch(`${url}/health`);
   assert.deepEqual(
     [leaving.status, await leaving.json()],
-    [503, { health: 'false', reason: 'this member is about to stop' }],
+    [503, { health: 'false', reason: 'this member is shutting down' }],
   );
   takeBack();
   const ready = await fetch(`${url}/health`);

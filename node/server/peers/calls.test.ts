@@ -87,7 +87,7 @@ test('a question is refused once nothing sends it any more, and those that are o
 test('a question or an answer that the other version words differently costs an answer, and not the member', async () => {
   const answer = (await answerTo('keepAlive', { lease: 'no number' })) as { error: { code: string; message: string } };
   assert.equal(answer.error.code, 'internal');
-  assert.match(answer.error.message, /'keepAlive' of member 2 cannot be read at lease/);
+  assert.match(answer.error.message, /'keepAlive' of member 2 is invalid at lease/);
   for (const reply of [{ ok: 5 }, {}, null, { error: 'no' }])
     await assert.rejects(outcomeOf(reply), { code: 'internal' });
 });

@@ -7,7 +7,7 @@ const invalid = (message: RegExp) => ({ code: 'invalid_request', message });
 test('a name is what a host may be called', () => {
   for (const name of ['a', 'quorate-0', 'node_1.example.org', 'n'.repeat(253)]) assertValidName(name);
   for (const name of ['', 'a b', 'ä', 'a/b', '{{hostname}}', 'a\n', 'n'.repeat(254)])
-    assert.throws(() => assertValidName(name), invalid(/no name for a member/), name);
+    assert.throws(() => assertValidName(name), invalid(/not a valid member name/), name);
 });
 
 test('a peer address has a host and a port', () => {
@@ -24,7 +24,7 @@ test('founders differ in everything', () => {
   for (const field of ['id', 'name', 'peerAddress', 'incarnation'] as const)
     assert.throws(
       () => assertValidInitialMembers([one, { ...two, [field]: one[field] }]),
-      invalid(/^two founders have the/),
+      invalid(/^two initial members have the/),
     );
-  assert.throws(() => assertValidInitialMembers([one, { ...two, name: 'b c' }]), invalid(/no name/));
+  assert.throws(() => assertValidInitialMembers([one, { ...two, name: 'b c' }]), invalid(/not a valid member name/));
 });

@@ -28,7 +28,7 @@ function start() {
   return { founding, fetched, did, bring };
 }
 
-const reads = 'reads the snapshot to begin with, https://backups.example/one.snapshot';
+const reads = 'reading the initial snapshot https://backups.example/one.snapshot';
 
 test('the record is taken with the checksum of what was brought, and without secrets', async () => {
   const { founding, did, bring } = start();
@@ -53,9 +53,9 @@ test('another snapshot than the one that was named is refused, given up again, a
   const named = { ...given, snapshotSha256: 'abc' };
   const refused = founding.take(named, source);
   bring(0, 'def');
-  await assert.rejects(refused, { code: 'invalid_request', message: /has SHA-256 def, not abc/ });
+  await assert.rejects(refused, { code: 'invalid_request', message: /has SHA-256 def on this member, not abc/ });
   assert.equal(did[1], 'released');
-  assert.match(did[2]!, /^empty: could not begin with a snapshot: /);
+  assert.match(did[2]!, /^no data: could not bootstrap from the snapshot: /);
   const again = founding.take(named, source);
   bring(1);
   assert.deepEqual(await again, taken);

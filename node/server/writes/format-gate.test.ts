@@ -84,5 +84,5 @@ test('an entry names its user where all members know of users, and nowhere else'
 });
 
 function isRefusedByFormat(error: unknown): boolean {
-  return error instanceof RequestError && error.code === 'invalid_request' && /bring all members/.test(error.message);
+  return error instanceof RequestError && error.code === 'invalid_request' && /upgrade all members/.test(error.message);
 }

@@ -36,7 +36,7 @@ test('a stream that breaks off ends with its last whole piece', async () => {
 test('what was changed on its way, or is missing, is not taken', async () => {
   const changed = Buffer.from(bytes);
   changed[60_000 % bytes.length]! ^= 1;
-  await assert.rejects(read(changed, 1000), /piece 1 of the log is not what was sent/);
+  await assert.rejects(read(changed, 1000), /piece 1 of the log is corrupt or out of order/);
   await assert.rejects(read(Buffer.concat([pieces[0]!, pieces[2]!]), 1000), /piece 2 of the log/);
   await assert.rejects(read(Buffer.from('<html>'.repeat(10)), 1000), /piece 1 of the log/);
 });

@@ -18,6 +18,6 @@ test('a prefix gets other limits, and none, and no key has those of two prefixes
   for (const prefix of ['a/b', 'a', 'c/\xff']) {
     const refused = withLimit(limits, limit(prefix, 1));
     assert.ok('kind' in refused && refused.code === 'invalid_request', prefix);
-    assert.match(refused.message, /share keys/);
+    assert.match(refused.message, /overlap/);
   }
 });

@@ -29,7 +29,7 @@ test('while a member is marked, keys and leases stay as they are, and everything
   for (const result of await subject.applyAll(refused)) {
     assert.ok(result?.kind === 'Failed');
     assert.equal(result.code, 'corrupt');
-    assert.match(result.message, /member 2 holds other keys/);
+    assert.match(result.message, /the keys of member 2 differ/);
   }
   assert.deepEqual([store.revision, store.compactedRevision, [...store.leases()].length], [revision, 0, 1]);
   assert.deepEqual(await subject.values(range('a')), ['a=1']);

@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import test from 'node:test';
 import { SimpleTokens } from '../../../server/auth/user-tokens.ts';
-import { issue, makeCa, makeTlsPaths } from '../../../transport/testing/certificates.ts';
 import { certificatesNeedRoot } from '../../../store/auth/token-key.ts';
+import { issue, makeCa, makeTlsPaths } from '../../../transport/testing/certificates.ts';
 import { ReloadingTls } from '../../../transport/tls.ts';
 import { Code } from '../../grpc/status.ts';
 import { bearer, enableAuth, type TestAuth } from '../../testing/enable-auth.ts';
@@ -246,5 +246,5 @@ test('a user whose certificate is refused is told why', async (t) => {
   const types = ['etcdserverpb.RangeRequest', 'etcdserverpb.RangeResponse'] as const;
   const { code, message } = await client.outcome('/etcdserverpb.KV/Range', types, { key: bytes('a') });
   assert.equal(code, 3);
-  assert.match(message, /^etcdserver: user name is empty: .* counts for nothing \(UNABLE_TO_VERIFY_LEAF_SIGNATURE\)$/);
+  assert.match(message, /^etcdserver: user name is empty: .* was rejected \(UNABLE_TO_VERIFY_LEAF_SIGNATURE\)$/);
 });

@@ -144,7 +144,7 @@ test('a caller that takes nothing of a snapshot for too long leaves none open', 
   while (member.snapshotsOpen === 0) await new Promise(setImmediate);
   while (member.snapshotsOpen > 0) await new Promise(setImmediate);
   stream.http2.resume();
-  assert.match((await stream.ended).message, /^nothing was taken for /);
+  assert.match((await stream.ended).message, /^the client read no data for /);
 });
 
 test('only the leader hands leadership over, and only to a voter', async (t) => {
