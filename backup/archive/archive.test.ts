@@ -47,7 +47,7 @@ test('what is damaged, cut off, or of somebody else is refused', async () => {
     [Buffer.alloc(0), /no object that quorate backup has made/],
     [Buffer.from('some other file'), /no object that quorate backup has made/],
     [flipped, /it is damaged/],
-    [newer, /has format 9, but this version supports formats up to 1/],
+    [newer, /has format 9, this version reads up to 1/],
   ] as const) {
     await assert.rejects(buffer(unpack(inPieces(object, 1000), [])), (error: Error) => {
       assert.ok(error instanceof BackupError, String(error));
