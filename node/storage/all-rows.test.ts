@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { MemoryEngine } from '../store/testing/memory-engine.ts';
 import { allRows } from './all-rows.ts';
 
-test('all rows come once and in order, from any on, however many walks it takes', async () => {
+test('allRows yields every row once and in order from any start key, across iterators', async () => {
   const engine = new MemoryEngine();
   const names = ['a', 'h', 'i', 'k', 't'].flatMap((table) => Array.from({ length: 40 }, (_, n) => `${table}${n + 10}`));
   const value = Buffer.alloc(1 << 20);

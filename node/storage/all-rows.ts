@@ -1,20 +1,20 @@
-/** Reads all rows of a state, as a snapshot or a new state needs them. */
+/** Reads all rows of a state, for a snapshot or a new state. */
 import type { EngineSnapshot, KeyRange, PageOptions, Row } from '../store/engine.ts';
 import { keyAfter } from '../store/key-range.ts';
 import { SMALL_ROWS_FROM } from '../store/rows/row-keys.ts';
 
 const FIRST = Buffer.alloc(0);
-/** No table of the store begins with this byte. */
+/** No table prefix in the store starts with this byte. */
 const END = Buffer.from([0xff]);
 
 const PAGE = { pageRows: 4096, pageBytes: 1 << 20 };
 /**
- * A walk keeps the files that it reads, those that were merged meanwhile too. A slow receiver would have the whole store
- * on disk twice, so another walk goes on now and then.
+ * An iterator pins the files that it reads, even after they are compacted. A slow receiver could double the store's
+ * disk usage, so the iterator is reopened periodically.
  */
 const PAGES_PER_WALK = 64;
 
-/** Pages of rows in order of key, from the first row that is not before `first`. */
+/** Yields pages of rows in key order, starting at the first key >= `first`. */
 export async function* allRows(
   snapshot: EngineSnapshot,
   first: Buffer = FIRST,

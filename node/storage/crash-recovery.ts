@@ -1,23 +1,26 @@
 /**
- * Every combination of record, state folders and log that a crash can leave, and what start does with it. A crash
- * leaves these and no others, because the record is replaced atomically and in this order: new state flushed, record
- * with `isLogRestarted` false, log restarted, record with `isLogRestarted` true, old state removed.
+ * Decides how startup handles every combination of record, state directories and log that a crash can leave. The record
+ * is replaced atomically, and a new state is installed in this order: flush the new state, write the record with
+ * `isLogRestarted` false, restart the log, write the record with `isLogRestarted` true, remove the old state. So only
+ * these combinations can occur:
  *
- * | record             | its state  | other states | log                      | left by a crash                  | start            |
- * |--------------------|------------|--------------|--------------------------|----------------------------------|------------------|
- * | absent             | -          | none         | absent                   | before the first start had ended | DrawIncarnation  |
- * | absent             | -          | some         | any, or present          | never                            | DataDamaged      |
- * | no current state   | -          | any          | any                      | parked, joining, or in a grant   | Go on            |
- * | current            | absent     | any          | any                      | never                            | DataDamaged      |
- * | current, log due   | present    | any          | base up to its position  | between the two records          | RestartLog       |
- * | current, log due   | present    | any          | base above its position  | never                            | DataDamaged      |
- * | current, log done  | present    | any          | base below its position  | never                            | DataDamaged      |
- * | current, log done  | present    | any          | base at or above it      | any other time                   | Go on            |
+ * | record           | its state | other states | log                       | left by a crash                 | startup         |
+ * |------------------|-----------|--------------|---------------------------|---------------------------------|-----------------|
+ * | absent           | -         | none         | absent                    | during the first startup        | DrawIncarnation |
+ * | absent           | -         | some         | any, or present           | never                           | DataDamaged     |
+ * | no current state | -         | any          | any                       | parked, joining, during a grant | GoOn            |
+ * | current          | absent    | any          | any                       | never                           | DataDamaged     |
+ * | restart pending  | present   | any          | base <= state's position  | between the two record writes   | RestartLog      |
+ * | restart pending  | present   | any          | base > state's position   | never                           | DataDamaged     |
+ * | log restarted    | present   | any          | base < state's position   | never                           | DataDamaged     |
+ * | log restarted    | present   | any          | base >= state's position  | at any other time               | GoOn            |
  *
- * A log that is due is restarted even if its base is right: it may hold entries after the position that the new state
- * has replaced. Nothing is appended between the two records, so doing it twice loses nothing.
- * States that are not current are what an unfinished grant or snapshot, or a sent or installed one, has left: removed.
- * Then the applied state must fit the log (`checkApplied`).
+ * A pending log restart is performed even if the base is already correct, because the log may hold later entries that
+ * the new state has superseded. Nothing is appended between the two record writes, so repeating the restart loses
+ * nothing.
+ *
+ * Startup removes all other states, which are leftovers of grants and snapshot transfers. It then checks that the
+ * applied state is consistent with the log (`checkApplied`).
  */
 import type { DirectoryRecord } from './directory-record.ts';
 import type { LogPosition, RestoredLog } from './types.ts';
@@ -26,7 +29,7 @@ export type Found = {
   readonly record: DirectoryRecord | null;
   readonly stateDirectories: readonly string[];
   readonly hasLog: boolean;
-  /** The position that the log begins after; zeros when there is no log. */
+  /** The position just before the log's first entry; zeros if there is no log. */
   readonly base: LogPosition;
 };
 
@@ -58,8 +61,8 @@ export function planStart({ record, stateDirectories, hasLog, base }: Found): St
 }
 
 /**
- * Why this applied state cannot belong to this log; null when it can. Such a pair is never repaired: either of the two
- * could be the wrong one.
+ * Returns why the applied state is inconsistent with the log, or null if it is consistent. A mismatch is never
+ * repaired, because either side could be the wrong one.
  */
 export function checkApplied(
   applied: LogPosition,

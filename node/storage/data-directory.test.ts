@@ -78,7 +78,7 @@ function headerAt(index: number, term: number, clusterId = CLUSTER): SnapshotHea
   return { format: 1, clusterId, index, term, membership: membershipAt(index), revision: index };
 }
 
-/** A snapshot as some leader has it: of files at an odd index, and of rows at an even one. */
+/** Builds a leader's snapshot: file-based at an odd index, row-based at an even one. */
 async function leaderSnapshot(index: number, term: number): Promise<SnapshotToSend> {
   const { disk } = new FaultyDisk().boot();
   const directory = await openDataDirectory(optionsOn(disk));
@@ -96,11 +96,11 @@ async function receive(directory: DataDirectory, source: SnapshotToSend): Promis
   await directory.installSnapshot(incoming, { term, vote: 0, commit: index });
 }
 
-/** What the data folder holds, and a member must find again after a crash. */
+/** The data directory's expected contents, which must survive a crash. */
 type Model = {
   readonly identity: Identity;
   readonly log: RestoredLog;
-  /** The applied index, as it is and as of the last flush; null without a state. */
+  /** The applied index, currently and as of the last flush; null without a state. */
   readonly applied: { readonly latest: number; readonly flushed: number } | null;
 };
 
@@ -124,7 +124,7 @@ function restarted(index: number, term: number, hardState: RestoredLog['hardStat
   };
 }
 
-/** Something that may happen to a member in this state. */
+/** A random operation that is valid in this state. */
 function randomStep(model: Model, random: () => number): Step {
   const below = (bound: number): number => Math.floor(random() * bound);
   const { identity, log, applied } = model;
@@ -210,7 +210,7 @@ function termAt({ base, entries }: RestoredLog, index: number): number {
   return index === base.index ? base.term : entries[index - base.index - 1]!.term;
 }
 
-/** Checks that the folder is in one of the allowed states, and returns which it is. */
+/** Asserts that the data directory is in one of the allowed states, and returns that state. */
 async function foundModel(directory: DataDirectory, allowed: readonly Model[], hint: string): Promise<Model> {
   const state = directory.engine === null ? null : await describeState(directory.engine);
   const text = directory.engine === null ? null : await directory.engine.get(Buffer.from('x'));
@@ -236,7 +236,7 @@ async function foundModel(directory: DataDirectory, allowed: readonly Model[], h
   throw new Error('unreachable');
 }
 
-test('after a loss of power at any operation a member is what it was, or what it was about to be', async () => {
+test('a power loss during any operation leaves the state from before or after that operation', async () => {
   for (let run = 21; run <= 60; run++) {
     const random = randomFrom(run);
     const disk = new FaultyDisk(run);
@@ -270,7 +270,7 @@ test('after a loss of power at any operation a member is what it was, or what it
   }
 });
 
-test('what a process did before it died counts only once it is durable: a later loss of power takes nothing back', async () => {
+test('state recovered after a process crash is made durable, so a later power loss does not revert it', async () => {
   const entry = { index: 2, term: 1, kind: 0 as const, data: Buffer.from('acknowledged') };
   for (let operations = 1; operations <= 60; operations++) {
     const disk = new FaultyDisk(operations);
@@ -288,7 +288,7 @@ test('what a process did before it died counts only once it is durable: a later 
   }
 });
 
-test('an incarnation is drawn once', async () => {
+test('an incarnation is generated only once', async () => {
   const disk = new FaultyDisk();
   await (await open(disk)).close();
   const options = { ...optionsOn(disk.boot().disk), drawIncarnation: () => assert.fail('drawn again') };
@@ -297,7 +297,7 @@ test('an incarnation is drawn once', async () => {
   await directory.close();
 });
 
-test('each grant is taken once, again when equal, and excludes the others', async () => {
+test('accepting a grant is idempotent and excludes other grants', async () => {
   const directory = await open(new FaultyDisk());
   await assert.rejects(directory.acceptRecovery({ clusterId: CLUSTER, nonce: 'n' }, 1, []), GrantConflict);
   await assert.rejects(directory.acceptBootstrap(BOOTSTRAP, 2), /not one of the initial members/);
@@ -328,7 +328,7 @@ test('each grant is taken once, again when equal, and excludes the others', asyn
   await directory.close();
 });
 
-test('a later leave to join may name other peers', async () => {
+test('a later join record may list different peers', async () => {
   const disk = new FaultyDisk();
   const directory = await open(disk);
   await directory.acceptJoin(JOIN);
@@ -339,7 +339,7 @@ test('a later leave to join may name other peers', async () => {
   assert.deepEqual((await open(disk)).identity.grant, { kind: 'Joiner', record: later });
 });
 
-test('a broken transfer goes on where it was, and is forgotten by a restart', async () => {
+test('an interrupted snapshot transfer resumes, but not after a restart', async () => {
   const disk = new FaultyDisk();
   const directory = await open(disk);
   await directory.acceptJoin(JOIN);
@@ -365,7 +365,7 @@ test('a broken transfer goes on where it was, and is forgotten by a restart', as
   await again.close();
 });
 
-test('a snapshot that is damaged, of another cluster or not what it says is never installed', async () => {
+test('a snapshot that is corrupt, from another cluster or inconsistent with its header is never installed', async () => {
   const directory = await open(new FaultyDisk());
   await directory.acceptJoin(JOIN);
   await assert.rejects(directory.startSnapshot('x', headerAt(50, 2, '00000000000000bb')), SnapshotDamaged);
@@ -394,7 +394,7 @@ test('a snapshot that is damaged, of another cluster or not what it says is neve
   await directory.close();
 });
 
-test('what no crash leaves is refused', async () => {
+test('a data directory in a state that no crash can produce is rejected', async () => {
   const prepared = async (): Promise<FaultyDisk> => {
     const disk = new FaultyDisk();
     const directory = await open(disk);
@@ -444,7 +444,7 @@ test('what no crash leaves is refused', async () => {
   });
 });
 
-test('a state that is older than the log begins is refused', async () => {
+test('a state older than the log’s base is rejected', async () => {
   const disk = new FaultyDisk();
   const directory = await open(disk);
   await directory.acceptBootstrap(BOOTSTRAP, 1);
@@ -458,7 +458,7 @@ test('a state that is older than the log begins is refused', async () => {
   await assert.rejects(open(disk), /applied index 1, but the log starts after 2/);
 });
 
-test('a founder can begin with the rows of a backup', async () => {
+test('an initial member can bootstrap from a backup', async () => {
   const source = await leaderSnapshot(50, 2);
   const disk = new FaultyDisk();
   const { disk: mounted } = disk.boot();

@@ -1,11 +1,11 @@
 /**
- * A member's data folder:
+ * A member's data directory:
  *
- *   identity        who this member is, what it was granted, which state is current (directory-record.ts)
+ *   identity        the member's identity, its grant, and the name of the current state (directory-record.ts)
  *   log/            the Raft log (log/)
- *   state-N/        the applied state, an engine; others than the current one are being made, sent or removed
+ *   state-N/        the applied state; directories other than the current one are being built, sent or removed
  *
- * What start does with every combination that a crash can leave: crash-recovery.ts.
+ * See crash-recovery.ts for how startup handles the states that a crash can leave.
  */
 import { dirname, join } from 'node:path';
 import type { Entry, HardState } from '../raft/types.ts';
@@ -48,8 +48,8 @@ import type {
 } from './types.ts';
 
 /**
- * What a grant makes the first state from: a founding from the rows of a backup or from none, a recovery from all rows
- * of the survivor.
+ * The source of a grant's initial state. A bootstrap starts empty or from a backup; a quorum recovery starts from the
+ * survivor's rows.
  */
 export type StateOrigin =
   | { readonly kind: 'Bootstrap'; readonly record: BootstrapRecord; readonly memberId: number }
@@ -57,32 +57,32 @@ export type StateOrigin =
       readonly kind: 'Recovery';
       readonly record: RecoveryRecord;
       readonly memberId: number;
-      /** Entries of the log that must be applied to the survivor's rows first. */
+      /** Log entries that must first be applied to the survivor's rows. */
       readonly tail: readonly Entry[];
     };
 
 export type DataDirectoryOptions = {
   readonly disk: Disk;
   readonly directory: string;
-  /** Opens the engine in this folder, which exists; an empty one gets a new engine. */
+  /** Opens the engine in an existing directory, or creates one if the directory is empty. */
   readonly openEngine: (directory: string) => Promise<Engine>;
-  /** Without it snapshots consist of rows. */
+  /** If absent, snapshots are always sent as rows. */
   readonly engineFiles?: EngineFiles;
-  /** Turns the engine's rows, of which a new cluster has none, into the state that a cluster begins with. */
+  /** Turns the engine's rows (none for a new cluster) into the cluster's initial state. */
   readonly initializeState: (engine: Engine, origin: StateOrigin) => Promise<void>;
-  /** Reads from the state's own rows what it stands for; throws when they are not there. */
+  /** Reads the state's position and membership from its rows. Throws if they are missing. */
   readonly describeState: (reader: EngineReader) => Promise<StateDescription>;
-  /** Draws 32 hexadecimal digits at random. */
+  /** Generates 32 random hexadecimal digits. */
   readonly drawIncarnation: () => string;
   readonly maxLogSegmentBytes?: number;
-  /** How many bytes of the log are kept for whoever archives it, beyond what the member needs. */
+  /** Maximum size of the truncated log segments that are retained for log archiving. */
   readonly maxLogArchiveBytes: number;
 };
 
 const DEFAULT_SEGMENT_BYTES = 16 * 1024 * 1024;
 
 /**
- * Opens the folder, and makes it when it is absent. The caller holds the folder's lock (directory-lock.ts).
+ * Opens the data directory, creating it if needed. The caller must hold its lock (directory-lock.ts).
  *
  * @throws DataDamaged
  * @throws NewerFormat
@@ -100,8 +100,8 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
     return openRecorded(options, await drawRecord(options), found);
   }
   try {
-    // A process that died before its sync may have left this record in the kernel's memory only. Were it lost later, its
-    // predecessor would come back, and with it the order to restart a log that has acknowledged entries by then.
+    // A process that died before its fsync may have left this record only in the page cache. If it were lost later, the
+    // previous record would return and order the restart of a log that has acknowledged entries by then.
     await disk.syncDirectory(directory);
     return await openRecorded(options, record, found);
   } catch (error) {
@@ -140,11 +140,14 @@ const LOG_DIRECTORY = 'log';
 const NOWHERE: LogPosition = { index: 0, term: 0 };
 const BOOTSTRAP_POSITION: LogPosition = { index: 1, term: 1 };
 
-/** A new folder's own name, and its parents', must last as long as what is promised in it. */
+/**
+ * Makes a new directory's own entry durable, and those of its parents. Otherwise a crash could lose all of its
+ * contents.
+ */
 async function syncParents(disk: Disk, directory: string): Promise<void> {
   for (let parent = dirname(directory); ; parent = dirname(parent)) {
     await disk.syncDirectory(parent).catch((error: NodeJS.ErrnoException) => {
-      // A parent that we may not open or write to was not made by us: its name is durable already.
+      // We did not create a parent that we cannot open or write to, so its entry is already durable.
       if (!['EACCES', 'EPERM', 'EROFS'].includes(error.code ?? '')) throw error;
     });
     if (parent === dirname(parent)) return;
@@ -172,7 +175,7 @@ class OpenDataDirectory implements DataDirectory {
   #engine: Engine | null = null;
   #staged: StagedSnapshot | null = null;
   #snapshotsOpened = 0;
-  /** Changes the record one step after the other, whoever asks for that. */
+  /** Serializes changes to the record. */
   readonly #changes = new Mutex();
 
   constructor(
@@ -204,7 +207,7 @@ class OpenDataDirectory implements DataDirectory {
     return this.#engine;
   }
 
-  /** Finishes what a crash has left unfinished, and opens the applied state. */
+  /** Completes any work that a crash interrupted, and opens the applied state. */
   async start(mustRestartLog: boolean, remove: readonly string[]): Promise<void> {
     await this.#states.remove(remove);
     const { current } = this.#record;
@@ -256,7 +259,7 @@ class OpenDataDirectory implements DataDirectory {
       if (grant === this.identity.grant) return;
       const snapshot = this.#engine!.snapshot();
       try {
-        // The new state is a copy of the rows: until the record names it, a crash leaves this member what it was.
+        // The new state is a copy, so a crash before the record refers to it leaves this member unchanged.
         const { term } = this.#segments.state.hardState;
         await this.#beginWith(grant, { kind: 'Recovery', record, memberId, tail }, allRows(snapshot), {
           term,
@@ -315,7 +318,7 @@ class OpenDataDirectory implements DataDirectory {
   }
 
   openSnapshot(snapshot: EngineSnapshot, header: SnapshotHeader): SnapshotSource {
-    // Rows local to this member may differ between two snapshots of one index, so each gets an id of its own.
+    // Member-local rows may differ between two snapshots at the same index, so each snapshot gets its own ID.
     const id = `${this.identity.incarnation}-${header.index}-${++this.#snapshotsOpened}`;
     return new EngineSnapshotSource(id, header, snapshot);
   }
@@ -327,7 +330,8 @@ class OpenDataDirectory implements DataDirectory {
       if (this.#filesPlace === null || this.#engine === null) return null;
       if (!hasRoomBesideFiles(await this.freeBytes(), await this.#engine.sizeBytes())) return null;
       await this.#engine.flush();
-      // The id is drawn: after a restart one index may come with other files, and a receiver must not go on with those.
+      // The ID is random: after a restart, the same index may have different files, and a receiver must not resume with
+      // them.
       const id = `files-${this.#options.drawIncarnation()}`;
       return keepFiles(this.#filesPlace, this.#record.current!.folder, id, headerOf);
     });
@@ -356,7 +360,7 @@ class OpenDataDirectory implements DataDirectory {
     return receiveFiles(this.#filesPlace);
   }
 
-  /** Makes the state that a grant begins with. State and grant become durable in the same moment. */
+  /** Builds the initial state for a grant. The state and the grant become durable atomically. */
   async #beginWith(grant: Identity['grant'], origin: StateOrigin, rows: RowPages, hardState: HardState): Promise<void> {
     const staged = await this.#states.stage();
     let applied: StateDescription;
@@ -375,8 +379,8 @@ class OpenDataDirectory implements DataDirectory {
   }
 
   /**
-   * Makes a staged state the current one, in the order of the table in crash-recovery.ts. An error here ends the process;
-   * the next start finishes the work.
+   * Makes a staged state current, in the order described in crash-recovery.ts. An error here terminates the process,
+   * and the next startup completes the work.
    */
   async #putInPlace(
     staged: StagedState,
@@ -391,7 +395,7 @@ class OpenDataDirectory implements DataDirectory {
       current: {
         folder: staged.stateDirectory,
         position: { index, term },
-        // The core may not have reported all of this yet: the state holds what was committed, in terms that have begun.
+        // The hard state may lag behind the new state, which proves that its index is committed and its term has begun.
         hardState: { ...hardState, term: Math.max(hardState.term, term), commit: Math.max(hardState.commit, index) },
         isLogRestarted: false,
       },
@@ -430,7 +434,7 @@ class OpenDataDirectory implements DataDirectory {
     this.#record = record;
   }
 
-  /** Drops the restored entries at the first append: those of a long log must not stay in memory here for ever. */
+  /** Releases the restored entries on the first append, so that a long log is not retained in memory forever. */
   #letGoOfRestored(log: SegmentLog): RaftLog {
     return {
       append: (batch) => {

@@ -30,7 +30,7 @@ async function withDirectory(run: (directory: string) => Promise<void>): Promise
   }
 }
 
-test('a folder that another process holds is refused, and free once that one was killed', async () => {
+test('a data directory locked by another process is rejected until that process is killed', async () => {
   await withDirectory(async (directory) => {
     const child = await holder(directory);
     await assert.rejects(lockDataDirectory(directory), DataDirectoryInUse);
@@ -41,7 +41,7 @@ test('a folder that another process holds is refused, and free once that one was
   });
 });
 
-test('a lock excludes its own process too, until it is released', async () => {
+test('a lock also excludes its own process until it is released', async () => {
   await withDirectory(async (directory) => {
     const lock = await lockDataDirectory(directory);
     await assert.rejects(lockDataDirectory(directory), DataDirectoryInUse);
@@ -50,7 +50,7 @@ test('a lock excludes its own process too, until it is released', async () => {
   });
 });
 
-test('a folder that cannot be made is an error, and one far down is made', async () => {
+test('locking creates missing parent directories, and fails if it cannot', async () => {
   await assert.rejects(lockDataDirectory('/proc/quorate/data'), { code: 'ENOENT' });
   await withDirectory(async (directory) => {
     await assert.rejects(lockDataDirectory('/dev/null/data'), { code: 'ENOTDIR' });
@@ -59,10 +59,10 @@ test('a folder that cannot be made is an error, and one far down is made', async
   });
 });
 
-test('a folder that may not be written to is refused in the words of the system', async () => {
+test('a read-only data directory is rejected with the system error', async () => {
   await withDirectory(async (directory) => {
     await chmod(directory, 0o555);
-    // The tests may be run by root, who is allowed everything.
+    // The tests may run as root, which bypasses permissions.
     const isRoot = process.geteuid!() === 0;
     if (isRoot) process.seteuid!(65_534);
     try {

@@ -1,8 +1,8 @@
 /**
- * Keeps two processes out of one data folder. The lock is the kernel's own, on a file in the folder, taken through
- * SQLite, which Node brings along: it ends with its process however that dies, and holds between containers that share
- * a volume. A file with a process id would do neither (ids repeat, and every container counts its own), a socket in the
- * abstract namespace would not reach beyond one network namespace. The file stays empty: nothing is ever written to it.
+ * Prevents two processes from using one data directory. It takes a kernel file lock through Node's built-in SQLite. The
+ * lock is released however the process dies, and works across containers that share a volume. A PID file would do
+ * neither, because PIDs are reused and are per container. An abstract socket would not work across network namespaces.
+ * The lock file stays empty.
  */
 import { mkdir, open, stat } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
@@ -10,14 +10,13 @@ import { DatabaseSync } from 'node:sqlite';
 import { DataDirectoryInUse } from './errors.ts';
 
 export type DirectoryLock = {
-  /** Lets the next process open the folder. */
   release(): Promise<void>;
 };
 
 /**
- * Locks a data folder, and makes it when it is absent.
+ * Locks a data directory, creating it if needed.
  *
- * @throws DataDirectoryInUse, and an error of the system when the folder cannot be used
+ * @throws DataDirectoryInUse, or a system error if the directory is unusable
  */
 export async function lockDataDirectory(directory: string): Promise<DirectoryLock> {
   await makeDirectory(directory);
@@ -29,9 +28,10 @@ export async function lockDataDirectory(directory: string): Promise<DirectoryLoc
   } catch (error) {
     database?.close();
     if ((error as { errcode?: number }).errcode === SQLITE_BUSY) throw new DataDirectoryInUse(directory);
-    // When a folder is read-only or another user's, SQLite says only that it cannot open a file. The system says why.
+    // If the directory is read-only or owned by another user, SQLite reports only that it cannot open a file. Open the
+    // file directly to get the system error.
     await (await open(path, 'a')).close();
-    // The disk is full or broken, which SQLite tells without a name.
+    // The disk is full or failing. SQLite's error does not name the file.
     throw Object.assign(new Error(`cannot lock ${path}: ${(error as Error).message}`), { syscall: 'fcntl' });
   }
   held.add(database);
@@ -41,14 +41,14 @@ export async function lockDataDirectory(directory: string): Promise<DirectoryLoc
   return { release };
 }
 
-/** Keeps the locks in memory: one that its owner forgets must not end with a garbage collection. */
+/** Keeps held locks reachable, so that garbage collection cannot release one. */
 const held = new Set<DatabaseSync>();
 
 const SQLITE_BUSY = 5;
 
 /**
- * Makes a folder and those above it, for this user alone. Node's own recursive mkdir tries for ever where it can make none, as
- * below /proc.
+ * Creates a directory and its parents, accessible only to this user. Node's recursive mkdir loops forever where it
+ * cannot create a directory, such as under /proc.
  */
 async function makeDirectory(directory: string): Promise<void> {
   const mode = 0o700;

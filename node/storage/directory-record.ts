@@ -1,6 +1,6 @@
 /**
- * The one record that says what a data folder is: its incarnation, what it was granted, and which state is current.
- * It is one file, so that a grant and the state that it begins with become durable in the same moment.
+ * The record that describes a data directory: its incarnation, its grant, and its current state. It is a single file,
+ * so that a grant and its initial state become durable atomically.
  */
 import { join } from 'node:path';
 import type { HardState } from '../raft/types.ts';
@@ -11,19 +11,19 @@ import type { Identity, LogPosition } from './types.ts';
 export const DIRECTORY_FORMAT = 1;
 export const RECORD_NAME = 'identity';
 
-/** The applied state, and what the log went on with after it. */
+/** The applied state, and the point from which the log continues. */
 export type CurrentState = {
   /** Name of the engine's directory. The field name is part of the on-disk format. */
   readonly folder: string;
-  /** Position that the state stood for when it was put in place; entries have been applied to it since. */
+  /** The state's position when it was installed. Later entries may have been applied since. */
   readonly position: LogPosition;
   /** The hard state that the log restarts with. */
   readonly hardState: HardState;
-  /** False from the moment the state became current until the log goes on after `position`. */
+  /** False from when the state becomes current until the log has been restarted at `position`. */
   readonly isLogRestarted: boolean;
 };
 
-/** All that the record says. `current` is null until the member has founded, joined with a snapshot, or recovered. */
+/** `current` is null until the member has bootstrapped, joined with a snapshot, or recovered. */
 export type DirectoryRecord = { readonly identity: Identity; readonly current: CurrentState | null };
 
 export function encodeDirectoryRecord(record: DirectoryRecord): Buffer {
@@ -31,7 +31,7 @@ export function encodeDirectoryRecord(record: DirectoryRecord): Buffer {
 }
 
 /**
- * The record of a folder; null when there is none.
+ * Reads a data directory's record; null if there is none.
  *
  * @throws DataDamaged
  * @throws NewerFormat

@@ -1,18 +1,18 @@
 /**
- * The few file operations that the log and the identity records need, so that a simulated disk can lose what was
- * not synced, tear the last write, flip bits and run full. Paths are absolute. Errors carry `code` as Node's do
- * (ENOENT, EEXIST, ENOSPC, EIO).
+ * The file operations that the log and the identity record need. A simulated implementation can lose unsynced data,
+ * tear the last write, flip bits and fill up. Paths are absolute. Errors carry Node's `code` (ENOENT, EEXIST, ENOSPC,
+ * EIO).
  */
 
 export interface DiskFile {
   /**
-   * Writes all chunks at `position`, or throws. They are not durable until `sync`; a crash before that leaves each byte
-   * old or new. The caller may reuse the chunks once this resolves.
+   * Writes all chunks at `position`, or throws. They are not durable until `sync`; after an earlier crash, each byte
+   * may be old or new. The caller may reuse the chunks once this resolves.
    */
   write(chunks: readonly Uint8Array[], position: number): Promise<void>;
-  /** Reads `length` bytes, and fewer only at the end of the file. */
+  /** Reads `length` bytes, or fewer at the end of the file. */
   read(position: number, length: number): Promise<Buffer>;
-  /** Makes the content durable, with what is needed to read it back (fdatasync). */
+  /** Makes the content durable, along with the metadata needed to read it (fdatasync). */
   sync(): Promise<void>;
   truncate(size: number): Promise<void>;
   size(): Promise<number>;
@@ -20,17 +20,17 @@ export interface DiskFile {
 }
 
 export interface Disk {
-  /** Opens a file. `create` makes it, and fails with EEXIST when it is there. */
+  /** Opens a file. `create` fails with EEXIST if the file exists. */
   open(path: string, mode: 'read' | 'write' | 'create'): Promise<DiskFile>;
-  /** The names in a folder, sorted; fails with ENOENT when there is no such folder. */
+  /** Returns a directory's entries, sorted. Fails with ENOENT if the directory does not exist. */
   list(directory: string): Promise<string[]>;
   rename(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
-  /** Removes a folder with everything in it; it is no error when there is none. */
+  /** Removes a directory recursively. Succeeds if it does not exist. */
   removeDirectory(directory: string): Promise<void>;
-  /** Makes a folder, and those above it. */
+  /** Creates a directory and its parents. */
   makeDirectory(directory: string): Promise<void>;
-  /** Makes creations, renames and removals in the folder durable. */
+  /** Makes creations, renames and removals in the directory durable. */
   syncDirectory(directory: string): Promise<void>;
   freeBytes(directory: string): Promise<number>;
 }

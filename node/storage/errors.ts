@@ -1,12 +1,12 @@
-/** The errors of storage, worded for the operator of a member: what happened, to which file, what to do. */
+/** Storage errors. Their messages tell an administrator what happened, to which file, and what to do. */
 
 import type { Identity } from './types.ts';
 
-/** Thrown when bytes that were durable are not what was written. The member must not serve or vote with this folder. */
+/** Thrown when durable data is corrupt. The member must not serve requests or vote with this data directory. */
 export class DataDamaged extends Error {
   readonly file: string;
   readonly offset: number;
-  /** Whose folder it is, when that could still be read: a parked member shows it in its status. */
+  /** The data directory's identity, if it is still readable. A parked member reports it in its status. */
   identity: Identity | null = null;
   constructor(file: string, offset: number, what: string, options?: ErrorOptions) {
     super(
@@ -20,10 +20,10 @@ export class DataDamaged extends Error {
   }
 }
 
-/** Thrown at data that a later version of Quorate has written. */
+/** Thrown when data was written in a format from a later Quorate version. */
 export class NewerFormat extends Error {
   readonly file: string;
-  /** Whose folder it is, as in `DataDamaged`. */
+  /** The data directory's identity, as in `DataDamaged`. */
   identity: Identity | null = null;
   constructor(file: string, found: number, supported: number) {
     super(
@@ -35,7 +35,7 @@ export class NewerFormat extends Error {
   }
 }
 
-/** Thrown when a founding, join or recovery record contradicts what this folder has accepted, or what it is. */
+/** Thrown when a bootstrap, join or recovery record conflicts with the data directory's identity or existing grant. */
 export class GrantConflict extends Error {
   constructor(message: string) {
     super(message);
@@ -52,7 +52,7 @@ export class DataDirectoryInUse extends Error {
   }
 }
 
-/** Thrown when a chunk or file of a snapshot is not what its sender or writer made. */
+/** Thrown when a snapshot chunk or file is corrupt. */
 export class SnapshotDamaged extends Error {
   constructor(message: string, options?: ErrorOptions) {
     super(message, options);
@@ -60,7 +60,10 @@ export class SnapshotDamaged extends Error {
   }
 }
 
-/** Thrown when the log could not write or sync. It takes nothing more then: only a restart tells what is durable. */
+/**
+ * Thrown when a log write or fsync fails. The log then rejects all writes: only a restart can determine what is
+ * durable.
+ */
 export class LogFailed extends Error {
   constructor(cause: unknown) {
     const reason = cause instanceof Error ? cause.message : String(cause);
@@ -71,9 +74,9 @@ export class LogFailed extends Error {
   }
 }
 
-/** Whether this error of the system, or of RocksDB, says that a disk is full. */
+/** Whether a system or RocksDB error means that the disk is full. */
 export function isDiskFull(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  // RocksDB has no code for it, only the system's text.
+  // RocksDB errors have no code for this, only the system's message.
   return ('code' in error && error.code === 'ENOSPC') || /no space left on device/i.test(error.message);
 }

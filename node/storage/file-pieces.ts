@@ -1,6 +1,6 @@
 /**
- * Files as rows, so that they travel in the chunks of any snapshot, with their hashes and their way to resume. A row's value
- * is a piece of a file; its key is the number of the piece among all (u32, big endian), then the name of the file.
+ * Encodes files as rows, so that they use the regular snapshot chunks with their hashes and resumption. A row's value
+ * is a piece of a file. Its key is the piece's number across all files (u32, big endian), followed by the file name.
  */
 import { join } from 'node:path';
 import type { Row } from '../store/engine.ts';
@@ -10,10 +10,10 @@ import type { StateFile } from './types.ts';
 
 const PIECE_BYTES = 512 * 1024;
 const NUMBER_BYTES = 4;
-/** No name leads out of the folder. */
+/** Prevents path traversal. */
 const NAME = /^\w[\w.-]*$/;
 
-/** The pieces of these files, one a page, from the first whose key is not before `first`. */
+/** Yields the pieces of these files, one per page, starting at the first key >= `first`. */
 export async function* piecesOf(
   disk: Disk,
   directory: string,
@@ -36,12 +36,12 @@ export async function* piecesOf(
   }
 }
 
-/** Makes files of pieces, which come in order. */
+/** Reassembles files from pieces that arrive in order. */
 export class PieceWriter {
   readonly #disk: Disk;
   readonly #directory: string;
   #open: { readonly name: string; readonly file: DiskFile; sizeBytes: number } | null = null;
-  /** The file before is synced while the next one arrives: the sender would otherwise wait for the disk after each. */
+  /** The previous file is synced while the next one arrives, so that the sender does not wait for an fsync per file. */
   #earlierSynced: Promise<void> = Promise.resolve();
 
   constructor(disk: Disk, directory: string) {
@@ -69,7 +69,7 @@ export class PieceWriter {
     await this.#disk.syncDirectory(this.#directory);
   }
 
-  /** Lets go of the files, whatever has become of them. */
+  /** Closes the files, ignoring errors. */
   async close(): Promise<void> {
     await Promise.allSettled([this.#earlierSynced, this.#open?.file.close()]);
     this.#open = null;
@@ -81,7 +81,7 @@ export class PieceWriter {
     const { file } = this.#open;
     this.#open = null;
     this.#earlierSynced = syncAndClose(file);
-    // A failure is thrown when the next file ends. Until then nobody waits for it, which must not end the process.
+    // A failure is thrown when the next file ends. Avoid an unhandled rejection until then.
     this.#earlierSynced.catch(() => {});
   }
 }

@@ -1,17 +1,20 @@
-/** Decides which founding, join and recovery records a folder takes: each is idempotent, and excludes every other. */
+/**
+ * Decides which bootstrap, join and recovery records a data directory accepts. Accepting a record is idempotent, and
+ * excludes conflicting records.
+ */
 import { isDeepStrictEqual } from 'node:util';
 import { GrantConflict } from './errors.ts';
 import type { BootstrapRecord, ClusterId, Identity, JoinRecord, RecoveryRecord } from './types.ts';
 
 type Grant = Identity['grant'];
 
-/** The cluster that a grant belongs to; null before anything was granted. */
+/** The cluster that a grant belongs to; null if nothing has been granted. */
 export function clusterIdOf(grant: Grant): ClusterId | null {
   return grant.kind === 'None' ? null : grant.record.clusterId;
 }
 
 /**
- * The grant after a founding record was taken; the present grant itself when this very record was taken before.
+ * Returns the grant after accepting a bootstrap record, or the current grant if this same record was already accepted.
  *
  * @throws GrantConflict
  */
@@ -26,8 +29,8 @@ export function grantBootstrap(identity: Identity, record: BootstrapRecord, memb
 }
 
 /**
- * The grant after a join record was taken. Its peers are only hints, so until a snapshot has told who they are, a later
- * record may name others.
+ * Returns the grant after accepting a join record. Its peers are only hints until the first snapshot arrives, so a
+ * later record may list different ones.
  */
 export function grantJoin(identity: Identity, record: JoinRecord): Grant {
   const { grant } = identity;
@@ -40,7 +43,10 @@ export function grantJoin(identity: Identity, record: JoinRecord): Grant {
   return { kind: 'Joiner', record };
 }
 
-/** The grant after a recovery record was taken. Only a member with state takes one; a second one has another nonce. */
+/**
+ * Returns the grant after accepting a recovery record. The member must have a state, and each recovery needs a new
+ * nonce.
+ */
 export function grantRecovery(identity: Identity, hasState: boolean, record: RecoveryRecord, memberId: number): Grant {
   const { grant } = identity;
   const wanted: Grant = { kind: 'Survivor', record, memberId };

@@ -1,4 +1,4 @@
-/** Receives a snapshot: verifies it chunk by chunk, and writes it to a state that nothing refers to yet. */
+/** Receives a snapshot: verifies each chunk and writes it to a staged state that nothing refers to yet. */
 import { isDeepStrictEqual } from 'node:util';
 import type { EngineReader, Row } from '../store/engine.ts';
 import type { Membership } from '../store/types.ts';
@@ -7,16 +7,16 @@ import { afterChunk, CHAIN_BEGIN, type ChainPosition, type ChunkContent, decodeC
 import type { StagedState } from './state-directories.ts';
 import type { IncomingSnapshot, SnapshotHeader } from './types.ts';
 
-/** What a state's own rows say that it stands for. */
+/** A state's position and membership, as stored in its own rows. */
 export type StateDescription = { readonly index: number; readonly term: number; readonly membership: Membership };
 
-/** Makes a state of what the chunks hold. */
+/** Builds a state from the contents of snapshot chunks. */
 export type ArrivingState = {
   take(rows: readonly Row[]): Promise<void>;
   /** Resolves when the state is durable. */
   finish(): Promise<StagedState>;
   close(): Promise<void>;
-  /** Closes, and removes the state's folder. */
+  /** Closes the state and removes its directory. */
   drop(): Promise<void>;
 };
 
@@ -94,12 +94,12 @@ export class StagedSnapshot implements IncomingSnapshot {
     await this.#arriving.drop();
   }
 
-  /** Lets go of what is open. The folder stays, for the next start to remove. */
+  /** Closes open resources. The next startup removes the directory. */
   async close(): Promise<void> {
     if (this.#phase !== 'Gone') await this.#arriving.close();
   }
 
-  /** Hands out the finished state to be the current one, which must not be dropped any more. */
+  /** Transfers ownership of the finished state, which becomes current and must no longer be dropped. */
   handOver(): StagedState {
     this.#phase = 'Gone';
     return this.#staged!;
@@ -115,7 +115,7 @@ export class StagedSnapshot implements IncomingSnapshot {
     }
   }
 
-  /** Drops everything received so far when `act` fails: it would fail again, so the next attempt begins anew. */
+  /** Discards everything received so far if `act` fails. Resuming would fail again, so the next attempt starts over. */
   async #orDiscard(act: () => Promise<void>): Promise<void> {
     try {
       await act();

@@ -31,7 +31,7 @@ async function start(t: TestContext, kept: number): Promise<{ engine: Engine; di
   return { engine, diskBytes: () => tables().reduce((bytes, name) => bytes + statSync(join(directory, name)).size, 0) };
 }
 
-test('what deleted rows took is free again, and what is left is there', async (t) => {
+test('reclaiming frees the space of deleted rows and keeps the remaining rows', async (t) => {
   const { engine, diskBytes } = await start(t, 5);
   assert.ok(diskBytes() > 15 * MIB);
   assert.equal(await engine.reclaim(rest), 0);
@@ -44,7 +44,7 @@ test('what deleted rows took is free again, and what is left is there', async (t
   assert.equal(await engine.reclaim({ ...rest, mayGoOn: async () => assert.fail('nothing is left to do') }), 0);
 });
 
-test('no more is written anew than the disk has to spare', async (t) => {
+test('reclaiming rewrites no more than the spare disk space', async (t) => {
   const { engine, diskBytes } = await start(t, ROWS / 2);
   const missing = await engine.reclaim({ ...rest, spareBytes: async () => 4 * MIB });
   assert.ok(missing > 4 * MIB && missing < 8 * MIB, `what is left are 10 MiB: ${missing}`);
@@ -53,13 +53,13 @@ test('no more is written anew than the disk has to spare', async (t) => {
   assert.ok(diskBytes() < 11 * MIB, `${diskBytes()} bytes`);
 });
 
-test('it ends between two pieces when it may not go on', async (t) => {
+test('reclaiming stops between two compactions when canceled', async (t) => {
   const { engine, diskBytes } = await start(t, 5);
   await engine.reclaim({ ...rest, mayGoOn: async () => false });
   assert.ok(diskBytes() > 15 * MIB);
 });
 
-test('a boundary lies between two others, and there is one unless they are next to each other or long', () => {
+test('boundaryBetween finds a boundary between two others, unless they are adjacent or too long', () => {
   const boundaries = fc
     .array(fc.integer({ min: 0, max: 127 }), { minLength: 1, maxLength: 20 })
     .map((codes) => String.fromCharCode(...codes));

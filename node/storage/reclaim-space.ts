@@ -1,27 +1,26 @@
 /**
- * Gives back the disk space of deleted rows. RocksDB drops them only when it merges files, and what it merges by itself
- * depends on how much is written: after a large deletion it merges nothing, least of all while a full disk refuses
- * writes.
+ * Reclaims the disk space of deleted rows. RocksDB drops them only during compaction, which it triggers by write
+ * volume. A large deletion therefore triggers none, especially while a full disk blocks writes.
  *
- * Merging takes space before it gives any: what is left of the merged files is written anew, and then the old ones are
- * removed. A merge that finds the disk full leaves its half behind and stops RocksDB for good, so none begins that
- * might.
+ * Compaction uses space before it frees any: it rewrites the live rows, and only then removes the old files. A
+ * compaction that fills the disk leaves its partial output behind and stops RocksDB permanently, so one starts only if
+ * it is expected to fit.
  */
 import type RocksDB from 'rocksdb-native';
 import type { EngineReader, ReclaimOptions } from '../store/engine.ts';
 import { MergesStopped } from '../store/errors.ts';
 
-/** About how many bytes of files one merge is given. */
+/** Approximate input size of one compaction. */
 const PIECE_BYTES = 128 * 1024 * 1024;
-/** RocksDB merges no more than this at once, unless a single file overlaps more: 25 files of 64 MiB. */
+/** RocksDB's maximum compaction size, 25 files of 64 MiB, unless a single file overlaps more. */
 const LARGEST_MERGE_BYTES = 25 * 64 * 1024 * 1024;
 const BOTTOM_LEVEL = 6;
 const PAGE_ROWS = 1000;
 const PAGE_BYTES = 4 * 1024 * 1024;
 
 /**
- * The end of a range of rows. It is ASCII text, since the binding takes the end of a range for its options when it is a
- * buffer. Rows begin with a letter.
+ * A key range boundary. It is an ASCII string, because the binding mistakes a buffer in this position for its options.
+ * Row keys start with a letter.
  */
 type Boundary = string;
 const BEGIN: Boundary = '\0';
@@ -51,9 +50,9 @@ export async function reclaimSpace(
 }
 
 /**
- * Throws when RocksDB merges nothing any more. Once it has found the disk full, it refuses, until it is opened anew,
- * every merge that would fill the disk again if nothing at all had been deleted. A merge that it is asked for then does
- * not fail: it ends the process with a fault of memory.
+ * Throws if RocksDB has stopped compacting. After it has hit a full disk, and until it is reopened, it refuses every
+ * compaction whose input would not fit in the free space. A manual compaction in that state does not return an error;
+ * it crashes the process with a memory fault.
  */
 async function assertMerges(db: RocksDB, spareBytes: number): Promise<void> {
   if (Number(await db.getProperty('rocksdb.background-errors')) === 0) return;
@@ -61,7 +60,7 @@ async function assertMerges(db: RocksDB, spareBytes: number): Promise<void> {
   if (spareBytes < 3 * total) throw new MergesStopped();
 }
 
-/** Whether all rows are in the lowest level, where none is a deleted one. */
+/** Whether all rows are in the bottom level, which holds no deleted rows. */
 async function isMerged(db: RocksDB): Promise<boolean> {
   for (let level = 0; level < BOTTOM_LEVEL; level++) {
     if (Number(await db.getProperty(`rocksdb.num-files-at-level${level}`)) > 0) return false;
@@ -70,8 +69,7 @@ async function isMerged(db: RocksDB): Promise<boolean> {
 }
 
 /**
- * How many bytes a merge of these rows may write before it gives anything back. The rows are read only where space is
- * scarce.
+ * Estimates the bytes that compacting this range writes before it frees any. Reads the rows only if space is scarce.
  */
 async function neededBytes(
   db: RocksDB,
@@ -85,7 +83,7 @@ async function neededBytes(
   if (mergedBytes <= spareBytes) return mergedBytes;
   const pieceBytes = await db.approximateSize(from, to);
   const leftBytes = await bytesOfRows(reader, from, to);
-  // Files reach beyond the rows that are asked for. The share of rows that are left is taken to be the same there.
+  // Files extend beyond the range. Assume that the share of live rows is the same there.
   return Math.ceil(mergedBytes * Math.min(1, leftBytes / Math.max(1, pieceBytes)));
 }
 
@@ -98,7 +96,9 @@ async function bytesOfRows(reader: EngineReader, from: Boundary, to: Boundary): 
   return bytes;
 }
 
-/** A boundary at which the files since `from` have between half of `PIECE_BYTES` and all of it, where there is one. */
+/**
+ * Finds a boundary such that the files from `from` to it total between half and all of `PIECE_BYTES`, if one exists.
+ */
 async function endOfPiece(db: RocksDB, from: Boundary): Promise<Boundary> {
   if ((await db.approximateSize(from, END)) <= PIECE_BYTES) return END;
   let [low, high] = [from, END];
@@ -112,10 +112,10 @@ async function endOfPiece(db: RocksDB, from: Boundary): Promise<Boundary> {
   }
 }
 
-/** Rows whose keys begin with this many equal bytes are not told apart. */
+/** Keys with a common prefix of this length are not split. */
 const LONGEST_BOUNDARY = 64;
 
-/** A boundary about in the middle of two others; null when there is none that is short enough. */
+/** A boundary roughly midway between two others; null if it would be too long. */
 export function boundaryBetween(low: Boundary, high: Boundary): Boundary | null {
   const length = Math.min(LONGEST_BOUNDARY, Math.max(low.length, high.length) + 1);
   const middle = (numberOf(low, length) + numberOf(high, length)) >> 1n;
@@ -126,7 +126,7 @@ export function boundaryBetween(low: Boundary, high: Boundary): Boundary | null 
   return low < boundary && boundary < high ? boundary : null;
 }
 
-/** The text as the digits of a number to the base 128. */
+/** Interprets the boundary as a base-128 number. */
 function numberOf(boundary: Boundary, length: number): bigint {
   let number = 0n;
   for (let at = 0; at < length; at++) {

@@ -8,7 +8,7 @@ import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from './re
 
 const RECORD = { name: 'ä', numbers: [1, 2], nothing: null };
 
-test('a record is read as it was written', () => {
+test('a record round-trips', () => {
   fc.assert(
     fc.property(fc.jsonValue(), (value) => {
       const json = JSON.parse(JSON.stringify(value));
@@ -17,7 +17,7 @@ test('a record is read as it was written', () => {
   );
 });
 
-test('a record with any byte changed, or cut short anywhere, is damaged', () => {
+test('a record with any byte changed, or truncated anywhere, is reported as corrupt', () => {
   const bytes = encodeRecord(RECORD, 1);
   for (let at = 0; at < bytes.length; at++) {
     for (const bit of [1, 32, 128]) {
@@ -30,11 +30,11 @@ test('a record with any byte changed, or cut short anywhere, is damaged', () => 
   assert.throws(() => decodeRecord('r', Buffer.concat([bytes, Buffer.from(' ')]), 1), DataDamaged);
 });
 
-test('a record of a later format is told from a damaged one', () => {
+test('a record in a newer format is distinguished from a corrupt one', () => {
   assert.throws(() => decodeRecord('r', encodeRecord(RECORD, 2), 1), NewerFormat);
 });
 
-test('after a loss of power at any operation a record file is the old or the new one', async () => {
+test('a power loss during any operation leaves either the old or the new record file', async () => {
   for (let run = 0; run < 200; run++) {
     const disk = new FaultyDisk(run);
     await writeRecordFile(disk.boot().disk, '/data', 'r', encodeRecord('old', 1));

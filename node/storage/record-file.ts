@@ -1,6 +1,6 @@
 /**
- * A small record in a file of its own that a crash leaves old or new, never between: JSON that a person can read,
- * after a line with format, length and CRC of all.
+ * A small record in its own file, replaced atomically. It is human-readable JSON after a header line with the format,
+ * length and CRC.
  */
 import { join } from 'node:path';
 import { crc32 } from 'node:zlib';
@@ -15,7 +15,7 @@ export function encodeRecord(value: unknown, format: number): Buffer {
 }
 
 /**
- * @param file the name for errors
+ * @param file the file name, for errors
  * @throws DataDamaged
  * @throws NewerFormat
  */
@@ -48,12 +48,12 @@ export async function writeRecordFile(disk: Disk, directory: string, name: strin
   await disk.syncDirectory(directory);
 }
 
-/** Name of the file that a crash in `writeRecordFile` leaves behind; the next write of the same record replaces it. */
+/** The temporary file that a crash in `writeRecordFile` can leave. The next write of the same record replaces it. */
 export function temporaryName(name: string): string {
   return `${name}.new`;
 }
 
-/** All bytes of a file; null when there is none. */
+/** Returns null if the file does not exist. */
 export async function readWholeFile(disk: Disk, path: string): Promise<Buffer | null> {
   let file: Awaited<ReturnType<Disk['open']>>;
   try {

@@ -33,8 +33,8 @@ async function inThisProcess(): Promise<EngineHarness> {
 }
 
 /**
- * An engine in a process that dies by kill -9. At times one of RocksDB's own logs is then lost, cut short or has a bit
- * flipped.
+ * An engine in a child process that is killed with SIGKILL. Sometimes one of RocksDB's write-ahead log files is then
+ * deleted, truncated or corrupted.
  */
 async function inAnother(): Promise<EngineHarness> {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-rocksdb-'));
@@ -84,7 +84,7 @@ async function withEngine(run: (engine: Engine, directory: string) => Promise<vo
   }
 }
 
-test('files that are damaged, shortened or missing are told as damage', async () => {
+test('corrupt, truncated or missing files are reported as DataDamaged', async () => {
   const find = (directory: string, pattern: RegExp): string =>
     join(directory, readdirSync(directory).find((name) => pattern.test(name))!);
   const damages: readonly ((directory: string) => void)[] = [
@@ -114,7 +114,7 @@ test('files that are damaged, shortened or missing are told as damage', async ()
   }
 });
 
-test('a state whose older unflushed batches were lost and whose newer ones were not has no hole', async () => {
+test('losing older unflushed batches but not newer ones leaves no gap in the state', async () => {
   const key = (at: number): Buffer => Buffer.from(`k${String(at).padStart(4, '0')}`);
   const applied = Buffer.from('applied');
   await withEngine(async (engine, directory) => {
@@ -128,7 +128,7 @@ test('a state whose older unflushed batches were lost and whose newer ones were 
       let last = 0;
       for (; last < 3; last++) await write(last);
       await engine.flush();
-      // There are two logs only while a write buffer is being flushed.
+      // Two write-ahead log files exist only while a write buffer is being flushed.
       while (!copyWithTwoLogs(directory, crashed)) await write(last++);
       const again = await openRocksDbEngine(crashed);
       const found = Number(await again.get(applied));
@@ -147,15 +147,15 @@ test('a state whose older unflushed batches were lost and whose newer ones were 
 });
 
 /**
- * Copies the folder as a loss of power may leave it, with the newer log on disk and nothing of the older. False when
- * there is only one log.
+ * Copies the directory as a power loss might leave it, with the newer write-ahead log file but none of the older one's
+ * data. Returns false if there is only one.
  */
 function copyWithTwoLogs(directory: string, to: string): boolean {
   const logs = readdirSync(directory).filter((name) => name.endsWith('.log'));
   if (logs.length < 2 || statSync(join(directory, logs.sort().at(-1)!)).size === 0) return false;
   rmSync(to, { recursive: true, force: true });
   mkdirSync(to);
-  // The manifest is copied first: it must not tell of a flush that ended while the logs were copied.
+  // Copy the manifest first, so that it does not record a flush that finishes while the logs are copied.
   const names = readdirSync(directory).sort(
     (a, b) => Number(b.startsWith('MANIFEST')) - Number(a.startsWith('MANIFEST')),
   );
@@ -169,7 +169,7 @@ function copyWithTwoLogs(directory: string, to: string): boolean {
   return true;
 }
 
-test('the engine of another process is not opened, and that is not taken for damage', async () => {
+test('opening an engine that another process holds fails, but not as corruption', async () => {
   await withEngine(async (engine, directory) => {
     await assert.rejects(
       startEngineProcess(directory),
@@ -179,7 +179,7 @@ test('the engine of another process is not opened, and that is not taken for dam
   });
 });
 
-test('reads of a closed engine fail instead of hanging', async () => {
+test('reads from a closed engine fail instead of hanging', async () => {
   await withEngine(async (engine) => {
     await engine.close();
     await assert.rejects(engine.get(Buffer.from('a')), /closed/);

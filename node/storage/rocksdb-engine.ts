@@ -1,8 +1,8 @@
 /**
- * The store's `Engine` on RocksDB. Writes that were not flushed when a process ended are gone: the Raft log replays
- * them, and RocksDB's own log, which the binding cannot turn off, is never read (`forgetUnflushed`). Everything runs on
- * other threads. To take one row at a time across the binding costs more than RocksDB itself, so reads and writes go in
- * batches.
+ * The store's `Engine` on RocksDB. Unflushed writes are lost when the process ends, and are replayed from the Raft log.
+ * RocksDB's write-ahead log, which the binding cannot disable, is never read (`forgetUnflushed`). All work runs on
+ * background threads. Reads and writes are batched, because a call through the binding for one row costs more than
+ * RocksDB's own work.
  */
 import { join } from 'node:path';
 import RocksDB from 'rocksdb-native';
@@ -24,8 +24,8 @@ import { RowIterator } from './row-iterator.ts';
 import { systemDisk } from './system-disk.ts';
 
 /**
- * Options for a member that stays small: two write buffers, the binding's block cache of 32 MiB, and index and filter
- * blocks in that cache, not beside it.
+ * Options for a small memory footprint: two write buffers, and the binding's 32 MiB block cache, which also holds the
+ * index and filter blocks.
  */
 const OPTIONS: RocksDB.Options = {
   writeBufferSize: 16 * 1024 * 1024,
@@ -39,17 +39,17 @@ const OPTIONS: RocksDB.Options = {
 };
 
 /**
- * How many rows one trip across the binding brings. With a bound on bytes there are fewer: a trip may bring that many
- * of the largest keys and values.
+ * Rows fetched per call through the binding. Reads with a byte limit fetch fewer, because every row could have the
+ * maximum size.
  */
 const ROWS_PER_TRIP = 1024;
 const SMALL_ROWS_PER_BOUNDED_TRIP = 256;
 const ROWS_PER_BOUNDED_TRIP = 32;
 
 /**
- * Opens the RocksDB in this folder as it was last flushed, and makes it when there is none.
+ * Opens the database in this directory as of its last flush, creating it if needed.
  *
- * @throws DataDamaged when RocksDB finds that files are not what it wrote
+ * @throws DataDamaged if RocksDB detects corruption
  */
 export async function openRocksDbEngine(directory: string): Promise<Engine> {
   await forgetUnflushed(directory);
@@ -59,9 +59,9 @@ export async function openRocksDbEngine(directory: string): Promise<Engine> {
 }
 
 /**
- * Removes RocksDB's own log, whose files are not synced. While a write buffer is flushed there are two of them, and after a
- * loss of power the newer one may be there without the older: RocksDB would take the later batches and the applied index in
- * them, notice nothing, and lack keys that nobody replays. The tables hold all batches up to a flush, and nothing after it.
+ * Removes RocksDB's write-ahead log, which is not synced. It has two files during a flush, and a power loss may keep
+ * the newer one without the older. RocksDB would then recover the later batches and their applied index without an
+ * error, and the missing keys would never be replayed. The SST files hold exactly the batches up to the last flush.
  */
 async function forgetUnflushed(directory: string): Promise<void> {
   const names = await systemDisk.list(directory).catch((error: NodeJS.ErrnoException) => {
@@ -70,14 +70,14 @@ async function forgetUnflushed(directory: string): Promise<void> {
   });
   const logs = names.filter((name) => /^\d+\.log$/.test(name));
   for (const name of logs) await systemDisk.remove(join(directory, name));
-  // A log that came back after the next loss of power would be read as the end of what is written from now on.
+  // A log file that reappeared after the next power loss would be replayed on top of newer writes.
   if (logs.length > 0) await systemDisk.syncDirectory(directory);
 }
 
 export class RocksDbReader implements EngineReader {
   protected readonly directory: string;
   protected readonly db: RocksDB;
-  /** The iterators of walks that are under way. RocksDB closes only once there are none. */
+  /** The iterators of scans in progress. RocksDB closes only when there are none. */
   readonly #walks = new Set<RowIterator>();
 
   constructor(directory: string, db: RocksDB) {
@@ -101,7 +101,7 @@ export class RocksDbReader implements EngineReader {
     const { limit, maxBytes, hasSmallValues = false, reverse = false, keysOnly = false } = options;
     if (limit <= 0 || Buffer.compare(from, to) >= 0) return [];
     const perTrip = maxBytes === undefined ? ROWS_PER_TRIP : rowsPerBoundedTrip(hasSmallValues || keysOnly);
-    // Asking for one row more than the limit tells the binding that a trip with `limit` rows was the last one.
+    // Requesting one row more than the limit lets the binding see that a fetch of `limit` rows was the last.
     const capacity = Math.min(limit + 1, perTrip);
     const iterator = this.db.iterator({ gte: from, lt: to }, { reverse, values: !keysOnly, limit, capacity });
     return named(this.directory, takePage(iterator, maxBytes ?? Number.POSITIVE_INFINITY));
@@ -130,7 +130,7 @@ export class RocksDbReader implements EngineReader {
   }
 }
 
-/** A trip may bring that many of the largest rows. */
+/** Each fetched row could have the maximum size. */
 function rowsPerBoundedTrip(hasSmallRows: boolean): number {
   return hasSmallRows ? SMALL_ROWS_PER_BOUNDED_TRIP : ROWS_PER_BOUNDED_TRIP;
 }
@@ -138,7 +138,7 @@ function rowsPerBoundedTrip(hasSmallRows: boolean): number {
 class RocksDbSnapshot extends RocksDbReader implements EngineSnapshot {
   readonly #open: Set<RocksDbSnapshot>;
 
-  /** @param open the snapshots that are open, this one among them until it is closed */
+  /** @param open the set of open snapshots, which includes this one until it is closed */
   constructor(directory: string, db: RocksDB, open: Set<RocksDbSnapshot>) {
     super(directory, db);
     this.#open = open;
@@ -200,7 +200,7 @@ function takePage(iterator: RocksDB.Iterator, maxBytes: number): Promise<Row[]> 
       if (bytes >= maxBytes) iterator.destroy();
     });
     iterator.on('error', reject);
-    // The read ends at 'end', not only at 'close': closing costs one more trip to RocksDB's threads.
+    // Resolve on 'end' without waiting for 'close', which costs another round trip to RocksDB's threads.
     iterator.on('end', () => resolve(rows));
     iterator.on('close', () => resolve(rows));
   });
@@ -209,9 +209,9 @@ function takePage(iterator: RocksDB.Iterator, maxBytes: number): Promise<Row[]> 
 const EMPTY = Buffer.alloc(0);
 
 /**
- * Adds to an error of the binding which database it is about, and whether that is damaged, which the binding says only
- * in words. What another try could read, or what a full disk or a missing right explains, is no damage: it must not
- * cost a member its data.
+ * Adds the database's path to an error from the binding, and classifies corruption, which the binding reports only in
+ * the message. Transient errors, a full disk and permission errors are not corruption, and must not cost a member its
+ * data.
  */
 async function named<T>(directory: string, outcome: Promise<T>): Promise<T> {
   try {
@@ -225,7 +225,7 @@ async function named<T>(directory: string, outcome: Promise<T>): Promise<T> {
   }
 }
 
-/** What RocksDB has said. Of a batch that fails, the binding tells that only as the cause. */
+/** RocksDB's own error message. For a failed batch, the binding reports it only as the cause. */
 export function reasonOf(error: Error): string {
   return (error.cause instanceof Error ? error.cause : error).message;
 }

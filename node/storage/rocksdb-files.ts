@@ -1,7 +1,7 @@
 /**
- * `EngineFiles` of RocksDB. Its tables never change once they are written, and its manifest, which says which of them
- * count, only grows. So a copy of the manifest with hard links to the tables is the state as a crash would leave it. The
- * binding offers neither RocksDB's checkpoints nor its check of tables.
+ * `EngineFiles` for RocksDB. SST files are immutable, and the manifest that lists the live ones is append-only. A copy
+ * of the manifest plus hard links to the SST files is therefore a crash-consistent state. The binding exposes neither
+ * RocksDB's checkpoints nor its checksum verification.
  */
 import { copyFile, link, readdir, readFile, stat } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { SnapshotDamaged } from './errors.ts';
 import { RocksDbReader, reasonOf } from './rocksdb-engine.ts';
 import type { EngineFiles, StateFile } from './types.ts';
 
-/** Left to itself RocksDB opens all tables at once, and keeps their indexes and filters in memory. */
+/** By default, RocksDB opens all SST files at once and keeps their indexes and filters in memory. */
 const SPARING: RocksDB.Options = {
   createIfMissing: false,
   maxOpenFiles: 32,
@@ -19,13 +19,13 @@ const SPARING: RocksDB.Options = {
   unpartitionedPinningTier: RocksDB.constants.pinningTier.NONE,
 };
 
-/** Names the manifest that counts. */
+/** The file that names the current manifest. */
 const CURRENT = 'CURRENT';
 
 export const rocksDbFiles: EngineFiles = {
   async keep(from, to, read) {
     const manifest = await linkState(from, to);
-    // Some links lead to tables that the engine is still writing: nothing here may ever open one of those for writing.
+    // Some links point to SST files that the engine is still writing, so never open them for writing.
     const db = new RocksDB(to, { ...SPARING, readOnly: true });
     await db.ready();
     try {
@@ -68,7 +68,7 @@ async function linkState(from: string, to: string): Promise<string> {
   await copyFile(join(from, CURRENT), join(to, CURRENT));
   const manifest = (await readFile(join(to, CURRENT), 'latin1')).trimEnd();
   if (!/^MANIFEST-\d+$/.test(manifest)) throw new Error(`${join(from, CURRENT)} names no manifest`);
-  // Merges go on meanwhile. The first links keep the tables that they remove, the second add those that they have made.
+  // Compactions continue meanwhile. The first pass links the files that they remove, the second those that they create.
   await linkTables(from, to);
   await copyFile(join(from, manifest), join(to, manifest));
   await linkTables(from, to);
@@ -80,13 +80,13 @@ async function linkTables(from: string, to: string): Promise<void> {
   for (const name of await readdir(from)) {
     if (!name.endsWith('.sst') || linked.has(name)) continue;
     await link(join(from, name), join(to, name)).catch((error: NodeJS.ErrnoException) => {
-      // A merge has removed it. Should the manifest name it all the same, it is missed when its size is asked for.
+      // A compaction removed the file. If the manifest still lists it, reading its size fails later.
       if (error.code !== 'ENOENT') throw error;
     });
   }
 }
 
-/** @param levels what RocksDB tells of its levels, with a line for each table that begins with its number and its size */
+/** @param levels the `rocksdb.sstables` property, with one line per SST file that starts with its number and size */
 function tablesIn(levels: string): string[] {
   return [...levels.matchAll(/^ (\d+):\d+\[/gm)].map(([, number]) => `${number!.padStart(6, '0')}.sst`);
 }

@@ -1,4 +1,4 @@
-/** The part of rocksdb-native 3.18.1 that is used here; the package comes without types. */
+/** Types for the parts of rocksdb-native 3.18.1 that are used here. The package ships none. */
 declare module 'rocksdb-native' {
   type Range = { gte?: Uint8Array; lt?: Uint8Array };
   type IteratorOptions = { reverse?: boolean; values?: boolean; limit?: number; capacity?: number };
@@ -26,14 +26,14 @@ declare module 'rocksdb-native' {
     write(options?: BatchOptions): WriteBatch;
     iterator(range: Range, options?: IteratorOptions): RocksDB.Iterator;
     deleteRange(start: Uint8Array, end: Uint8Array): Promise<void>;
-    /** Flushes, and merges all files. */
+    /** Flushes, and compacts all files. */
     compact(): Promise<void>;
     getProperty(name: string): Promise<string>;
-    /** About how many bytes the files have that hold these keys, deleted ones counted. */
+    /** Approximate on-disk size of this key range, including deleted keys. */
     approximateSize(start: string, end: string): Promise<number>;
     /**
-     * Merges the files of these keys. The ends must be text: a buffer as `end` would be taken for options, and
-     * everything after `start` be merged.
+     * Compacts this key range. The bounds must be strings: a buffer as `end` is mistaken for options, which compacts
+     * everything after `start`.
      */
     compactRange(start: string, end: string): Promise<void>;
   }
@@ -44,9 +44,9 @@ declare module 'rocksdb-native' {
       on(event: 'data', listener: (row: IteratorRow) => void): this;
       on(event: 'readable' | 'end' | 'close', listener: () => void): this;
       on(event: 'error', listener: (error: Error) => void): this;
-      /** The next row that is here; null when there is none, after which `readable` or `end` follows. */
+      /** The next buffered row; null if there is none, in which case `readable` or `end` follows. */
       read(): IteratorRow | null;
-      /** @param reason given to the listener of `error` */
+      /** @param reason passed to the `error` listener */
       destroy(reason?: Error): void;
     }
     type Options = {

@@ -1,6 +1,6 @@
 /**
- * Takes rows from one iterator of RocksDB in pages. The binding fetches the next rows once nearly all that it has are
- * taken, so what it holds is never more than one trip's.
+ * Reads pages of rows from one RocksDB iterator. The binding fetches more rows only when its buffer is nearly empty, so
+ * it never holds more than one fetch.
  */
 import type RocksDB from 'rocksdb-native';
 import type { Row } from '../store/engine.ts';
@@ -11,7 +11,7 @@ export class RowIterator {
   readonly #iterator: RocksDB.Iterator;
   #isEnded = false;
   #failure: Error | null = null;
-  /** Wakes whoever waits for rows. */
+  /** Wakes the pending `page` call. */
   #wake: () => void = () => {};
 
   constructor(iterator: RocksDB.Iterator) {
@@ -27,7 +27,7 @@ export class RowIterator {
     });
   }
 
-  /** The next rows, until there are `pageRows` or they reach `pageBytes`; fewer only at the end of the range. */
+  /** Reads until there are `pageRows` rows or they reach `pageBytes`. Returns fewer only at the end of the range. */
   async page(pageRows: number, pageBytes: number): Promise<Row[]> {
     const rows: Row[] = [];
     let bytes = 0;
@@ -50,9 +50,9 @@ export class RowIterator {
   }
 
   /**
-   * Lets go of what the iterator holds.
+   * Releases the iterator.
    *
-   * @param reason what the next page, or one that somebody waits for, fails with
+   * @param reason the error with which a pending or later `page` call fails
    */
   close(reason?: Error): void {
     this.#iterator.destroy(reason);

@@ -1,4 +1,4 @@
-/** Verifies the chunks of a snapshot one after the other, however they come, and tells in the end what they were. */
+/** Verifies a snapshot's chunks in order, from any source, and summarizes them. */
 import { afterChunk, CHAIN_BEGIN, type ChunkContent, decodeChunk } from './snapshot-format.ts';
 import type { SnapshotHeader } from './types.ts';
 
@@ -6,7 +6,7 @@ export type SnapshotSummary = {
   readonly header: SnapshotHeader;
   readonly rowCount: number;
   readonly sizeBytes: number;
-  /** The hash of the last chunk, in hexadecimal: it stands for all of them. */
+  /** The last chunk's hash in hexadecimal, which covers all chunks. */
   readonly hash: string;
 };
 
@@ -17,12 +17,12 @@ export class SnapshotChain {
   #sizeBytes = 0;
   #isComplete = false;
 
-  /** How many chunks were taken. */
+  /** The number of chunks so far. */
   get length(): number {
     return this.#at.number;
   }
 
-  /** Whether the last chunk was taken. */
+  /** Whether the last chunk has been seen. */
   get isComplete(): boolean {
     return this.#isComplete;
   }
@@ -40,7 +40,7 @@ export class SnapshotChain {
     return content;
   }
 
-  /** What the chunks were; null as long as the last one is missing. */
+  /** Null until the last chunk has been seen. */
   get summary(): SnapshotSummary | null {
     if (this.#header === null || !this.#isComplete) return null;
     const hash = this.#at.hash.toString('hex');

@@ -1,7 +1,4 @@
-/**
- * Reads a snapshot from a file: the chunks of a `SnapshotSource` one after the other, and then nothing but a trailer,
- * if it has one.
- */
+/** Reads a snapshot file: the chunks of a `SnapshotSource` in order, followed by an optional trailer. */
 import type { Disk } from './disk.ts';
 import { SnapshotDamaged } from './errors.ts';
 import { SnapshotChain, type SnapshotSummary } from './snapshot-chain.ts';
@@ -9,7 +6,7 @@ import { CHUNK_FRAME_BYTES, type ChunkContent, chunkBytes } from './snapshot-for
 import { MAX_TRAILER_BYTES, SnapshotTrailer } from './snapshot-trailer.ts';
 
 /**
- * Reads the chunks and verifies each. The whole file is good once the iteration has ended.
+ * Reads and verifies each chunk. The file is known to be valid only when the iteration ends.
  *
  * @throws SnapshotDamaged
  * @throws NewerFormat
@@ -38,7 +35,7 @@ export async function* readSnapshotFile(disk: Disk, path: string): AsyncGenerato
     }
     const { summary } = chain;
     if (summary === null) throw new SnapshotDamaged('it ends before the last chunk');
-    // A trailer counts too: this is how large the file is.
+    // Report the file's size, including any trailer.
     return { ...summary, sizeBytes };
   } catch (error) {
     if (!(error instanceof SnapshotDamaged)) throw error;

@@ -56,7 +56,7 @@ const TEN: readonly Row[] = Array.from({ length: 10 }, (_, at) => ({
   value: Buffer.alloc(20, at),
 }));
 
-test('a snapshot file holds the rows that went in, whatever the size of the chunks', async () => {
+test('a snapshot file round-trips its rows at any chunk size', async () => {
   await fc.assert(
     fc.asyncProperty(rows, fc.integer({ min: 1, max: 200 }), async (list, chunkBytes) => {
       const chunks = await gather((await sourceOf(list, chunkBytes)).chunks(0));
@@ -75,7 +75,7 @@ test('a snapshot file holds the rows that went in, whatever the size of the chun
   );
 });
 
-test('the same chunks come each time and from any on, also when nothing was read before', async () => {
+test('a snapshot source yields the same chunks from any start, even without an earlier read', async () => {
   const whole = await gather((await sourceOf(TEN, 50)).chunks(0));
   assert.equal(whole.length, 5);
   const source = await sourceOf(TEN, 50);
@@ -84,7 +84,7 @@ test('the same chunks come each time and from any on, also when nothing was read
   }
 });
 
-test('any byte of a snapshot changed, or any end cut off, is damage', async () => {
+test('any changed byte or truncation in a snapshot is detected', async () => {
   const whole = Buffer.concat(await gather((await sourceOf(TEN, 50)).chunks(0)));
   for (let at = 0; at < whole.length; at++) {
     const flipped = Buffer.from(whole);
@@ -98,7 +98,7 @@ test('any byte of a snapshot changed, or any end cut off, is damage', async () =
   await assert.rejects(verifySnapshotFile(longer.boot().disk, '/data/s'), SnapshotDamaged);
 });
 
-test('a chunk in the place of another is damage', async () => {
+test('a chunk at the wrong position is detected', async () => {
   const chunks = await gather((await sourceOf(TEN, 50)).chunks(0));
   const disk = await fileOf(Buffer.concat([chunks[0]!, chunks[2]!, chunks[1]!]));
   await assert.rejects(
@@ -107,14 +107,14 @@ test('a chunk in the place of another is damage', async () => {
   );
 });
 
-test('a snapshot of a later format is told from a damaged one', () => {
+test('a snapshot in a newer format is distinguished from a corrupt one', () => {
   assert.throws(
     () => decodeChunk(encodeHeaderChunk({ ...HEADER, format: NEWEST_FORMAT + 1 }), CHAIN_BEGIN),
     NewerFormat,
   );
 });
 
-test('a file may end with the trailer of its own content, and with no other', async () => {
+test('a snapshot file may end only with the trailer that matches its content', async () => {
   const source = await sourceOf([{ key: Buffer.from('k'), value: Buffer.from('v') }], 100);
   const chunks = await gather(source.chunks(0));
   const trailer = new SnapshotTrailer();

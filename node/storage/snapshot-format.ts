@@ -1,11 +1,12 @@
 /**
- * A snapshot as a row of chunks: what travels between members, and one after the other a backup file. Each chunk is
+ * The snapshot format: a sequence of chunks, which members send to each other and a backup file concatenates. Each
+ * chunk is:
  *
  *   0 magic (4 bytes) · 4 content bytes u32 · 8 number u32 · 12 kind u8 · 13 zeros · 16 SHA-256 · 48 content
  *
- * The hash is over the previous chunk's hash, bytes 4 to 16 and the content: a chain, so that each one vouches for all
- * before it and a transfer resumes at any. Chunk 0 is the header (JSON); the others are rows, each as key bytes u32,
- * value bytes u32, key, value; the last one says that it is the last.
+ * The hash covers the previous chunk's hash, bytes 4 to 16, and the content. Each chunk therefore authenticates all
+ * earlier ones, and a transfer can resume at any chunk. Chunk 0 is the JSON header. The others hold rows, each as key
+ * bytes u32, value bytes u32, key, value. The last chunk is marked as such.
  */
 import { createHash } from 'node:crypto';
 import type { Row } from '../store/engine.ts';
@@ -14,7 +15,7 @@ import { NewerFormat, SnapshotDamaged } from './errors.ts';
 import type { SnapshotHeader } from './types.ts';
 
 export const CHUNK_FRAME_BYTES = 48;
-/** The hash that the chain begins with, in place of one before chunk 0. */
+/** The value used as the previous hash for chunk 0. */
 export const CHAIN_START: Buffer = Buffer.alloc(32);
 
 const MAGIC = Buffer.from('QSNP', 'latin1');
@@ -27,7 +28,7 @@ export type ChunkContent =
   | { readonly kind: 'Header'; readonly header: SnapshotHeader }
   | { readonly kind: 'Rows'; readonly rows: readonly Row[]; readonly isLast: boolean };
 
-/** A place in the chain: which chunk comes next, and the hash of the one before. */
+/** A position in the chain: the number of the next chunk, and the hash of the previous one. */
 export type ChainPosition = { readonly number: number; readonly hash: Buffer };
 export const CHAIN_BEGIN: ChainPosition = { number: 0, hash: CHAIN_START };
 
@@ -53,7 +54,7 @@ export function encodeRowsChunk(rows: readonly Row[], isLast: boolean, at: Chain
   return seal(chunk, isLast ? LAST_ROWS : ROWS, at);
 }
 
-/** The place in the chain after this chunk. */
+/** The position in the chain after this chunk. */
 export function afterChunk(chunk: Buffer, at: ChainPosition): ChainPosition {
   return { number: at.number + 1, hash: Buffer.from(chunk.subarray(HASH_OFFSET, CHUNK_FRAME_BYTES)) };
 }
@@ -67,7 +68,7 @@ export function chunkBytes(frame: Buffer): number {
 }
 
 /**
- * @throws SnapshotDamaged when the bytes are not exactly the chunk that belongs at this place
+ * @throws SnapshotDamaged if the bytes are not exactly the chunk expected at this position
  * @throws NewerFormat
  */
 export function decodeChunk(bytes: Uint8Array, at: ChainPosition): ChunkContent {
@@ -85,7 +86,7 @@ export function decodeChunk(bytes: Uint8Array, at: ChainPosition): ChunkContent 
   return { kind: 'Rows', rows: decodeRows(content), isLast: kind === LAST_ROWS };
 }
 
-/** Writes the frame before the content that is in `chunk`. */
+/** Writes the frame in front of the content already in `chunk`. */
 function seal(chunk: Buffer, kind: number, at: ChainPosition): Buffer {
   chunk.fill(0, 0, CHUNK_FRAME_BYTES);
   MAGIC.copy(chunk);

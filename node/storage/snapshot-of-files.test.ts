@@ -57,7 +57,7 @@ async function emptyPlace(t: TestContext, disk: Disk): Promise<Place> {
   return { path, directory };
 }
 
-/** A member that has applied 30 entries: some lie in the lowest level, some in the highest, and some are not flushed. */
+/** A member that has applied 30 entries: some in the lowest level, some in the highest, and some unflushed. */
 async function leaderPlace(t: TestContext, disk: Disk = ROOMY): Promise<Place & { readonly engine: Engine }> {
   const { path, directory } = await emptyPlace(t, disk);
   const founders = [{ id: 1, name: 'a', peerAddress: 'a:1', incarnation: INCARNATION }];
@@ -101,7 +101,7 @@ async function statesIn({ path }: Place): Promise<string[]> {
   return stateDirectoriesAmong(await readdir(path));
 }
 
-test('files bring the rows of their moment, whatever is merged meanwhile and wherever the transfer breaks', async (t) => {
+test('a file snapshot delivers its point-in-time rows despite compactions and interrupted transfers', async (t) => {
   const [leader, joiner] = [await leaderPlace(t), await joinerPlace(t)];
   const expected = await rowsOf(leader.engine);
   const source = (await leader.directory.openSnapshotOfFiles(headerOf))!;
@@ -125,7 +125,7 @@ test('files bring the rows of their moment, whatever is merged meanwhile and whe
   assert.deepEqual([await statesIn(leader), await statesIn(joiner)], [['state-1'], ['state-1']]);
 });
 
-test('files that are kept amid writes, flushes and merges hold exactly what their header says', async (t) => {
+test('a file snapshot taken during writes, flushes and compactions matches its header exactly', async (t) => {
   const [leader, joiner] = [await leaderPlace(t), await joinerPlace(t)];
   let applied = 30;
   let isWriting = true;
@@ -139,7 +139,8 @@ test('files that are kept amid writes, flushes and merges hold exactly what thei
   try {
     for (let round = 0; round < 5; round++) {
       const before = applied;
-      // A table may come and go while the links are made. The answer must then be an error, never a state that lacks it.
+      // An SST file may be created and removed while the links are made. That must cause an error, never an incomplete
+      // state.
       const source = await leader.directory.openSnapshotOfFiles(headerOf).catch((error: Error) => {
         assert.match(error.message, /no such file/i);
         return null;
@@ -162,7 +163,7 @@ test('files that are kept amid writes, flushes and merges hold exactly what thei
   assert.equal((await rowsOf(leader.engine)).length, applied + 1);
 });
 
-test('a bit that has flipped in any table of the sender is not handed on', async (t) => {
+test('a flipped bit in any of the sender’s SST files is detected by the receiver', async (t) => {
   const [leader, joiner] = [await leaderPlace(t), await joinerPlace(t)];
   const source = (await leader.directory.openSnapshotOfFiles(headerOf))!;
   const kept = join(leader.path, 'state-2');
@@ -177,7 +178,7 @@ test('a bit that has flipped in any table of the sender is not handed on', async
   await receive(joiner.directory, source);
 });
 
-test('damage that a merge has met first is named, though the binding only says that a write failed', async (t) => {
+test('corruption that a compaction hits first is reported, although the binding reports only a failed write', async (t) => {
   const [leader, joiner] = [await leaderPlace(t), await joinerPlace(t)];
   const source = (await leader.directory.openSnapshotOfFiles(headerOf))!;
   const refusal = new Error('Batch was not applied', { cause: new Error('block checksum mismatch') });
@@ -192,7 +193,7 @@ async function flipBitAmid(path: string): Promise<void> {
   await file.write(Buffer.from([buffer[0]! ^ 1]), 0, 1, position);
 }
 
-test('files that lack a table, or have a name that leads elsewhere, are refused', async (t) => {
+test('a file snapshot with a missing SST file or a path traversal is rejected', async (t) => {
   const [leader, joiner] = [await leaderPlace(t), await joinerPlace(t)];
   const { id, header } = (await leader.directory.openSnapshotOfFiles(headerOf))!;
   const kept = join(leader.path, 'state-2');
@@ -211,7 +212,7 @@ test('files that lack a table, or have a name that leads elsewhere, are refused'
   await sent(names);
 });
 
-test('no files are kept where the disk could not hold them twice, or where they get no header', async (t) => {
+test('no file snapshot is opened without disk space for a second copy, or without a header', async (t) => {
   let freeBytes = 2 ** 29;
   const leader = await leaderPlace(t, { ...systemDisk, freeBytes: async () => freeBytes });
   assert.equal(await leader.directory.openSnapshotOfFiles(headerOf), null);
@@ -221,7 +222,7 @@ test('no files are kept where the disk could not hold them twice, or where they 
   assert.deepEqual(await statesIn(leader), ['state-1']);
 });
 
-test('files that could fill the disk, with what is merged of them during their check, are refused before any is written', async (t) => {
+test('a file snapshot that could fill the disk during verification is rejected before any file is written', async (t) => {
   const leader = await leaderPlace(t);
   const source = (await leader.directory.openSnapshotOfFiles(headerOf))!;
   let freeBytes = 2 ** 29 + 2 * source.header.filesBytes! - 1;

@@ -1,6 +1,6 @@
 /**
- * A snapshot that consists of the engine's own files, for another member: no row is read by the one, or written by the other.
- * Both work in state folders that no record names, so the next start removes what a crash leaves of them.
+ * A snapshot that sends the engine's files to another member, so neither side processes individual rows. Both sides use
+ * state directories that the record does not refer to, so the next startup removes any that a crash leaves.
  */
 import type { EngineReader } from '../store/engine.ts';
 import type { Disk } from './disk.ts';
@@ -12,19 +12,23 @@ import type { EngineFiles, SnapshotHeader, SnapshotToSend } from './types.ts';
 
 export type FilesPlace = { readonly disk: Disk; readonly states: StateDirectories; readonly engineFiles: EngineFiles };
 
-/** What stays free for the log and for merges, and keeps a member above its default limit for writes. */
+/**
+ * Free space reserved for the log and for compactions. It also keeps a member above its default free space limit for
+ * writes.
+ */
 const SPARED_BYTES = 512 * 1024 * 1024;
 
 /**
- * Whether a disk has room beside linked files of this size, which counts rows that are deleted. They stay when the engine has
- * merged them into new ones, and it may do that to all: at the sender while they are sent, at the receiver while they are checked.
+ * Whether the disk has enough free space next to hard-linked files of this size, including deleted rows. The links keep
+ * the files alive after compaction has rewritten them, which may happen to all of them: on the sender during the
+ * transfer, and on the receiver during verification.
  */
 export function hasRoomBesideFiles(freeBytes: number, filesBytes: number): boolean {
   return freeBytes >= filesBytes + SPARED_BYTES;
 }
 
 /**
- * Keeps what the engine in the state folder `current` has flushed, until the snapshot is closed.
+ * Pins the flushed files of the engine in the state directory `current` until the snapshot is closed.
  *
  * @param headerOf see `DataDirectory.openSnapshotOfFiles`
  */
@@ -64,7 +68,8 @@ export async function receiveFiles({ disk, states, engineFiles }: FilesPlace): P
     },
     finish: async () => {
       await writer.finish();
-      // The chunks' hashes vouch for the way here, not for the sender's disk. What has rotted there must not be handed on.
+      // Chunk hashes protect only the transfer. Verify the files too, so that bit rot on the sender's disk does not
+      // spread.
       const scratch = await states.make();
       try {
         await engineFiles.check(path, states.pathOf(scratch));

@@ -1,4 +1,4 @@
-/** Makes a snapshot's chunks from rows, the same ones each time. */
+/** Deterministically splits rows into snapshot chunks. */
 import type { EngineReader, EngineSnapshot, Row } from '../store/engine.ts';
 import { keyAfter } from '../store/key-range.ts';
 import { allRows } from './all-rows.ts';
@@ -6,11 +6,11 @@ import { afterChunk, CHAIN_BEGIN, type ChainPosition, encodeHeaderChunk, encodeR
 import type { RowPages } from './state-rows.ts';
 import type { SnapshotHeader, SnapshotSource } from './types.ts';
 
-/** A chunk ends once its keys and values have this many bytes; one large row makes a larger one. */
+/** A chunk ends once its keys and values reach this size. A large row can exceed it. */
 const CHUNK_BYTES = 512 * 1024;
 const CHUNK_ROWS = 16_384;
 
-/** Where a chunk begins in the rows, kept so that resuming does not read everything before it again. */
+/** The key at which a chunk starts, so that resuming does not reread the earlier rows. */
 type Start = { readonly at: ChainPosition; readonly from: Buffer };
 type Content = { readonly rows: readonly Row[]; readonly isLast: boolean };
 
@@ -44,10 +44,10 @@ export class RowChunks {
   readonly #header: SnapshotHeader;
   readonly #rowsFrom: (first: Buffer) => RowPages;
   readonly #chunkBytes: number;
-  /** The places at which chunk 1, 2, … begin, as far as they were ever made. */
+  /** The starts of chunks 1, 2, …, as far as they have been generated. */
   readonly #starts: Start[] = [];
 
-  /** @param rowsFrom gives the rows whose keys are not before `first`, the same ones each time */
+  /** @param rowsFrom returns the rows with keys >= `first`, the same on every call */
   constructor(header: SnapshotHeader, rowsFrom: (first: Buffer) => RowPages, chunkBytes: number = CHUNK_BYTES) {
     this.#header = header;
     this.#rowsFrom = rowsFrom;
@@ -69,7 +69,7 @@ export class RowChunks {
   }
 }
 
-/** The chunks of a snapshot that holds these rows, which come in order of key. */
+/** Yields the chunks of a snapshot of these rows, which must be in key order. */
 export async function* chunksOf(header: SnapshotHeader, pages: RowPages): AsyncGenerator<Buffer, void, undefined> {
   const first = encodeHeaderChunk(header);
   yield first;
@@ -81,7 +81,7 @@ export async function* chunksOf(header: SnapshotHeader, pages: RowPages): AsyncG
   }
 }
 
-/** What the chunks hold. A full one is never the last: an empty one follows, if need be. */
+/** Groups rows into chunks. A full chunk is never the last; an empty one follows if needed. */
 async function* contentsOf(pages: RowPages, chunkBytes: number): AsyncGenerator<Content, void, undefined> {
   let rows: Row[] = [];
   let bytes = 0;

@@ -1,6 +1,6 @@
 /**
- * The end of a backup that etcd's clients have fetched: they take a file for whole only when it is some blocks of 512
- * bytes and then the SHA-256 of these. So our backups end with zeros up to a full block, and that hash.
+ * The trailer of a backup downloaded through the etcd API. etcd clients accept a file only if it is a multiple of 512
+ * bytes followed by the SHA-256 of those bytes. The trailer is therefore zero padding to a full block, then that hash.
  */
 import { createHash, type Hash } from 'node:crypto';
 
@@ -11,13 +11,13 @@ export class SnapshotTrailer {
   readonly #hash: Hash = createHash('sha256');
   #sizeBytes = 0;
 
-  /** Adds a chunk; to be called for all of them, in order. */
+  /** Call this for every chunk, in order. */
   add(bytes: Uint8Array): void {
     this.#hash.update(bytes);
     this.#sizeBytes += bytes.length;
   }
 
-  /** The trailer; to be asked for once, after the last chunk. */
+  /** Returns the trailer. Call it once, after the last chunk. */
   finish(): Buffer {
     const padding = Buffer.alloc((BLOCK_BYTES - (this.#sizeBytes % BLOCK_BYTES)) % BLOCK_BYTES);
     return Buffer.concat([padding, this.#hash.update(padding).digest()]);

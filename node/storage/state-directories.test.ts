@@ -7,7 +7,9 @@ import type { Engine } from '../store/engine.ts';
 import { StateDirectories, stateDirectoriesAmong } from './state-directories.ts';
 import { systemDisk } from './system-disk.ts';
 
-/** State folders whose engines leave a file in them, and must be closed before their folder is removed. */
+/**
+ * State directories with fake engines that leave a file behind, and must be closed before their directory is removed.
+ */
 async function start(t: TestContext, present: readonly string[]) {
   const directory = await mkdtemp(join(tmpdir(), 'state-folders-'));
   t.after(() => rm(directory, { recursive: true }));
@@ -21,7 +23,7 @@ async function start(t: TestContext, present: readonly string[]) {
   return { directory, open, states: new StateDirectories(systemDisk, directory, openEngine, present) };
 }
 
-test('a new state is under a name that none had, also when the last was given up', async (t) => {
+test('a new state gets an unused name, even after the last one was dropped', async (t) => {
   const { directory, open, states } = await start(t, ['state-9', 'state-10']);
   const first = await states.stage();
   assert.equal(first.stateDirectory, 'state-11');
@@ -33,7 +35,7 @@ test('a new state is under a name that none had, also when the last was given up
   assert.deepEqual(await readdir(directory), ['state-12']);
 });
 
-test('what else is in a data folder is no state', () => {
+test('other entries in a data directory are not treated as states', () => {
   assert.deepEqual(
     stateDirectoriesAmong(['identity', 'log', 'state-', 'state-1', 'state-1.old', 'xstate-2', 'state-30']),
     ['state-1', 'state-30'],

@@ -1,4 +1,4 @@
-/** The folders of applied states, `state-N`: the current one, and others that are being made or removed. */
+/** Manages the `state-N` directories: the current applied state, and others that are being built or removed. */
 import { join } from 'node:path';
 import type { Engine } from '../store/engine.ts';
 import type { Disk } from './disk.ts';
@@ -6,7 +6,7 @@ import type { Disk } from './disk.ts';
 export type StagedState = {
   readonly engine: Engine;
   readonly stateDirectory: string;
-  /** Closes the engine and removes its folder. */
+  /** Closes the engine and removes its directory. */
   drop(): Promise<void>;
 };
 
@@ -18,7 +18,7 @@ export class StateDirectories {
   readonly #openEngine: (path: string) => Promise<Engine>;
   #lastNumber: number;
 
-  /** @param present names of the state folders that exist: a number is never used again while a folder has it */
+  /** @param present the existing state directories, whose numbers must not be reused */
   constructor(
     disk: Disk,
     directory: string,
@@ -39,7 +39,7 @@ export class StateDirectories {
     return this.#openEngine(this.pathOf(name));
   }
 
-  /** Makes an empty folder with a new name, and tells that. */
+  /** Creates an empty directory with a new name, and returns the name. */
   async make(): Promise<string> {
     const stateDirectory = `state-${++this.#lastNumber}`;
     await this.#disk.makeDirectory(this.pathOf(stateDirectory));
@@ -47,12 +47,12 @@ export class StateDirectories {
     return stateDirectory;
   }
 
-  /** Makes an empty state in a folder with a new name. */
+  /** Creates an empty state in a new directory. */
   async stage(): Promise<StagedState> {
     return this.stageIn(await this.make());
   }
 
-  /** Opens the state in a folder that `make` has made. */
+  /** Opens the state in a directory created by `make`. */
   async stageIn(stateDirectory: string): Promise<StagedState> {
     const engine = await this.open(stateDirectory);
     const drop = async (): Promise<void> => {
@@ -68,7 +68,7 @@ export class StateDirectories {
   }
 }
 
-/** Picks the state folders from the names in a data folder. */
+/** Filters a data directory's entries down to the state directories. */
 export function stateDirectoriesAmong(names: readonly string[]): string[] {
   return names.filter((name) => NAME.test(name));
 }

@@ -1,11 +1,11 @@
-/** The rows that a new state begins with: those of another state, or of a backup. */
+/** The initial rows of a new state, from another state or from a backup. */
 import type { Row } from '../store/engine.ts';
 import { NEWEST_FORMAT } from '../store/formats.ts';
 import type { Disk } from './disk.ts';
 import { NewerFormat } from './errors.ts';
 import { readSnapshotFile } from './snapshot-file.ts';
 
-/** Rows page by page, in order of key. */
+/** Pages of rows, in key order. */
 export type RowPages = Iterable<readonly Row[]> | AsyncIterable<readonly Row[]>;
 
 /** @throws SnapshotDamaged, NewerFormat */
@@ -13,7 +13,7 @@ export async function* rowsOfSnapshotFile(disk: Disk, path: string): AsyncIterab
   for await (const content of readSnapshotFile(disk, path)) {
     if (content.kind === 'Rows') yield content.rows;
     else if ((content.header.dataFormat ?? 0) > NEWEST_FORMAT) {
-      // Members would begin with it, and then stop at what they do not know.
+      // Members would otherwise bootstrap from the backup and then stop at data that they do not understand.
       throw new NewerFormat(`the data in ${path}`, content.header.dataFormat!, NEWEST_FORMAT);
     }
   }

@@ -1,6 +1,6 @@
 /**
- * Makes what was written to a file durable. By the file's descriptor: where Yarn replaces Node's `fs`, as with
- * Plug'n'Play, its file handles can neither `sync` nor `datasync`.
+ * Syncs a file by its descriptor. When Yarn Plug'n'Play replaces Node's `fs`, file handles support neither `sync` nor
+ * `datasync`.
  */
 import { fdatasync, fsync } from 'node:fs';
 import { promisify } from 'node:util';
@@ -14,7 +14,7 @@ export function syncFile({ fd }: OpenFile): Promise<void> {
   return syncAll(fd);
 }
 
-/** Without the times of the file, which nobody needs after a crash. */
+/** fdatasync: skips the file's timestamps, which are not needed after a crash. */
 export function syncFileData({ fd }: OpenFile): Promise<void> {
   return syncData(fd);
 }

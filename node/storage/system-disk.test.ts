@@ -19,7 +19,7 @@ diskConformance('The disk of the crash tests', async () => {
   return { disk, directory: '/data', dispose: async () => {} };
 });
 
-test('files are synced where file handles cannot do it, as those of Yarn', async (t) => {
+test('files are synced even if file handles lack sync, as under Yarn', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
   t.after(() => rm(directory, { recursive: true }));
   const handle = await open(directory, 'r');
@@ -28,14 +28,14 @@ test('files are synced where file handles cannot do it, as those of Yarn', async
   for (const method of ['sync', 'datasync'] as const)
     t.mock.method(Object.getPrototypeOf(handle), method, notImplemented);
   const file = await systemDisk.open(join(directory, 'file'), 'create');
-  // Too much for the main thread, which syncs by descriptor anyway.
+  // Too large for the main thread, which always syncs by descriptor.
   await file.write([Buffer.alloc(1 << 20)], 0);
   await file.sync();
   await file.close();
   await systemDisk.syncDirectory(directory);
 });
 
-test('nobody else may read what it makes', async (t) => {
+test('new files and directories are readable only by their owner', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-disk-'));
   t.after(() => rm(directory, { recursive: true }));
   const made = join(directory, 'data/log');
@@ -45,7 +45,7 @@ test('nobody else may read what it makes', async (t) => {
     assert.equal((await stat(path)).mode & 0o077, 0, path);
 });
 
-/** A disk whose writes and syncs on the main thread take as long as the test says. It counts them. */
+/** A disk that counts blocking writes and fsyncs, and lets the test set their duration. */
 class TimedDisk {
   writeMs = 0;
   syncMs = 0;
@@ -80,7 +80,7 @@ for (const [stalled, times] of Object.entries({
   sync: { writeMs: 0.1, syncMs: 5000 },
   'write and sync together': { writeMs: 8, syncMs: 8 },
 })) {
-  test(`a ${stalled} that held up the main thread is the last one there for long, and all is written`, () =>
+  test(`after a ${stalled} blocks the main thread, later writes move off it and all data is written`, () =>
     withDirectory(async (directory) => {
       const timed = new TimedDisk();
       const file = await timed.disk.open(join(directory, 'a'), 'create');
@@ -100,7 +100,7 @@ for (const [stalled, times] of Object.entries({
     }));
 }
 
-test('a stall in the first part of what grows too large for the main thread counts too', () =>
+test('a stall counts even if the unsynced data then grows too large for the main thread', () =>
   withDirectory(async (directory) => {
     const timed = new TimedDisk();
     const file = await timed.disk.open(join(directory, 'a'), 'create');

@@ -1,6 +1,6 @@
 /**
- * `Disk` on the real file system. Operations run on libuv's threads, so that a slow disk never delays heartbeats. Only
- * small writes and their syncs are made on the main thread, as long as the disk is fast (sync-policy.ts).
+ * `Disk` on the real file system. Operations run on libuv's thread pool, so that a slow disk never delays heartbeats.
+ * Only small writes and their fsyncs run on the main thread, and only while the disk is fast (sync-policy.ts).
  */
 import { fdatasyncSync, writeSync, writevSync } from 'node:fs';
 import { type FileHandle, mkdir, open, readdir, rename, rm, statfs, unlink } from 'node:fs/promises';
@@ -8,9 +8,9 @@ import type { Disk, DiskFile } from './disk.ts';
 import { syncFile, syncFileData } from './sync-file.ts';
 import { SyncPolicy } from './sync-policy.ts';
 
-/** The calls that hold up the main thread, and the clock that measures them. */
+/** The calls that block the main thread, and the clock that times them. */
 export type BlockingCalls = {
-  /** Returns how many bytes the disk took. */
+  /** Returns the number of bytes written. */
   write(fd: number, chunks: readonly Uint8Array[], position: number): number;
   sync(fd: number): void;
   nowMs(): number;
@@ -25,16 +25,16 @@ const KERNEL: BlockingCalls = {
   nowMs: () => performance.now(),
 };
 
-/** Without O_DSYNC: on a file system that honours fdatasync and ignores that flag, writes would be lost unseen. */
+/** No O_DSYNC: a file system that honors fdatasync but ignores that flag would silently lose writes. */
 const OPEN_FLAGS = { read: 'r', write: 'r+', create: 'wx+' } as const;
 
-/** Files and folders hold what clients have written: nobody but the member's own user reads them, whatever its umask allows. */
+/** Files and directories hold client data, so only the member's user may read them, regardless of the umask. */
 const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
 
-/** @param blocking replaced only by tests of disks that stall */
+/** @param blocking overridden only by tests of stalled disks */
 export function createSystemDisk(blocking: BlockingCalls = KERNEL): Disk {
-  // All files share one pace: a member's log and its records lie on one disk.
+  // All files share one policy, because a member's log and records are on the same disk.
   const pace = new SyncPolicy();
   return {
     open: async (path, mode) => new SystemFile(await open(path, OPEN_FLAGS[mode], FILE_MODE), pace, blocking),
@@ -60,7 +60,7 @@ export function createSystemDisk(blocking: BlockingCalls = KERNEL): Disk {
 
 export const systemDisk: Disk = createSystemDisk();
 
-/** A fast disk has synced this much before another thread would have begun. */
+/** A fast disk syncs this much before a worker thread would even start. */
 const SMALL_BYTES = 128 * 1024;
 
 class SystemFile implements DiskFile {
@@ -68,9 +68,9 @@ class SystemFile implements DiskFile {
   readonly #pace: SyncPolicy;
   readonly #blocking: BlockingCalls;
   #unsyncedBytes = 0;
-  /** Whether the main thread makes the writes until the next sync. */
+  /** Whether the writes until the next sync run on the main thread. */
   #isHere = false;
-  /** How long these writes have held up the main thread so far: a disk may stall in a write as well as in its sync. */
+  /** How long these writes have blocked the main thread so far. A disk can stall in a write as well as in an fsync. */
   #heldUpMs = 0;
 
   constructor(handle: FileHandle, pace: SyncPolicy, blocking: BlockingCalls) {
@@ -150,7 +150,7 @@ class SystemFile implements DiskFile {
   }
 }
 
-/** The chunks that are left after a short write; empty ones are dropped. */
+/** The chunks that remain after a short write, without empty ones. */
 function withoutFirst(chunks: readonly Uint8Array[], bytes: number): readonly Uint8Array[] {
   let left = bytes;
   let first = 0;

@@ -1,12 +1,12 @@
 /**
- * A member's data folder, as the driver sees it: who this member is, the Raft log, the applied state, and snapshots
- * that are being received. The formats, and what start does with every state a crash can leave, are in data-directory.ts.
+ * The driver's interface to a member's data directory: its identity, the Raft log, the applied state, and incoming
+ * snapshots. See data-directory.ts for the layout, and crash-recovery.ts for startup after a crash.
  */
 import type { Entry, HardState } from '../raft/types.ts';
 import type { Engine, EngineReader, EngineSnapshot } from '../store/engine.ts';
 import type { Membership } from '../store/types.ts';
 
-/** 32 hexadecimal digits, drawn at random when an empty folder is first opened. */
+/** 32 random hexadecimal digits, generated when an empty data directory is first opened. */
 export type Incarnation = string;
 /** 16 hexadecimal digits, never all zero. */
 export type ClusterId = string;
@@ -18,30 +18,34 @@ export type InitialMember = {
   readonly incarnation: Incarnation;
 };
 
-/** How a cluster begins. A folder accepts at most one in its life. */
+/** Describes a new cluster. A data directory accepts at most one bootstrap record in its lifetime. */
 export type BootstrapRecord = {
   readonly clusterId: ClusterId;
   readonly founders: readonly InitialMember[];
-  /** A snapshot file that every founder starts from, or null for an empty store. */
+  /** The snapshot file that every initial member starts from, or null for an empty store. */
   readonly snapshotPath: string | null;
-  /** The SHA-256 of the snapshot's file, in hexadecimal: the first founder to accept adds it, and the others must find the same. */
+  /**
+   * The snapshot file's SHA-256 in hexadecimal. The first initial member to accept adds it, and the others verify it.
+   */
   readonly snapshotSha256?: string;
-  /** The cluster starts empty as a standby, and refuses writes until it is promoted. */
+  /** The cluster starts as an empty standby, and rejects writes until it is promoted. */
   readonly isStandby?: true;
 };
 
 export type PeerHint = { readonly id: number; readonly peerAddress: string; readonly incarnation: Incarnation };
 
-/** Permission to join, given by the cluster that has added this member. */
+/** Permission to join, issued by the cluster that added this member. */
 export type JoinRecord = {
   readonly clusterId: ClusterId;
   readonly memberId: number;
   readonly incarnation: Incarnation;
-  /** Where to find other members until the first snapshot tells. */
+  /** The other members' addresses, used until the first snapshot provides the membership. */
   readonly peers: readonly PeerHint[];
 };
 
-/** The order to go on alone under a new cluster id, after the quorum was lost (contract, "Quorum recovery"). */
+/**
+ * The instruction to continue alone under a new cluster ID after quorum loss (operator contract, "Quorum recovery").
+ */
 export type RecoveryRecord = { readonly clusterId: ClusterId; readonly nonce: string };
 
 export type Identity = {
@@ -52,17 +56,17 @@ export type Identity = {
     | { readonly kind: 'Founder'; readonly record: BootstrapRecord; readonly memberId: number }
     | { readonly kind: 'Joiner'; readonly record: JoinRecord }
     | { readonly kind: 'Survivor'; readonly record: RecoveryRecord; readonly memberId: number };
-  /** Whether the member was removed from its cluster: it then stays out under this incarnation. */
+  /** Whether the member was removed from its cluster. It cannot rejoin with this incarnation. */
   readonly isRemoved: boolean;
 };
 
-/** The membership as it was when it took effect here, kept with the log because RocksDB may lag behind it. */
+/** The membership that last took effect on this member. It is stored in the log, because RocksDB may lag behind. */
 export type DurableConfiguration = { readonly membership: Membership; readonly commit: number };
 
-/** One batch of the log. One fdatasync makes it durable, wholly or not at all. */
+/** A batch of log writes. One fdatasync makes it durable atomically. */
 export type LogBatch = {
   readonly hardState: HardState | null;
-  /** Consecutive entries, which replace everything from the first one's index on. */
+  /** Consecutive entries, which replace the log from the first entry's index onward. */
   readonly entries: readonly Entry[];
   readonly configuration: DurableConfiguration | null;
 };
@@ -72,78 +76,78 @@ export type LogPosition = { readonly index: number; readonly term: number };
 export type RestoredLog = {
   readonly hardState: HardState;
   readonly configuration: DurableConfiguration | null;
-  /** The position just before the first entry that is kept. */
+  /** The position just before the first retained entry. */
   readonly base: LogPosition;
   readonly entries: readonly Entry[];
 };
 
 export interface RaftLog {
   /**
-   * Writes a batch; it is durable when this resolves. One write is in flight: the caller gathers what arrives
-   * meanwhile. Any error is final.
+   * Writes a batch, which is durable when this resolves. Only one write may be in flight; the caller batches whatever
+   * arrives in the meantime. Any error is fatal.
    */
   append(batch: LogBatch): Promise<void>;
   /**
-   * Forgets entries through `base`, which have been applied. That is durable when it resolves; files are deleted a
-   * little later.
+   * Truncates the entries through `base`, which must be applied. The truncation is durable when this resolves; files
+   * are deleted shortly afterward.
    */
   truncatePrefix(base: LogPosition): Promise<void>;
-  /** How many bytes the entries after the base take, which is what a cut can make smaller. */
+  /** Size of the entries after the base, which is the space that truncation can free. */
   readonly sizeBytes: number;
   /**
-   * Reads entries back from disk, also such as were cut: from `from`, or the first after it that is there. Ends where one is
-   * missing.
+   * Reads entries from disk, including truncated ones that are retained. Starts at the first available entry at or
+   * after `from`, and stops at a gap.
    *
-   * @param through has been applied, and so have those before it
+   * @param through the last index to read, which must have been applied
    */
   read(from: number, through: number): AsyncIterable<readonly Entry[]>;
-  /** How many bytes the files take that are kept for whoever archives the log, and for nothing else. */
+  /** Size of the segments that are retained only for log archiving. */
   readonly archiveBytes: number;
-  /** Deletes such files, the oldest first, until so many bytes are free. Resolves with how many are. */
+  /** Deletes retained segments, oldest first, until `bytes` are freed. Resolves with the number of bytes freed. */
   giveUpArchive(bytes: number): Promise<number>;
   close(): Promise<void>;
 }
 
-/** A snapshot that is being received: its rows go to a new state folder that nothing refers to yet. */
+/** A snapshot being received. Its rows go to a new state directory that nothing refers to yet. */
 export interface IncomingSnapshot {
   /**
-   * Takes one chunk as it came from `SnapshotSource`, in order from chunk 0; throws `SnapshotDamaged` if its hash does
-   * not match.
+   * Writes the next chunk from a `SnapshotSource`, starting with chunk 0. Throws `SnapshotDamaged` if its hash does not
+   * match.
    */
   write(chunk: Uint8Array): Promise<void>;
-  /** How many chunks are written: a broken transfer resumes there. */
+  /** The number of chunks written. An interrupted transfer resumes here. */
   readonly chunkCount: number;
-  /** Flushes and verifies the whole snapshot; afterwards only `install` or `discard` may be called. */
+  /** Flushes and verifies the whole snapshot. Afterward, it can only be installed or discarded. */
   finish(): Promise<void>;
   discard(): Promise<void>;
 }
 
-/** A snapshot for another member. The same `id` always gives the same chunks. */
+/** A snapshot for another member. The same `id` always yields the same chunks. */
 export interface SnapshotToSend {
   readonly id: string;
-  /** The position and membership that the content stands for. */
+  /** The position and membership of the content. */
   readonly header: SnapshotHeader;
-  /** The chunks from number `from` on. The last chunk says that it is the last and carries the hash of them all. */
+  /** Yields the chunks from number `from` onward. The last chunk is marked, and its hash covers all of them. */
   chunks(from: number): AsyncIterable<Buffer>;
   close(): Promise<void>;
 }
 
-/** A snapshot of rows, which may also be saved. */
+/** A row-based snapshot, which can also be saved as a backup. */
 export interface SnapshotSource extends SnapshotToSend {
-  /** The content itself, for whoever writes it in another format. */
+  /** The content, for export to another format. */
   readonly rows: EngineReader;
 }
 
 export type StateFile = { readonly name: string; readonly sizeBytes: number };
 
-/** What an engine offers whose files another member can begin with. Folders are given by their paths. */
+/** Operations of an engine whose files can seed another member. Directories are given as paths. */
 export interface EngineFiles {
   /**
-   * Puts into the empty folder `to` what the engine that runs in `from` has flushed, without copying its rows. The engine's
-   * later work changes nothing of it.
+   * Creates a checkpoint in the empty directory `to` of what the engine running in `from` has flushed, without copying
+   * rows. Later writes to the engine do not affect it.
    *
-   * @param read is given the state that was kept
-   * @returns the files that make up that state, and what `read` has found
+   * @param read called with the checkpoint's state
+   * @returns the checkpoint's files, and the result of `read`
    */
   keep<T>(
     from: string,
@@ -151,20 +155,20 @@ export interface EngineFiles {
     read: (state: EngineReader) => Promise<T>,
   ): Promise<{ readonly files: readonly StateFile[]; readonly found: T }>;
   /**
-   * Reads all rows of the state in `directory`, which is not open and stays as it is.
+   * Verifies all rows of the state in `directory`, which must be closed and is not modified.
    *
-   * @param scratch an empty folder beside it
+   * @param scratch an empty sibling directory
    * @throws SnapshotDamaged
    */
   check(directory: string, scratch: string): Promise<void>;
 }
 
 export type SnapshotHeader = {
-  /** Only between members: the chunks hold the engine's files in place of its rows, and these are so large. */
+  /** Set only between members, when the chunks hold the engine's files instead of rows: the files' total size. */
   readonly filesBytes?: number;
-  /** What it takes to read and check the snapshot. */
+  /** The format required to read and verify the snapshot. */
   readonly format: number;
-  /** What it takes to begin a cluster with the snapshot, where that is more. */
+  /** The data format required to bootstrap a cluster from the snapshot, if higher than `format`. */
   readonly dataFormat?: number;
   readonly clusterId: ClusterId;
   readonly index: number;
@@ -177,43 +181,42 @@ export interface DataDirectory {
   readonly identity: Identity;
   readonly log: RaftLog;
   /**
-   * The log as it was found at open, or as a grant has left it. After the first append it is dropped, and asking for it
-   * is an error.
+   * The log's contents after opening or after a grant. They are released on the first append, and later access throws.
    */
   readonly restored: RestoredLog;
   /**
-   * The engine of the applied state, which `installSnapshot` replaces. Null until the member has founded, joined with a
-   * snapshot, or recovered.
+   * The engine of the applied state, which `installSnapshot` replaces. Null until the member has bootstrapped, joined
+   * with a snapshot, or recovered.
    */
   readonly engine: Engine | null;
   /**
-   * Founds a cluster: makes the initial state, with applied index 1, term 1 and the founders as voters. It is durable
-   * when this resolves. An equal record is accepted again, another is refused with `GrantConflict`.
+   * Bootstraps a cluster: creates the initial state with applied index 1, term 1 and the initial members as voters. It
+   * is durable when this resolves. Repeating the same record succeeds; a different one throws `GrantConflict`.
    */
   acceptBootstrap(record: BootstrapRecord, memberId: number, snapshotFile?: string | null): Promise<void>;
   acceptJoin(record: JoinRecord): Promise<void>;
   /**
-   * Makes this member the only voter under the new cluster id and raises the revision. A record with the same nonce is
-   * accepted again.
+   * Makes this member the only voter under the new cluster ID, and raises the revision. Repeating a record with the
+   * same nonce succeeds.
    *
-   * @param tail entries of its log after those applied: a lost leader may have acknowledged them, so they are kept
+   * @param tail the unapplied log entries. They are kept, because the lost leader may have acknowledged them.
    */
   acceptRecovery(record: RecoveryRecord, memberId: number, tail: readonly Entry[]): Promise<void>;
   markRemoved(): Promise<void>;
   startSnapshot(id: string, header: SnapshotHeader): Promise<IncomingSnapshot>;
-  /** The transfer that a broken connection left behind, which a sender of the same id can go on with. */
+  /** The interrupted transfer, if any. A sender with the same snapshot ID can resume it. */
   resumableSnapshot(): (IncomingSnapshot & { readonly id: string }) | null;
   /**
-   * Makes the snapshot the applied state: writes the record that names it, restarts the log after its index with
-   * `hardState`, then removes the old state's folder. Resolves with the new engine; the old one is closed.
+   * Makes the snapshot the applied state: writes the record that refers to it, restarts the log at its index with
+   * `hardState`, and removes the old state directory. Closes the old engine and resolves with the new one.
    */
   installSnapshot(snapshot: IncomingSnapshot, hardState: HardState): Promise<Engine>;
   openSnapshot(snapshot: EngineSnapshot, header: SnapshotHeader): SnapshotSource;
   /**
-   * Flushes the engine, and opens a snapshot of its files, while writes go on. Null where the engine has no files to give,
-   * the disk no room to keep them, or `headerOf` no header.
+   * Flushes the engine and opens a snapshot of its files, without blocking writes. Returns null if the engine does not
+   * support this, the disk lacks the space to pin the files, or `headerOf` returns null.
    *
-   * @param headerOf tells what the files stand for, which is not less than what was written before this call
+   * @param headerOf builds the header from the files' state, which includes all writes from before this call
    */
   openSnapshotOfFiles(
     headerOf: (state: EngineReader) => Promise<SnapshotHeader | null>,

@@ -26,7 +26,7 @@ async function passed(bytes: Buffer, size: number): Promise<{ written: Buffer; e
   }
 }
 
-test('a whole snapshot passes unchanged, however it is cut on its way', async () => {
+test('a complete snapshot passes through unchanged, however the stream is split', async () => {
   const whole = Buffer.concat(snapshot());
   for (const size of [1, 47, 48, 333, whole.length]) {
     const { written, error } = await passed(whole, size);
@@ -35,7 +35,7 @@ test('a whole snapshot passes unchanged, however it is cut on its way', async ()
   }
 });
 
-test('what breaks off or is changed ends before the last chunk, so that it looks whole to nobody', async () => {
+test('an interrupted or corrupt stream fails before the last chunk, so its output never looks complete', async () => {
   const [header, first, last] = snapshot() as [Buffer, Buffer, Buffer];
   const whole = Buffer.concat([header, first, last]);
   const truncatePrefix = await passed(whole.subarray(0, whole.length - 1), 100);

@@ -1,6 +1,6 @@
 /**
- * Verifies a snapshot as it is received: each chunk vouches for all before it, and the last one says that it is the
- * last. Only whole, verified chunks are passed on, so that what was written when a stream breaks off never looks whole.
+ * Verifies a snapshot stream. Each chunk authenticates all earlier ones, and the last one is marked. Only complete,
+ * verified chunks are yielded, so the output of an interrupted stream never looks complete.
  */
 import { SnapshotDamaged } from './errors.ts';
 import { SnapshotChain, type SnapshotSummary } from './snapshot-chain.ts';

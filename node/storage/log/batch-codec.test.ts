@@ -41,7 +41,7 @@ const batches: fc.Arbitrary<Batch> = fc.record({
   entries,
 });
 
-test('a batch is the same bytes, whether data is copied or written from where it is', () => {
+test('a batch encodes identically whether entry data is copied or written in place', () => {
   fc.assert(
     fc.property(batches, fc.nat({ max: 45 }), (batch, copyBelowBytes) => {
       const measured = measureBatch(batch, copyBelowBytes);
@@ -66,7 +66,7 @@ const SMALL: Batch = {
   entries: [{ index: 10, term: 4, kind: 0, data: Buffer.from('hello') }],
 };
 
-test('a batch is read as it was written, wherever it lies', () => {
+test('a batch round-trips at any offset', () => {
   fc.assert(
     fc.property(batches, uint53, fc.nat({ max: 2 ** 32 - 1 }), fc.nat({ max: 70 }), (batch, sequence, seed, offset) => {
       const bytes = Buffer.concat([Buffer.alloc(offset, 1), encode(batch, sequence, seed), Buffer.alloc(9, 2)]);
@@ -79,18 +79,18 @@ test('a batch is read as it was written, wherever it lies', () => {
   );
 });
 
-/** Restores buffers after the trip through JSON, which gives fast-check's objects the prototypes that they lack. */
+/** Restores buffers after the JSON round trip, which gives fast-check's objects the prototypes that they lack. */
 function revive(_key: string, value: unknown): unknown {
   const json = value as { type?: string; data?: number[] } | null;
   return json?.type === 'Buffer' ? Buffer.from(json.data!) : value;
 }
 
-test('a batch that is cut short anywhere is none', () => {
+test('a batch truncated at any byte is invalid', () => {
   const bytes = encode(SMALL);
   for (let length = 0; length < bytes.length; length++) assert.equal(readFrame(bytes.subarray(0, length), 0, 99), null);
 });
 
-test('a batch with any bit turned over is none', () => {
+test('a batch with any flipped bit is invalid', () => {
   const bytes = encode(SMALL);
   for (let bit = 0; bit < bytes.length * 8; bit++) {
     bytes[bit >> 3]! ^= 1 << (bit & 7);
@@ -100,17 +100,17 @@ test('a batch with any bit turned over is none', () => {
   assert.ok(readFrame(bytes, 0, 99));
 });
 
-test('a batch of another segment is none here', () => {
+test('a batch from another segment is invalid', () => {
   assert.equal(readFrame(encode(SMALL, 7, 99), 0, 98), null);
 });
 
-test('a later batch is found at any byte, an earlier one is not', () => {
+test('findFrameAfter finds a later batch at any offset and skips an earlier one', () => {
   const bytes = Buffer.concat([Buffer.from('QBATQBA'), encode(SMALL, 5), encode(SMALL, 7), Buffer.alloc(3)]);
   assert.equal(findFrameAfter(bytes, 0, 99, 5)?.sequence, 7);
   assert.equal(findFrameAfter(bytes, 0, 99, 7), null);
 });
 
-test('entries that do not follow one another are refused', () => {
+test('a batch with nonconsecutive entries is rejected', () => {
   const entry = { index: 1, term: 1, kind: 0 as const, data: Buffer.alloc(0) };
   assert.throws(() => encode({ ...SMALL, entries: [entry, { ...entry, index: 3 }] }), /cannot follow/);
 });

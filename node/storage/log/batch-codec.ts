@@ -1,12 +1,14 @@
 /**
- * One batch of the log as bytes. All of it is under one CRC, so that it is there wholly or not at all:
+ * The encoding of a log batch. One CRC covers the whole batch, which makes it atomic:
  *
  *   0 magic u32 · 4 crc32 u32 of everything from 8 on, seeded by the segment · 8 payload bytes u32 · 12 format u16 ·
  *   14 flags u16 · 16 sequence u64 · 24 entries u32 · 28 zero u32 · 32 payload
  *
- * The payload: kept (index, term, last index u64), hard state (term, vote, commit u64), configuration (bytes u32, JSON), each
- * if its flag is set; then the first entry's index u64 and each entry as term u64, kind u8, bytes u32, data.
- * The 32 bytes of the frame stay the same in every format: a later one is then told from damage.
+ * The payload starts with three optional fields, each present if its flag is set: kept (index, term, last index u64),
+ * hard state (term, vote, commit u64) and configuration (bytes u32, JSON). Then come the first entry's index u64, and
+ * each entry as term u64, kind u8, bytes u32, data.
+ *
+ * The 32-byte frame is the same in every format, so that a newer format can be distinguished from corruption.
  */
 import { crc32 } from 'node:zlib';
 import type { Entry, EntryKind, HardState } from '../../raft/types.ts';
@@ -18,8 +20,8 @@ export const LOG_FORMAT = 1;
 /** One durable write of the log. */
 export type Batch = {
   /**
-   * Of all that was written before, only entries after `base` and through `lastIndex` still count. Set by a cut, by
-   * a restart after a snapshot, and in the first batch of each segment, so that earlier segments can be deleted.
+   * Of the earlier entries, only those after `base` and through `lastIndex` remain valid. Set by log truncation, by a
+   * restart after a snapshot, and in the first batch of each segment, so that earlier segments can be deleted.
    */
   readonly kept: { readonly base: LogPosition; readonly lastIndex: number } | null;
   readonly hardState: HardState | null;
@@ -45,17 +47,17 @@ const HAS_KEPT = 1;
 const HAS_HARD_STATE = 2;
 const HAS_CONFIGURATION = 4;
 
-/** A batch and its configuration as JSON, which is made once for measuring and for writing. */
+/** A batch with its size. The configuration is serialized once, for both measuring and writing. */
 export type MeasuredBatch = {
   readonly batch: Batch;
   readonly configuration: Buffer | null;
   readonly bytes: number;
-  /** How much memory the batch is encoded in: all of it but the data that is written from where it is. */
+  /** Size of the encoding buffer: the whole batch except for entry data that is written in place. */
   readonly copiedBytes: number;
   readonly copyBelowBytes: number;
 };
 
-/** @param copyBelowBytes from this size on the data of an entry is not copied */
+/** @param copyBelowBytes entry data of this size or larger is not copied */
 export function measureBatch(batch: Batch, copyBelowBytes: number = Number.POSITIVE_INFINITY): MeasuredBatch {
   const configuration = batch.configuration === null ? null : Buffer.from(JSON.stringify(batch.configuration));
   let bytes = FRAME_BYTES;
@@ -71,7 +73,7 @@ export function measureBatch(batch: Batch, copyBelowBytes: number = Number.POSIT
   return { batch, configuration, bytes, copiedBytes, copyBelowBytes };
 }
 
-/** Writes `copiedBytes` bytes at the start of `target`. Returns the pieces that make the batch, one after the other. */
+/** Writes `copiedBytes` bytes at the start of `target`. Returns the buffers that make up the batch, in order. */
 export function writeBatch(
   target: Buffer,
   measured: MeasuredBatch,
@@ -133,13 +135,13 @@ export function writeBatch(
   return pieces;
 }
 
-/** The size of the batch whose frame begins at `offset`; null when none begins there. */
+/** The size of the batch whose frame starts at `offset`; null if no frame starts there. */
 export function batchBytes(source: Buffer, offset: number): number | null {
   if (source.compare(MAGIC, 0, MAGIC.length, offset, offset + MAGIC.length) !== 0) return null;
   return FRAME_BYTES + source.readUInt32LE(offset + 8);
 }
 
-/** The frame at `offset` if all of it is there and its CRC is right, whatever its format. */
+/** Returns the frame at `offset`, in any format, if it is complete and its CRC matches. */
 export function readFrame(source: Buffer, offset: number, seed: number): Frame | null {
   if (offset + FRAME_BYTES > source.length) return null;
   const end = offset + (batchBytes(source, offset) ?? Number.POSITIVE_INFINITY);
@@ -149,7 +151,7 @@ export function readFrame(source: Buffer, offset: number, seed: number): Frame |
   return { offset, end, sequence: readUint53(source, offset + 16), format: source.readUInt16LE(offset + 12) };
 }
 
-/** The first whole frame after `offset`, wherever it begins, that is newer than `sequence`. */
+/** Searches from `offset`, at any alignment, for the first valid frame with a sequence above `sequence`. */
 export function findFrameAfter(source: Buffer, offset: number, seed: number, sequence: number): Frame | null {
   for (let at = source.indexOf(MAGIC, offset); at !== -1; at = source.indexOf(MAGIC, at + 1)) {
     const frame = readFrame(source, at, seed);
@@ -159,11 +161,10 @@ export function findFrameAfter(source: Buffer, offset: number, seed: number, seq
 }
 
 /**
- * Reads the batch in a frame of this format. Entries are copied together, so that they do not hold the whole segment in
- * memory.
+ * Decodes the batch in a frame of the current format. The batch is copied, so that its entries do not pin the whole
+ * segment in memory.
  *
- * @throws RangeError when the payload is not as the format has it. Its CRC is right, so that is an error in our own
- * code
+ * @throws RangeError if the payload is malformed. Its CRC matches, so this indicates a bug.
  */
 export function readBatch(source: Buffer, frame: Frame): Batch {
   const bytes = Buffer.from(source.subarray(frame.offset, frame.end));

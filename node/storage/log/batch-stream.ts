@@ -1,14 +1,14 @@
-/** Reads batches from bytes that come in blocks, of which no more is held than the next batch needs. */
+/** Reads batches from a stream of blocks, buffering only as much as the next batch needs. */
 import { NewerFormat } from '../errors.ts';
 import { type Batch, batchBytes, FRAME_BYTES, LOG_FORMAT, readBatch, readFrame } from './batch-codec.ts';
 
 export type StreamedBatch = { readonly batch: Batch; readonly sequence: number };
 
 /**
- * Ends where the bytes end, also within a batch, and where they are no batch.
+ * Stops at the end of the input, even in the middle of a batch, or at bytes that are not a valid batch.
  *
- * @param name where the bytes come from, for errors
- * @returns whether it has ended with the bytes
+ * @param name the source of the bytes, for errors
+ * @returns whether it stopped at the end of the input
  * @throws NewerFormat
  */
 export async function* readBatches(

@@ -1,8 +1,8 @@
 /**
- * Keeps segments that the log has no use for any more, under other names, for whoever archives it; there is a bound for
- * them, and the oldest go first. Reads committed entries back from these and from those that the log still has.
+ * Retains truncated segments for log archiving, under new names and up to a size limit. The oldest are deleted first.
+ * Reads committed entries from both retained and live segments.
  *
- * Neither start nor writes depend on what is kept: what goes wrong with it costs a reader entries, and nothing else.
+ * Neither startup nor writes depend on retained segments. If one is damaged, a reader only misses entries.
  */
 import { join } from 'node:path';
 import type { Entry } from '../../raft/types.ts';
@@ -22,13 +22,13 @@ function keptName({ number, after }: SegmentPlace): string {
 export class LogArchive {
   readonly #options: LogOptions;
   readonly #inventory: Inventory;
-  /** The oldest comes first. */
+  /** Oldest first. */
   readonly #kept: KeptSegment[] = [];
   #hasFailed = false;
-  /** The last thing that was begun here: names change one after the other, and never while a file is being opened. */
+  /** The last queued operation. Operations are serialized, so that a file is never renamed while it is being opened. */
   #last: Promise<unknown>;
 
-  /** @param inventory the segments of the log */
+  /** @param inventory the log's live segments */
   constructor(options: LogOptions, inventory: Inventory) {
     this.#options = options;
     this.#inventory = inventory;
@@ -40,8 +40,8 @@ export class LogArchive {
   }
 
   /**
-   * Takes over the segments that the log does not need after a cut, oldest first and one by one, so that a crash never
-   * leaves a hole in the log. None follows one with which that has failed.
+   * Takes over the segments that log truncation has made obsolete, one at a time and oldest first, so that a crash
+   * never leaves a gap in the log. After a failure, no further segment is taken.
    */
   take(base: number): Promise<void> {
     return this.#inTurn(async () => {
@@ -55,7 +55,7 @@ export class LogArchive {
     });
   }
 
-  /** Deletes kept segments, the oldest first, until so many bytes are free. Resolves with how many are. */
+  /** Deletes retained segments, oldest first, until `bytes` are freed. Resolves with the number of bytes freed. */
   giveUp(bytes: number): Promise<number> {
     return this.#inTurn(async () => {
       const before = this.sizeBytes;
@@ -71,12 +71,12 @@ export class LogArchive {
     if (first !== undefined) yield* readCommitted((number) => this.#open(number), first.number, from, through);
   }
 
-  /** Resolves when nothing is being done any more. */
+  /** Resolves when all queued operations have finished. */
   async close(): Promise<void> {
     await this.#last;
   }
 
-  /** Finds what earlier processes have kept. */
+  /** Finds the segments that earlier processes retained. */
   async #find(): Promise<void> {
     const { disk, directory, maxArchiveBytes } = this.#options;
     const names = await disk.list(directory).catch(() => []);
@@ -107,7 +107,7 @@ export class LogArchive {
     }
   }
 
-  /** The size of a file; more than there is room for when it cannot be read. */
+  /** The size of a file, or a size above any limit if the file is unreadable. */
   async #sizeOf(path: string): Promise<number> {
     const file = await this.#options.disk.open(path, 'read').catch(() => null);
     const sizeBytes = await file?.size().catch(() => null);
@@ -115,7 +115,7 @@ export class LogArchive {
     return sizeBytes ?? Number.MAX_SAFE_INTEGER;
   }
 
-  /** Opens a segment for reading, wherever it lies; null when it is there no longer. */
+  /** Opens a retained or live segment for reading; null if it no longer exists. */
   #open(number: number): Promise<DiskFile | null> {
     return this.#inTurn(() => {
       const { disk, directory } = this.#options;

@@ -49,7 +49,7 @@ async function reopened(disk: FaultyDisk): Promise<RestoredLog> {
   return restored;
 }
 
-/** Writes a log in `steps` random steps, and keeps what it held after each. */
+/** Writes a log in `steps` random steps, and records its contents after each. */
 async function written(seed: number, steps: number): Promise<{ disk: FaultyDisk; history: RestoredLog[] }> {
   const random = randomFrom(seed);
   const disk = new FaultyDisk(seed);
@@ -64,14 +64,14 @@ async function written(seed: number, steps: number): Promise<{ disk: FaultyDisk;
   return { disk, history };
 }
 
-test('a log says after any steps what it was told', async () => {
+test('the log matches the model after any sequence of steps', async () => {
   for (let seed = 1; seed <= 40; seed++) {
     const { disk, history } = await written(seed, 60);
     assert.deepEqual(await reopened(disk), history.at(-1), `seed ${seed}`);
   }
 });
 
-test('after a loss of power at any operation everything acknowledged is there, and nothing else', async () => {
+test('a power loss during any operation preserves all acknowledged writes and adds none', async () => {
   for (let run = 1; run <= 150; run++) {
     const random = randomFrom(run);
     const disk = new FaultyDisk(run);
@@ -98,7 +98,7 @@ test('after a loss of power at any operation everything acknowledged is there, a
   }
 });
 
-test('any byte turned over below the last batch is damage, in the last batch it is a torn write', async () => {
+test('a flipped byte is corruption before the last batch, and a torn write within it', async () => {
   const { disk, history } = await written(3, 30);
   const files = disk.files();
   const lastOffset = await lastBatchOffset(3, 29);
@@ -126,7 +126,7 @@ test('any byte turned over below the last batch is damage, in the last batch it 
   assert.ok(damaged > 1000);
 });
 
-/** Where in its segment the batch after `steps` steps began. */
+/** The segment offset of the batch written after `steps` steps. */
 async function lastBatchOffset(seed: number, steps: number): Promise<number> {
   const { disk } = await written(seed, steps);
   const file = disk.files().at(-2)!;
@@ -136,7 +136,7 @@ async function lastBatchOffset(seed: number, steps: number): Promise<number> {
   return end;
 }
 
-test('a segment that was made shorter is damage, and so is one that is missing', async () => {
+test('a truncated or missing segment is reported as corruption', async () => {
   const { disk } = await written(3, 30);
   const files = disk.files().slice(0, -1);
   for (const [at, file] of files.entries()) {
@@ -154,12 +154,12 @@ test('a segment that was made shorter is damage, and so is one that is missing',
   }
 });
 
-test('a log that belongs to another member is refused', async () => {
+test('a log that belongs to another member is rejected', async () => {
   const { disk } = await written(3, 5);
   await assert.rejects(open(disk.boot().disk, { incarnation: 'f'.repeat(32) }), /belongs to incarnation/);
 });
 
-test('a batch larger than a segment has one of its own', async () => {
+test('a batch larger than a segment gets its own segment', async () => {
   const disk = new FaultyDisk();
   const { log } = await open(disk.boot().disk);
   const entries = [1, 2, 3].map((index) => ({
@@ -173,7 +173,7 @@ test('a batch larger than a segment has one of its own', async () => {
   assert.deepEqual((await reopened(disk)).entries, entries);
 });
 
-test('a failed sync is final: nothing is written after it', async () => {
+test('a failed fsync stops all further writes', async () => {
   const disk = new FaultyDisk();
   const { log } = await open(disk.boot().disk);
   const batch = { hardState: { term: 1, vote: 1, commit: 0 }, configuration: null, entries: [] };
@@ -187,7 +187,7 @@ test('a failed sync is final: nothing is written after it', async () => {
   assert.equal(disk.operations, operations);
 });
 
-test('on a full disk the log goes on in its reserve, where a cut has room too, and then fails for good', async () => {
+test('on a full disk, appends and truncation continue in the reserve segment until the log fails permanently', async () => {
   const { disk, history } = await written(3, 1);
   const { log } = await open(disk.boot().disk);
   let index = lastIndexOf(history.at(-1)!);
@@ -207,7 +207,7 @@ test('on a full disk the log goes on in its reserve, where a cut has room too, a
   assert.ok(!disk.files().includes(segmentPath(DIRECTORY, 1)));
 });
 
-test('a reserve that cannot be made ready never leaves a hole before one that a crash left behind', async () => {
+test('a failed preallocation leaves no gap before a spare segment left by a crash', async () => {
   const { disk } = await written(3, 1);
   await (await prepareSegment(optionsFor(disk.boot().disk), 3)).file.close();
   const { log } = await open(disk.boot().disk);
@@ -217,7 +217,7 @@ test('a reserve that cannot be made ready never leaves a hole before one that a 
   await reopened(disk);
 });
 
-test('sizeBytes shrinks with a cut', async () => {
+test('log truncation reduces sizeBytes', async () => {
   const disk = new FaultyDisk();
   const { log } = await open(disk.boot().disk, { maxSegmentBytes: 1 << 20 });
   for (let index = 1; index <= 20; index++) {
@@ -236,7 +236,7 @@ test('sizeBytes shrinks with a cut', async () => {
   await log.close();
 });
 
-test('segments below a cut are deleted', async () => {
+test('log truncation deletes the segments below the new base', async () => {
   const { disk, history } = await written(5, 40);
   const { log } = await open(disk.boot().disk);
   const last = lastIndexOf(history.at(-1)!);

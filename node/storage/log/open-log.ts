@@ -1,6 +1,6 @@
 /**
- * Reads the log at start. It accepts what a crash can leave, and nothing else: consecutive segments that are whole. The
- * last one that was written to may end in one torn batch, and after it may come segments without any batch.
+ * Reads the log at startup, and accepts only what a crash can leave: consecutive, intact segments. The last written
+ * segment may end in one torn batch, and may be followed by empty segments.
  */
 import { DataDamaged, NewerFormat } from '../errors.ts';
 import type { RestoredLog } from '../types.ts';
@@ -33,7 +33,8 @@ export async function openLog(options: LogOptions): Promise<OpenedLog> {
   for (const number of written) {
     const segment = await scan(options, number, lastSequence, number === written.at(-1));
     if (segment.scan.tornEnd > segment.scan.end) await cleanTornTail(options, segment);
-    // A segment without a batch had only a torn one, which has been removed. It can only be the newest segment.
+    // A segment with no batches held only a torn one, which has been erased. Only the newest segment can be in this
+    // state.
     if (segment.scan.batches.length === 0) break;
     inventory.begin({ number, after: segment.scan.batches[0]!.batch.kept?.lastIndex ?? 0 });
     replayAll(segment, replay, inventory);
@@ -73,7 +74,7 @@ async function listSegments({ disk, directory }: LogOptions): Promise<number[]> 
   return numbers;
 }
 
-/** How many of the segments come up to the newest one that a batch was ever written to, wholly or in part. */
+/** Counts the segments up to the newest one that holds a complete or partial batch. */
 async function countWritten(options: LogOptions, numbers: readonly number[]): Promise<number> {
   for (let count = numbers.length; count > 0; count--) {
     const bytes = await readWhole(options, segmentPath(options.directory, numbers[count - 1]!));
@@ -82,7 +83,7 @@ async function countWritten(options: LogOptions, numbers: readonly number[]): Pr
   return 0;
 }
 
-/** Only the very last segment may be unfinished: each is made ready before the next one is begun. */
+/** Only the last segment may be partly preallocated, because each is completed before the next one is created. */
 async function checkUnwritten(options: LogOptions, number: number): Promise<void> {
   const path = segmentPath(options.directory, number);
   checkHeader(options, path, number, await readWhole(options, path));
@@ -134,8 +135,8 @@ function replayAll({ path, scan: { batches } }: ScannedSegment, replay: Replay, 
 }
 
 /**
- * A crash can leave two segments without a batch: the next one, and the reserve that was being made behind it. Only the
- * next is kept, because making that ready anew may fail and delete it, which must not leave a hole.
+ * A crash can leave two empty segments: the next one, and the reserve that was being preallocated after it. Keep only
+ * the first. Preallocating it again may fail and delete it, which must not leave a gap.
  */
 async function removeSpares({ disk, directory }: LogOptions, numbers: readonly number[], from: number): Promise<void> {
   for (const number of numbers.filter((found) => found >= from).reverse()) {
@@ -145,8 +146,7 @@ async function removeSpares({ disk, directory }: LogOptions, numbers: readonly n
 }
 
 /**
- * Erases a torn batch, durably, before anything is appended: else what is left of it could show up behind a shorter
- * one.
+ * Durably erases a torn batch before anything is appended. Otherwise its remainder could appear after a shorter batch.
  */
 async function cleanTornTail({ disk }: LogOptions, { path, scan: { end, tornEnd } }: ScannedSegment): Promise<void> {
   const file = await disk.open(path, 'write');
@@ -159,9 +159,9 @@ async function cleanTornTail({ disk }: LogOptions, { path, scan: { end, tornEnd 
 }
 
 /**
- * Opens the last segment for writing. What was read from it may be in the kernel's memory only, if the process died
- * before its sync; after a sync that failed it would even count as clean. So the last batch, the only one that can be
- * in doubt, is written and synced once more.
+ * Opens the last segment for writing. If the process died before its fsync, the data just read may be only in the page
+ * cache, and after a failed fsync those pages are even marked clean. Only the last batch can be affected, so it is
+ * rewritten and synced.
  */
 async function reopen(
   { disk }: LogOptions,

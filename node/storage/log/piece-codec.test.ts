@@ -22,18 +22,18 @@ async function read(content: Buffer, blockBytes: number): Promise<(readonly Entr
   return read;
 }
 
-test('pieces are read back from blocks of any size', async () => {
+test('pieces are decoded from blocks of any size', async () => {
   for (const blockBytes of [1, 33, 4096, bytes.length]) {
     assert.deepEqual(await read(bytes, blockBytes), [[entry(5), entry(6, 50_000)], [], [entry(7, 0)]]);
   }
 });
 
-test('a stream that breaks off ends with its last whole piece', async () => {
+test('an interrupted stream ends with its last complete piece', async () => {
   assert.equal((await read(bytes.subarray(0, bytes.length - 1), 1000)).length, 2);
   assert.equal((await read(bytes.subarray(0, 10), 1000)).length, 0);
 });
 
-test('what was changed on its way, or is missing, is not taken', async () => {
+test('a corrupt or missing piece is rejected', async () => {
   const changed = Buffer.from(bytes);
   changed[60_000 % bytes.length]! ^= 1;
   await assert.rejects(read(changed, 1000), /piece 1 of the log is corrupt or out of order/);
@@ -41,7 +41,7 @@ test('what was changed on its way, or is missing, is not taken', async () => {
   await assert.rejects(read(Buffer.from('<html>'.repeat(10)), 1000), /piece 1 of the log/);
 });
 
-test('who stops reading closes the connection behind the pieces', async () => {
+test('a reader that stops early closes the underlying stream', async () => {
   let isOpen = true;
   async function* connection(): AsyncGenerator<Buffer> {
     try {

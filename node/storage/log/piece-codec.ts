@@ -1,12 +1,12 @@
 /**
- * The log as it travels to whoever archives it, in pieces of consecutive entries. A piece is a batch (batch-codec.ts)
- * that holds nothing but entries; they are numbered from 1 on in each stream. One without entries is a sign of life.
+ * The wire format for log archiving. Each piece is a batch (batch-codec.ts) that holds only consecutive entries. Pieces
+ * are numbered from 1 in each stream. An empty piece is a keepalive.
  */
 import type { Entry } from '../../raft/types.ts';
 import { measureBatch, writeBatch } from './batch-codec.ts';
 import { readBatches } from './batch-stream.ts';
 
-/** Pieces belong to no segment, whose header would seed their CRCs. */
+/** Pieces belong to no segment, so there is no header to seed their CRCs. */
 const SEED = 0;
 
 export function encodePiece(entries: readonly Entry[], number: number): Buffer {
@@ -17,9 +17,9 @@ export function encodePiece(entries: readonly Entry[], number: number): Buffer {
 }
 
 /**
- * Reads the entries of each piece. A stream that breaks off within a piece ends with the one before.
+ * Yields the entries of each piece. If the stream ends in the middle of a piece, that piece is ignored.
  *
- * @throws Error when the bytes are not what was sent
+ * @throws Error if the stream is corrupt
  * @throws NewerFormat
  */
 export async function* readPieces(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<readonly Entry[]> {
@@ -33,7 +33,7 @@ export async function* readPieces(chunks: AsyncIterable<Uint8Array>): AsyncGener
       yield next.value.batch.entries;
     }
   } finally {
-    // Behind the chunks may be a connection, which would keep the process alive.
+    // The chunks may come from a connection, which would keep the process alive.
     await pieces.return(false);
   }
 }

@@ -13,10 +13,10 @@ import type { SegmentLog } from './segment-log.ts';
 const SEGMENT_BYTES = 700;
 const UNBOUNDED = 1 << 30;
 
-/** What an archive must have: the committed entries of a log that loses its memory of them with each cut. */
+/** The archive's expected contents: all committed entries, including those that the log has truncated. */
 class Archive {
   log: RestoredLog = FRESH_LOG;
-  /** The last snapshot that has taken the place of the log: nothing before it counts. */
+  /** The index of the last snapshot that replaced the log. Earlier entries are not expected. */
   beganAfter = 0;
   readonly entries = new Map<number, Entry>();
 
@@ -32,7 +32,7 @@ class Archive {
     for (const entry of entries) if (entry.index <= this.committed) this.entries.set(entry.index, entry);
   }
 
-  /** Reads from an index on, and compares. Returns the first that was there. */
+  /** Reads from an index onward and compares with the model. Returns the first index found. */
   async compare(log: SegmentLog, from: number, hint: string): Promise<number | null> {
     const read: Entry[] = [];
     for await (const entries of log.read(from, this.committed)) read.push(...entries);
@@ -51,7 +51,7 @@ async function open(disk: Disk, beganAfter: number, maxArchiveBytes: number): Pr
   return (await openLog({ ...options, beganAfter, maxArchiveBytes })).log;
 }
 
-/** A random step; a snapshot is never installed below what is committed. */
+/** A random step. A snapshot is never installed below the commit index. */
 function nextStep({ log, committed }: Archive, random: () => number): LogStep {
   for (;;) {
     const step = randomStep(log, random);
@@ -63,7 +63,7 @@ function randomPlace({ beganAfter, committed }: Archive, random: () => number): 
   return beganAfter + 1 + Math.floor(random() * (committed - beganAfter));
 }
 
-test('with room for all of them, every committed entry is read back, also after a restart', async () => {
+test('with a large enough archive, every committed entry can be read, even after a restart', async () => {
   for (let seed = 1; seed <= 40; seed++) {
     const random = randomFrom(seed);
     const disk = new FaultyDisk(seed);
@@ -84,7 +84,7 @@ test('with room for all of them, every committed entry is read back, also after 
   }
 });
 
-test('bytes turned over in what is kept never keep the log from opening, and no wrong entry is read', async () => {
+test('corrupt retained segments neither prevent the log from opening nor yield wrong entries', async () => {
   const random = randomFrom(7);
   const disk = new FaultyDisk(7);
   const archive = new Archive();
@@ -109,7 +109,7 @@ test('bytes turned over in what is kept never keep the log from opening, and no 
   }
 });
 
-test('a reader comes to the end of the log while the next segment is being made', async () => {
+test('a reader reaches the end of the log while the next segment is being preallocated', async () => {
   const disk = new FaultyDisk(1);
   const log = await open(disk.boot().disk, 0, 0);
   const entries = [{ index: 1, term: 1, kind: 0 as const, data: Buffer.from('a') }];
@@ -121,7 +121,7 @@ test('a reader comes to the end of the log while the next segment is being made'
   assert.deepEqual(read, entries);
 });
 
-test('the archive has a bound, gives up its oldest entries on request, and all when none are wanted', async () => {
+test('the archive respects its limit, frees its oldest entries on request, and is emptied when disabled', async () => {
   const random = randomFrom(3);
   const disk = new FaultyDisk(3);
   const archive = new Archive();

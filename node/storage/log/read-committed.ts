@@ -1,6 +1,6 @@
 /**
- * Reads committed entries back from the files of the log, which also hold what was never committed: an entry counts
- * once its own batch, or a later one, says so.
+ * Reads committed entries from the log's files, which also hold entries that never committed. An entry is returned once
+ * its own batch or a later one shows that it is committed.
  */
 import type { Entry } from '../../raft/types.ts';
 import type { DiskFile } from '../disk.ts';
@@ -8,15 +8,15 @@ import { readBatches, type StreamedBatch } from './batch-stream.ts';
 import { batchSeed, decodeSegmentHeader, SEGMENT_HEADER_BYTES } from './segment-header.ts';
 
 const BLOCK_BYTES = 1024 * 1024;
-/** Entries come together until they have this size: a log of small batches would otherwise cost a step for each. */
+/** Entries are grouped up to this size, so that a log of small batches does not cost one yield per batch. */
 const GATHERED_BYTES = 256 * 1024;
 
 /**
- * Begins with the first entry in the range that is there, and ends early where the next one is missing.
+ * Starts at the first available entry in the range, and stops early at a gap.
  *
- * @param open opens a segment for reading; null when there is none of this number
- * @param first the segment to begin with
- * @param through this entry has been applied, and so have those before it
+ * @param open opens a segment for reading; null if it does not exist
+ * @param first the number of the first segment to read
+ * @param through the last index to read, which must have been applied
  */
 export async function* readCommitted(
   open: (segment: number) => Promise<DiskFile | null>,
@@ -51,10 +51,10 @@ class CommittedEntries {
   /** Consecutive entries that are not known to be committed. */
   #open: Entry[] = [];
 
-  /** Takes the next batch of the log. Returns the entries that are known to be committed by it. */
+  /** Adds the next batch. Returns the entries that it shows to be committed. */
   add({ batch, sequence }: StreamedBatch): readonly Entry[] {
     const { entries, hardState, kept } = batch;
-    // A batch that is missing may have replaced what those before it have left open.
+    // A missing batch may have overwritten the pending entries.
     if (this.#lastSequence !== null && sequence !== this.#lastSequence + 1) this.#open = [];
     this.#lastSequence = sequence;
     if (entries.length > 0 && this.#open.length > 0) {
@@ -76,7 +76,7 @@ async function* readSegments(
     if (file === null) return;
     try {
       const header = await file.read(0, SEGMENT_HEADER_BYTES);
-      // The segment after the last one is being made while there is nothing in it.
+      // The segment after the last one is empty, and may still be being preallocated.
       if (decodeSegmentHeader(header) === null) return;
       yield* readBatches(`segment ${number} of the log`, blocksOf(file), batchSeed(header));
     } finally {

@@ -1,9 +1,9 @@
-/** Follows what batches make of the log, one after the other: those on disk as well as those just written. */
+/** Computes the log's state from a sequence of batches, both when replaying from disk and when writing. */
 import type { Entry, HardState } from '../../raft/types.ts';
 import type { DurableConfiguration, LogPosition, RestoredLog } from '../types.ts';
 import type { Batch } from './batch-codec.ts';
 
-/** Everything that the log says but its entries, which the core keeps. */
+/** The log's state without its entries, which the Raft core holds. */
 export type LogState = {
   readonly base: LogPosition;
   readonly hardState: HardState;
@@ -19,8 +19,8 @@ export const EMPTY_LOG: LogState = {
 };
 
 /**
- * @throws Error when the batch does not fit: entries below the base or after a hole, a base that goes back, a commit
- *   index beyond the last entry
+ * @throws Error if the batch is inconsistent with the state: entries below the base or after a gap, a decreasing base,
+ * or a commit index beyond the last entry
  */
 export function nextState(state: LogState, batch: Batch): LogState {
   const base = batch.kept?.base ?? state.base;
@@ -45,12 +45,12 @@ export function nextState(state: LogState, batch: Batch): LogState {
   return { base, hardState, configuration, lastIndex };
 }
 
-/** Gathers the entries that count from the batches of every segment that is left, oldest first. */
+/** Collects the valid entries from the batches of all remaining segments, oldest first. */
 export class Replay {
   #state: LogState | null = null;
   /**
-   * Consecutive entries. Those between the base and the first one lay in segments that a cut has deleted; the record of
-   * that cut follows.
+   * Consecutive entries. Any between the base and the first one were in segments that log truncation deleted; a later
+   * batch records that truncation.
    */
   #entries: Entry[] = [];
 
@@ -58,7 +58,7 @@ export class Replay {
     return this.#state ?? EMPTY_LOG;
   }
 
-  /** @throws Error when the batch does not follow from those before it */
+  /** @throws Error if the batch is inconsistent with the earlier ones */
   add(batch: Batch): void {
     const { kept, entries } = batch;
     if (this.#state === null) {

@@ -1,7 +1,7 @@
 /**
- * Reads the batches of one segment and decides how it ends. Torn is not damaged: what was never acknowledged may be
- * cut, and only the very last write can be that. Cutting at the first bad checksum instead would silently drop
- * acknowledged entries.
+ * Reads the batches of one segment and classifies its end. A torn write is not corruption: it was never acknowledged
+ * and can be discarded, but only the very last write can be torn. Truncating at the first bad checksum instead would
+ * silently drop acknowledged entries.
  */
 import { DataDamaged, NewerFormat } from '../errors.ts';
 import { type Batch, findFrameAfter, LOG_FORMAT, readBatch, readFrame } from './batch-codec.ts';
@@ -9,27 +9,29 @@ import { SEGMENT_HEADER_BYTES } from './segment-header.ts';
 
 export type SegmentScan = {
   readonly batches: readonly { readonly batch: Batch; readonly offset: number; readonly end: number }[];
-  /** Sequence of the last batch, or the one before the first when there is none. */
+  /** Sequence number of the last batch, or of the last batch before this segment if it is empty. */
   readonly lastSequence: number;
   /** Offset at which the next batch begins. */
   readonly end: number;
-  /** Bytes of a torn write are in [end, tornEnd): to be zeroed, durably, before anything is appended. */
+  /** A torn write occupies [end, tornEnd), which must be durably zeroed before anything is appended. */
   readonly tornEnd: number;
 };
 
 export type SegmentToScan = {
-  /** Name of the file, for errors. */
+  /** The file name, for errors. */
   readonly file: string;
   readonly bytes: Buffer;
   readonly seed: number;
-  /** Sequence of the last batch before this segment; null for the oldest segment there is, which may begin with any. */
+  /**
+   * Sequence number of the last batch before this segment; null for the oldest segment, which may start at any number.
+   */
   readonly previousSequence: number | null;
-  /** Whether no later segment has been written to: only then can a write here be torn. */
+  /** Whether this is the last written segment, the only one that can have a torn write. */
   readonly isNewest: boolean;
 };
 
 /**
- * @throws DataDamaged unless all is whole up to zeros, or up to a last batch that is torn
+ * @throws DataDamaged unless the segment holds valid batches followed only by zeros or by one torn batch
  * @throws NewerFormat
  */
 export function scanSegment({ file, bytes, seed, previousSequence, isNewest }: SegmentToScan): SegmentScan {
@@ -61,7 +63,7 @@ export function scanSegment({ file, bytes, seed, previousSequence, isNewest }: S
 
 const ZEROS = Buffer.alloc(64 * 1024);
 
-/** The offset after the last byte, from `from` on, that is not zero; `from` when there is none. */
+/** The offset just after the last nonzero byte at or after `from`; `from` if there is none. */
 export function lastNonZero(bytes: Buffer, from: number): number {
   let end = bytes.length;
   while (end > from) {

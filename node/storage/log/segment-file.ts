@@ -1,4 +1,4 @@
-/** The file of one segment: its name, and how it is made. */
+/** Naming and preallocation of segment files. */
 import { dirname, join } from 'node:path';
 import type { Disk, DiskFile } from '../disk.ts';
 import type { Incarnation } from '../types.ts';
@@ -9,11 +9,13 @@ export type LogOptions = {
   readonly disk: Disk;
   readonly directory: string;
   readonly incarnation: Incarnation;
-  /** A batch that is larger gets a segment of its own. */
+  /** A larger batch gets a segment of its own. */
   readonly maxSegmentBytes: number;
-  /** How many bytes of segments are kept for whoever archives the log, when it needs them no longer itself. */
+  /** Maximum size of the truncated segments that are retained for log archiving. */
   readonly maxArchiveBytes: number;
-  /** The entry that the state of the folder began with: those through it may be of another history. */
+  /**
+   * The index at which the current state was installed. Entries through this index may belong to a different history.
+   */
   readonly beganAfter: number;
 };
 
@@ -22,7 +24,7 @@ export type OpenSegment = {
   readonly number: number;
   readonly file: DiskFile;
   readonly seed: number;
-  /** A batch that would end behind this goes to the next segment. */
+  /** A batch that would extend past this size goes to the next segment. */
   readonly sizeBytes: number;
   /** Offset at which the next batch begins. */
   position: number;
@@ -38,16 +40,15 @@ export function segmentPath(directory: string, number: number): string {
   return join(directory, segmentName(number));
 }
 
-/** The number of the segment with this file name; null for any other file. */
+/** Parses a segment number from a file name; null for any other file. */
 export function segmentNumber(name: string): number | null {
   const digits = NAME.exec(name)?.[1];
   return digits === undefined ? null : Number(digits);
 }
 
 /**
- * Makes a segment ready to be written: header and zeros to its full size, durable under its name, so that a batch
- * changes nothing but content and finds its space even when the disk has filled up meanwhile. Goes on with a file
- * that an earlier process has left unwritten.
+ * Preallocates a segment: writes its header, fills it with zeros, and syncs the file and its directory. Appends then
+ * change no metadata, and succeed even if the disk fills up. Reuses an unwritten file left by an earlier process.
  */
 export async function prepareSegment(options: LogOptions, number: number): Promise<OpenSegment> {
   const { disk, directory, incarnation, maxSegmentBytes } = options;
@@ -65,7 +66,7 @@ export async function prepareSegment(options: LogOptions, number: number): Promi
     await disk.syncDirectory(directory);
   } catch (error) {
     await file.close();
-    // The file is removed to give its bytes back, as the disk may be full. If that fails too, the first error says why.
+    // Remove the file to free its space, because the disk may be full. If that also fails, report the original error.
     await disk.remove(path).catch(() => {});
     throw error;
   }
@@ -79,7 +80,7 @@ export async function makeLogDirectory(disk: Disk, directory: string): Promise<v
 
 const ZEROS = Buffer.alloc(1024 * 1024);
 
-/** Fills a file with zeros, synced in steps: the log's own syncs must never wait behind a whole segment of them. */
+/** Syncs in steps, so that the log's own fsyncs never wait behind a whole segment of zeros. */
 async function fillWithZeros(file: DiskFile, from: number, to: number): Promise<void> {
   for (let at = from; at < to; at += ZEROS.length) {
     await file.write([ZEROS.subarray(0, Math.min(ZEROS.length, to - at))], at);

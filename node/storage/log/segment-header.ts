@@ -1,11 +1,11 @@
 /**
- * The first 64 bytes of a segment, durable before any batch is written to it:
+ * The first 64 bytes of a segment, which are durable before any batch is written to it:
  *
  *   0 magic (8 bytes) · 8 crc32 u32 of everything from 12 on · 12 format u16 · 16 segment number u64 ·
- *   24 incarnation (16 bytes) · 40 bytes of the file when it was made u64 · 48 zeros
+ *   24 incarnation (16 bytes) · 40 preallocated file size u64 · 48 zeros
  *
- * Its CRC seeds those of the segment's batches: bytes of another log, or a batch that a user has put into a value,
- * are never taken for a batch of this one.
+ * The header's CRC seeds the CRCs of the segment's batches. Bytes from another log, or a batch embedded in a user's
+ * value, are therefore never mistaken for a batch of this segment.
  */
 import { crc32 } from 'node:zlib';
 import type { Incarnation } from '../types.ts';
@@ -21,7 +21,7 @@ export type SegmentHeader = {
   readonly format: number;
   readonly number: number;
   readonly incarnation: Incarnation;
-  /** Size of the file when it was made, before anything was written to it: a file that is shorter has lost batches. */
+  /** The preallocated file size. A shorter file has lost batches. */
   readonly sizeBytes: number;
 };
 
@@ -36,7 +36,7 @@ export function encodeSegmentHeader(header: SegmentHeader): Buffer {
   return bytes;
 }
 
-/** The header in these bytes; null when they are none. */
+/** Returns null if the bytes are not a valid header. */
 export function decodeSegmentHeader(bytes: Buffer): SegmentHeader | null {
   if (bytes.length < SEGMENT_HEADER_BYTES) return null;
   const header = bytes.subarray(0, SEGMENT_HEADER_BYTES);
@@ -50,7 +50,7 @@ export function decodeSegmentHeader(bytes: Buffer): SegmentHeader | null {
   };
 }
 
-/** The seed of the CRCs of the batches in a segment with this header. */
+/** The CRC seed for the batches in a segment with this header. */
 export function batchSeed(header: Buffer): number {
   return header.readUInt32LE(CRC_OFFSET);
 }

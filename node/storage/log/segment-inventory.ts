@@ -1,14 +1,14 @@
-/** Knows which segments there are, which may be deleted, and how many bytes the entries after the base take. */
+/** Tracks the existing segments, which of them can be deleted, and the size of the entries after the base. */
 import type { Batch } from './batch-codec.ts';
 
-/** Bytes are counted in steps of this size: many small batches share one mark. */
+/** The granularity of size accounting. Small batches share one mark. */
 const GRAIN_BYTES = 64 * 1024;
 
-/** Where a segment lies in the log: every entry above `after` was written to this segment or to a later one. */
+/** A segment's position in the log: every entry above `after` was written to this segment or a later one. */
 export type SegmentPlace = { readonly number: number; readonly after: number };
 
 export class Inventory {
-  /** Segments with batches, oldest first, with the highest index among their entries that may still count. */
+  /** Nonempty segments, oldest first, each with the highest index of its entries that may still be valid. */
   readonly #segments: (SegmentPlace & { maxIndex: number })[] = [];
   #marks: { readonly lastIndex: number; readonly bytes: number }[] = [];
   #entryBytes = 0;
@@ -21,7 +21,7 @@ export class Inventory {
     return this.#segments;
   }
 
-  /** Notes that the batches that are added next lie in this segment. */
+  /** Records that subsequent batches belong to this segment. */
   begin({ number, after }: SegmentPlace): void {
     this.#segments.push({ number, after, maxIndex: 0 });
   }
@@ -40,15 +40,15 @@ export class Inventory {
     segment.maxIndex = Math.max(segment.maxIndex, last);
   }
 
-  /** Removes and returns the segments that hold nothing after `base`, oldest first, but never the newest segment. */
+  /** Removes and returns the segments with no entries after `base`, oldest first. Never includes the newest segment. */
   takeDeletable(base: number): SegmentPlace[] {
     const kept = this.#segments.findIndex((segment, at) => segment.maxIndex > base || at === this.#segments.length - 1);
     return this.#segments.splice(0, Math.max(0, kept));
   }
 
   /**
-   * Counts the bytes of some entries. Those that replace earlier ones are added to them: both are on disk until the
-   * next cut.
+   * Accounts for a range of entries. Overwritten entries still count, because they stay on disk until the next log
+   * truncation.
    */
   #mark(first: number, last: number, bytes: number): void {
     let merged = bytes;

@@ -1,7 +1,9 @@
 /**
- * The Raft log in segment files. One write is in flight; it is durable with one sync. Segments are made ready ahead,
- * only ever appended to, and deleted whole. After the first error nothing is written any more: a failed write or sync
- * is never tried again, because the kernel may have dropped what it could not write and call the next sync a success.
+ * The Raft log, stored in segment files. One write is in flight at a time, and one fsync makes it durable. Segments are
+ * preallocated, append-only, and deleted whole.
+ *
+ * The first error stops all writes. A failed write or fsync is never retried, because the kernel may have dropped the
+ * dirty pages and report the next fsync as successful.
  */
 import type { Entry, HardState } from '../../raft/types.ts';
 import { LogFailed } from '../errors.ts';
@@ -12,12 +14,12 @@ import { type LogState, nextState } from './replay.ts';
 import { type LogOptions, makeLogDirectory, type OpenSegment, prepareSegment } from './segment-file.ts';
 import type { Inventory } from './segment-inventory.ts';
 
-/** What was found when the log was opened. */
+/** The log's state when it was opened. */
 export type FoundLog = {
   readonly state: LogState;
   readonly inventory: Inventory;
   readonly lastSequence: number;
-  /** The segment that is written to; null as long as nothing was ever written. */
+  /** The segment being written; null if the log has never been written. */
   readonly active: OpenSegment | null;
 };
 
@@ -28,13 +30,15 @@ export class SegmentLog implements RaftLog {
   #active: OpenSegment | null;
   #sequence: number;
   #scratch: Buffer = Buffer.allocUnsafeSlow(16 * 1024);
-  /** The next segment, which is made while the active one fills. */
+  /** The next segment, which is preallocated while the active one fills. */
   #reserve: Promise<OpenSegment> | null = null;
   #failure: LogFailed | null = null;
   #isClosed = false;
   #lastWrite: Promise<void> = Promise.resolve();
   readonly #archive: LogArchive;
-  /** The state of this member began after this entry: those through it, if there are any, are of another history. */
+  /**
+   * The index at which the current state was installed. Any entries through this index belong to a different history.
+   */
   #beganAfter: number;
 
   constructor(options: LogOptions, found: FoundLog) {
@@ -48,7 +52,7 @@ export class SegmentLog implements RaftLog {
     if (found.active !== null) this.#prepareReserve(found.active.number + 1);
   }
 
-  /** The state of the log as far as it is durable. */
+  /** The durable state of the log. */
   get state(): LogState {
     return this.#state;
   }
@@ -68,14 +72,14 @@ export class SegmentLog implements RaftLog {
   truncatePrefix(base: LogPosition): Promise<void> {
     return this.#enqueue(({ lastIndex, hardState }) => ({
       kept: { base, lastIndex },
-      // Cut entries were applied, so they are committed, even if the core's last hard state did not say so yet.
+      // Truncated entries were applied, so they are committed even if the last hard state does not say so yet.
       hardState: hardState.commit < base.index ? { ...hardState, commit: base.index } : null,
       configuration: null,
       entries: [],
     }));
   }
 
-  /** Forgets everything: the log goes on after `base`, which the applied state stands for. */
+  /** Discards all entries. The log continues after `base`, the position of the applied state. */
   restart(base: LogPosition, hardState: HardState, configuration: DurableConfiguration): Promise<void> {
     this.#beganAfter = base.index;
     return this.#enqueue(() => ({ kept: { base, lastIndex: base.index }, hardState, configuration, entries: [] }));
@@ -132,7 +136,7 @@ export class SegmentLog implements RaftLog {
     if (batch.kept !== null) this.#archive.take(state.base.index).catch((error: unknown) => void this.#failed(error));
   }
 
-  /** Memory to encode a batch in. Most batches find room in what the last ones used. */
+  /** Returns a buffer for encoding a batch. Most batches fit in the previous buffer. */
   #room(bytes: number): Buffer {
     if (bytes <= this.#scratch.length) return this.#scratch;
     const room = Buffer.allocUnsafeSlow(2 * bytes);
@@ -140,7 +144,7 @@ export class SegmentLog implements RaftLog {
     return room;
   }
 
-  /** Goes on in the next segment, because the active one is full or there is none yet. */
+  /** Switches to the next segment when the active one is full or there is none yet. */
   async #takeReserve(): Promise<OpenSegment> {
     const { disk, directory } = this.#options;
     const number = (this.#active?.number ?? 0) + 1;
@@ -156,7 +160,7 @@ export class SegmentLog implements RaftLog {
 
   #prepareReserve(number: number): void {
     this.#reserve = prepareSegment(this.#options, number);
-    // A failure is reported when the segment is needed: until then, a full disk is no failure of the log.
+    // A failure is reported only when the segment is needed. Until then, a full disk does not fail the log.
     this.#reserve.catch(() => {});
   }
 
@@ -166,15 +170,12 @@ export class SegmentLog implements RaftLog {
   }
 }
 
-/** Larger data of entries is written from where it is: a copy of megabytes costs more than a piece of its own. */
+/** Larger entry data is written in place, because copying megabytes costs more than an extra write vector element. */
 const COPY_BELOW_BYTES = 16 * 1024;
-/** The most memory that is kept between batches. */
+/** The largest scratch buffer that is retained between batches. */
 const MAX_SCRATCH_BYTES = 2 * 1024 * 1024;
 
-/**
- * Completes the first batch of a segment: it says all that is needed of the batches before it, so that they can be
- * deleted.
- */
+/** Adds the log's full state to the first batch of a segment, so that earlier segments can be deleted. */
 function withState(batch: Batch, before: LogState): Batch {
   return {
     kept: batch.kept ?? { base: before.base, lastIndex: before.lastIndex },
@@ -184,7 +185,7 @@ function withState(batch: Batch, before: LogState): Batch {
   };
 }
 
-/** Lets the segment be made again after the disk was full: there may be room by now. Any other error is final. */
+/** Allows a retry of the preallocation after ENOSPC, because space may have been freed. Any other error is fatal. */
 function retryWhenFull(error: NodeJS.ErrnoException): null {
   if (error.code === 'ENOSPC') return null;
   throw error;

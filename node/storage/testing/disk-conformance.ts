@@ -1,4 +1,4 @@
-/** Tests that every `Disk` must pass, without faults. */
+/** Conformance tests that every `Disk` must pass when no faults are injected. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
@@ -6,7 +6,7 @@ import type { Disk } from '../disk.ts';
 
 export type DiskPlace = {
   readonly disk: Disk;
-  /** Exists, and is empty. */
+  /** An existing, empty directory. */
   readonly directory: string;
   dispose(): Promise<void>;
 };
@@ -23,7 +23,7 @@ export function diskConformance(name: string, create: () => Promise<DiskPlace>):
   const failsWith = (code: string) => (error: NodeJS.ErrnoException) => error.code === code;
 
   describe(`${name} as a disk`, () => {
-    test('chunks are written at their position, one after the other, and read back', () =>
+    test('chunks are written consecutively at the given position and read back', () =>
       within(async (disk, directory) => {
         const file = await disk.open(join(directory, 'a'), 'create');
         const many = Array.from({ length: 2000 }, (_, at) => Buffer.alloc(at % 7, at));
@@ -39,7 +39,7 @@ export function diskConformance(name: string, create: () => Promise<DiskPlace>):
         await file.close();
       }));
 
-    test('the chunks are the caller’s again once a write has resolved', () =>
+    test('the caller can reuse the chunks once a write has resolved', () =>
       within(async (disk, directory) => {
         const file = await disk.open(join(directory, 'a'), 'create');
         const chunk = Buffer.from('abc');
@@ -49,7 +49,7 @@ export function diskConformance(name: string, create: () => Promise<DiskPlace>):
         await file.close();
       }));
 
-    test('create refuses what is there, open what is not', () =>
+    test('create fails for an existing file, and open fails for a missing one', () =>
       within(async (disk, directory) => {
         const path = join(directory, 'a');
         await assert.rejects(disk.open(path, 'read'), failsWith('ENOENT'));
@@ -61,7 +61,7 @@ export function diskConformance(name: string, create: () => Promise<DiskPlace>):
         await assert.rejects(disk.rename(join(directory, 'b'), path), failsWith('ENOENT'));
       }));
 
-    test('names are listed in order, replaced by a rename, and gone with their folder', () =>
+    test('files are listed in order, replaced by a rename, and removed with their directory', () =>
       within(async (disk, directory) => {
         for (const name of ['b', 'a', 'c']) {
           const file = await disk.open(join(directory, name), 'create');

@@ -1,7 +1,7 @@
 /**
- * Tests that every `Engine` must pass: random operations whose results are compared with those of a plain map. RocksDB
- * and the simulator's model both pass them. With a harness that can crash they also check that a crash leaves a prefix
- * of the batches that is not older than the last completed flush: never a hole, never half a batch.
+ * Conformance tests that every `Engine` must pass, including RocksDB and the simulation's model. They compare the
+ * results of random operations with a plain map. If the harness can crash, they also check that a crash leaves a prefix
+ * of the batches that includes the last completed flush, with no gap and no partial batch.
  */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
@@ -16,11 +16,11 @@ import type {
   ScanOptions,
 } from '../../store/engine.ts';
 
-/** The place of one engine, from its making to its removal. */
+/** Manages one engine's storage, from creation to removal. */
 export interface EngineHarness {
-  /** Opens the engine that is there; one is open at a time. */
+  /** Opens the engine. Only one instance is open at a time. */
   open(): Promise<Engine>;
-  /** Lets the process or the machine die while the engine is open. Everything that a crash may take may be lost. */
+  /** Crashes the process or machine while the engine is open. Any data that is not durable may be lost. */
   crash(random: () => number): Promise<void>;
   /** Removes the engine with all its files. */
   dispose(): Promise<void>;
@@ -29,7 +29,7 @@ export interface EngineHarness {
 export type ConformanceOptions = {
   readonly name: string;
   readonly create: () => Promise<EngineHarness>;
-  /** Makes a harness that can crash, where that costs more than one that cannot. */
+  /** Creates a harness that can crash, if that is more expensive than `create`. */
   readonly createToCrash?: () => Promise<EngineHarness>;
   readonly runs: number;
   readonly crashRuns: number;
@@ -37,7 +37,7 @@ export type ConformanceOptions = {
 
 export function engineConformance({ name, create, createToCrash = create, runs, crashRuns }: ConformanceOptions): void {
   describe(`${name} as an engine`, () => {
-    test('random batches, reads and scans answer as a sorted map does', async () => {
+    test('random batches, reads and scans match a sorted map', async () => {
       await fc.assert(
         fc.asyncProperty(fc.array(steps, { maxLength: 40 }), (list) => within(create, (h) => answers(h, list))),
         {
@@ -46,7 +46,7 @@ export function engineConformance({ name, create, createToCrash = create, runs, 
       );
     });
 
-    test('a snapshot does not move', async () => {
+    test('a snapshot is unaffected by later writes', async () => {
       await fc.assert(
         fc.asyncProperty(batches, batches, (first, second) => within(create, (h) => stays(h, first, second))),
         {
@@ -55,14 +55,14 @@ export function engineConformance({ name, create, createToCrash = create, runs, 
       );
     });
 
-    test('pages end at the limit, or after the row that reaches the sum of bytes', () => within(create, pages));
+    test('a page ends at the row limit, or after the row that reaches the byte limit', () => within(create, pages));
 
-    test('a walk through pages sees one moment, can be left, and ends with an error when its reader is closed', () =>
+    test('a paged scan sees a consistent view, can be abandoned, and fails when its reader is closed', () =>
       within(create, walks));
 
-    test('what was closed is there again after a flush', () => within(create, reopens));
+    test('flushed data survives closing and reopening', () => within(create, reopens));
 
-    test('a crash leaves a prefix of the batches, not older than the last flush', async () => {
+    test('a crash leaves a prefix of the batches that includes the last flush', async () => {
       const run = fc.record({ rounds: fc.array(rounds, { minLength: 1, maxLength: 3 }), seed: fc.integer() });
       await fc.assert(
         fc.asyncProperty(run, ({ rounds, seed }) => within(createToCrash, (h) => survives(h, rounds, seed))),
@@ -82,7 +82,7 @@ type Step =
   | { readonly kind: 'Flush' }
   | { readonly kind: 'Reopen' };
 
-/** Few short keys, so that operations meet, made of all bytes whose order an engine could get wrong. */
+/** A few short keys, so that operations collide, built from the bytes that an engine could sort incorrectly. */
 const keys: fc.Arbitrary<Buffer> = fc
   .array(fc.constantFrom(0, 1, 0x41, 0x42, 0x7f, 0x80, 0xfe), { minLength: 1, maxLength: 3 })
   .map((bytes) => Buffer.from(bytes));
@@ -135,7 +135,7 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('Flush' as const) }) },
   { weight: 1, arbitrary: fc.record({ kind: fc.constant('Reopen' as const) }) },
 );
-/** Batches to write, and the one after which there is a flush. */
+/** Batches to write, and the number of the batch after which to flush. */
 const rounds: fc.Arbitrary<{ batches: EngineOperation[][]; flushAfter: number }> = fc.record({
   batches: fc.array(batches, { minLength: 1, maxLength: 12 }),
   flushAfter: fc.integer({ min: 0, max: 14 }),
@@ -288,7 +288,7 @@ async function survives(
   let model: Model = new Map();
   let engine = await harness.open();
   for (const { batches, flushAfter } of list) {
-    // Each batch also writes its number, so that two prefixes are never alike.
+    // Each batch also writes its number, so that all prefixes are distinct.
     let possible = [model];
     for (const [at, batch] of batches.entries()) {
       const numbered: EngineOperation[] = [
@@ -307,13 +307,13 @@ async function survives(
     engine = await harness.open();
     const found = await everything(engine);
     const kept = possible.find((rows) => isEqual(found, modelRows(rows)));
-    assert.ok(kept, `${found.length} rows are none of the ${possible.length} prefixes that a crash may leave`);
+    assert.ok(kept, `the ${found.length} rows match none of the ${possible.length} prefixes that a crash may leave`);
     model = kept;
   }
   await engine.close();
 }
 
-/** Keys and values as hexadecimal text, which sorts as the bytes do. */
+/** Keys and values in hexadecimal, which sorts like the bytes. */
 type Model = ReadonlyMap<string, string>;
 
 function afterBatch(model: Model, batch: readonly EngineOperation[]): Model {

@@ -1,6 +1,6 @@
 /**
- * A RocksDB engine in a process of its own, which can be killed: the parent sends calls, this answers them.
- * Run as `node engine-process.ts FOLDER`.
+ * A RocksDB engine in a child process that a test can kill. The parent calls it over IPC. Run as `node
+ * engine-process.ts DIRECTORY`.
  */
 import { type ChildProcess, fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,7 +13,7 @@ type RemoteMethod = Exclude<keyof Engine, 'snapshot' | 'pages' | 'reclaim'>;
 
 export type EngineProcess = { readonly engine: Engine; readonly child: ChildProcess };
 
-/** @throws Error with the words of the engine that could not be opened */
+/** @throws Error with the engine's message if it cannot be opened */
 export async function startEngineProcess(directory: string): Promise<EngineProcess> {
   const child = fork(new URL(import.meta.url), [directory], { serialization: 'advanced' });
   const waiting = new Map<number, PromiseWithResolvers<unknown>>();

@@ -1,7 +1,4 @@
-/**
- * A model of the log: the plainest way to tell what it must hold after batches, cuts and restarts, and random ones to
- * give it.
- */
+/** A reference model of the log's contents after appends, truncations and restarts, and a generator of random steps. */
 import type { Entry } from '../../raft/types.ts';
 import type { SegmentLog } from '../log/segment-log.ts';
 import type { LogBatch, LogPosition, RestoredLog } from '../types.ts';
@@ -45,7 +42,7 @@ export function runStep(log: SegmentLog, step: LogStep): Promise<void> {
   return log.restart(step.log.base, step.log.hardState, step.log.configuration!);
 }
 
-/** A random step that a core could ask for in this state. */
+/** A random step that the Raft core could request in this state. */
 export function randomStep(log: RestoredLog, random: () => number): LogStep {
   const below = (bound: number): number => Math.floor(random() * bound);
   const last = lastIndexOf(log);
@@ -63,7 +60,7 @@ export function randomStep(log: RestoredLog, random: () => number): LogStep {
       log: { base, hardState: { term, vote: 2, commit: base.index }, configuration, entries: [] },
     };
   }
-  // At times the new entries replace a tail that was not committed.
+  // Sometimes the new entries overwrite an uncommitted tail.
   const committed = Math.max(log.hardState.commit, log.configuration?.commit ?? 0, log.base.index);
   const first = below(4) === 0 ? committed + 1 + below(last - committed + 1) : last + 1;
   const entries: Entry[] = [];
