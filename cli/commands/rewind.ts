@@ -2,17 +2,19 @@
 import type { Command } from 'commander';
 import { jsonField, toText } from '../../client/bytes.ts';
 import type { Client } from '../../client/client.ts';
+import type { QuorateError } from '../../client/errors.ts';
 import type { RangeOptions } from '../../client/options.ts';
-import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
+import { addConnectionOptions, type ConnectionOptions, clientOptions } from '../connection.ts';
 import { isConsentTyped } from '../consent.ts';
 import { type Moment, parseMoment } from '../moment.ts';
 import { inOneLine } from '../one-line.ts';
 import { Progress, printJson, printLines } from '../output.ts';
-import { type Change, changesBetween } from '../rewind/changes.ts';
+import { type Change, changesBetween, shrinkingFirst } from '../rewind/changes.ts';
 import { LivingLeases } from '../rewind/living-leases.ts';
 import { revisionOf } from '../rewind/revision-of.ts';
-import { runStep } from '../rewind/run-step.ts';
-import { stepsOf } from '../rewind/steps.ts';
+import { StepRunner } from '../rewind/step-runner.ts';
+import { type Step, stepsOf } from '../rewind/steps.ts';
+import { writeRateOf } from '../rewind/write-rate.ts';
 import { UserError } from '../user-error.ts';
 
 type Options = ConnectionOptions & { prefix?: true; to: Moment; yes?: true };
@@ -57,7 +59,10 @@ type Preview = { readonly changeCount: number; readonly stepCount: number };
 async function rewind(key: string | undefined, options: Options): Promise<void> {
   if (key === undefined && options.prefix === undefined)
     throw new UserError('name a key, or say --prefix for all keys', 2);
-  const client = await connect(options);
+  let isThrottled = false;
+  const client = await connectObserving(options, ({ code }) => {
+    isThrottled ||= code === 'rate_limited';
+  });
   const range = options.prefix ? (key ? { prefix: key } : {}) : { from: key!, to: `${key}\0` };
   const leases = new LivingLeases(client);
   const revision = await revisionOf(client, options.to);
@@ -65,10 +70,23 @@ async function rewind(key: string | undefined, options: Options): Promise<void> 
   // Both states stay readable, so the changes are found a second time when they are made, and never all in memory.
   const changes = () =>
     changesBetween(client.range({ ...range, revision }), client.range({ ...range, revision: shownRevision }), leases);
-  const preview = await show(changes(), revision, options);
+  const writeRate = await writeRateOf(client, key ?? '', options.prefix === true);
+  const preview = await show(stepsOf(printed(changes(), options.json), writeRate), revision, options);
   if (preview.stepCount === 0) return;
   if (!(await isWanted(options))) throw new UserError('nothing was changed');
-  await runSteps(client, changes(), preview, options);
+  const runner = new StepRunner(client, writeRate, () => isThrottled);
+  await runSteps(runner, stepsOf(shrinkingFirst(changes), writeRate), preview, options);
+}
+
+/** Connects, and also reports the errors that the client retries on its own. */
+async function connectObserving(options: Options, observe: (error: QuorateError) => void): Promise<Client> {
+  const { createClient } = await import('../../client/client.ts');
+  const settings = await clientOptions(options);
+  const onRetry = (error: QuorateError): void => {
+    observe(error);
+    settings.onRetry?.(error);
+  };
+  return createClient({ ...settings, onRetry });
 }
 
 async function newestRevision(client: Client, range: RangeOptions): Promise<number> {
@@ -76,15 +94,15 @@ async function newestRevision(client: Client, range: RangeOptions): Promise<numb
   return first.value!.revision;
 }
 
-async function show(changes: AsyncIterable<Change>, revision: number, { json, prefix }: Options): Promise<Preview> {
+async function show(steps: AsyncIterable<Step>, revision: number, { prefix }: Options): Promise<Preview> {
   let changeCount = 0;
   let stepCount = 0;
-  for await (const step of stepsOf(printed(changes, json))) {
+  for await (const step of steps) {
     changeCount += step.length;
     stepCount++;
   }
-  const steps = stepCount === 1 ? 'one revision' : `${stepCount} steps, a revision each`;
-  const summary = stepCount === 0 ? nothingToChange(revision, prefix) : `${changeCount} to change in ${steps}`;
+  const how = stepCount === 1 ? 'one transaction' : `about ${stepCount} transactions`;
+  const summary = stepCount === 0 ? nothingToChange(revision, prefix) : `${changeCount} to change in ${how}`;
   process.stderr.write(`back to revision ${revision}: ${summary}\n`);
   return { changeCount, stepCount };
 }
@@ -115,23 +133,23 @@ async function isWanted({ yes }: Options): Promise<boolean> {
 }
 
 async function runSteps(
-  client: Client,
-  changes: AsyncIterable<Change>,
+  runner: StepRunner,
+  steps: AsyncIterable<Step>,
   { changeCount, stepCount }: Preview,
   { json }: Options,
 ): Promise<void> {
   const progress = new Progress();
-  let revision = 0;
-  let done = 0;
+  const summary = (): string => `applied ${runner.appliedCount} of ${changeCount} changes`;
   try {
-    for await (const step of stepsOf(changes)) {
-      revision = await runStep(client, step);
-      done++;
-      if (stepCount > 1) progress.show(`${done} of ${stepCount} steps`);
+    for await (const step of steps) {
+      await runner.apply(step);
+      if (stepCount > 1) progress.show(summary());
     }
   } finally {
-    if (stepCount > 1) progress.done(`${done} of ${stepCount} steps are done`);
+    const isPartial = runner.appliedCount > 0 && runner.appliedCount < changeCount;
+    if (stepCount > 1 || isPartial) progress.done(summary());
   }
+  const { revision } = runner;
   if (json) printJson({ revision, changed: changeCount });
   else printLines([`changed ${changeCount} by revision ${revision}`]);
 }

@@ -9,6 +9,8 @@ export type Change = {
   readonly modRevision: number;
   /** The key as it was; null when it did not exist. */
   readonly past: KeyValue | null;
+  /** Whether the change adds a key or makes a value larger. */
+  readonly grows: boolean;
 };
 
 type Leases = { has(id: string): Promise<boolean> };
@@ -21,7 +23,21 @@ export async function* changesBetween(
 ): AsyncGenerator<Change, void, void> {
   for await (const pair of pairs(past, present)) {
     const kind = await kindOf(pair, leases);
-    if (kind !== null) yield { kind, key: pair.key, modRevision: pair.present?.modRevision ?? 0, past: pair.past };
+    if (kind === null) continue;
+    const grows = (pair.past?.valueBytes.length ?? -1) > (pair.present?.valueBytes.length ?? -1);
+    yield { kind, key: pair.key, modRevision: pair.present?.modRevision ?? 0, past: pair.past, grows };
+  }
+}
+
+/**
+ * Yields the changes that free space before those that need it. Usage then never exceeds the larger of the present and
+ * the past state, so a quota that allows the result also allows every step.
+ *
+ * @param changes is iterated twice
+ */
+export async function* shrinkingFirst(changes: () => AsyncIterable<Change>): AsyncGenerator<Change, void, void> {
+  for (const grows of [false, true]) {
+    for await (const change of changes()) if (change.grows === grows) yield change;
   }
 }
 

@@ -1,4 +1,4 @@
-/** Changes as the fewest transactions that members take. Each step is one revision. */
+/** Groups changes into transactions. Each step is one revision, unless the cluster's limits force it to be split. */
 import { jsonField } from '../../client/bytes.ts';
 import { compare, operation } from '../../client/transaction.ts';
 import type { ApiTxn } from '../../client/types.ts';
@@ -7,21 +7,26 @@ import type { Change } from './changes.ts';
 /** The changes of one step; never empty. */
 export type Step = readonly Change[];
 
-/** What members take unless they are told otherwise: `--max-txn-operations`, `--max-request-size`. */
+/** The defaults of `--max-txn-operations` and `--max-request-size`. */
 const MOST_OPERATIONS = 128;
 const MOST_BYTES = 1.5 * 1024 * 1024;
 
 /**
- * Groups changes in their order, without those that leave the key as it is. One that is too large for any transaction
- * is a step of its own.
+ * Groups changes in order, skipping expired keys. A change that is too large for any transaction is a step of its own.
+ *
+ * @param maxPuts per step; null for no limit
  */
-export async function* stepsOf(changes: AsyncIterable<Change>): AsyncGenerator<Step, void, void> {
+export async function* stepsOf(
+  changes: AsyncIterable<Change>,
+  maxPuts: number | null,
+): AsyncGenerator<Step, void, void> {
   let step: Change[] = [];
   let stepBytes = 0;
   for await (const change of changes) {
     if (change.kind === 'Expired') continue;
     const bytes = transactionBytes([change]);
-    if (step.length === MOST_OPERATIONS || (step.length > 0 && stepBytes + bytes > MOST_BYTES)) {
+    const isFull = step.length === MOST_OPERATIONS || (change.past !== null && putsIn(step) === maxPuts);
+    if (isFull || (step.length > 0 && stepBytes + bytes > MOST_BYTES)) {
       yield step;
       step = [];
       stepBytes = 0;
@@ -30,6 +35,10 @@ export async function* stepsOf(changes: AsyncIterable<Change>): AsyncGenerator<S
     stepBytes += bytes;
   }
   if (step.length > 0) yield step;
+}
+
+export function putsIn(step: Step): number {
+  return step.filter(({ past }) => past !== null).length;
 }
 
 /** Whether members take the step as a transaction. One that they do not has a single change. */

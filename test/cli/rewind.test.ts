@@ -47,7 +47,7 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
       'revert\tmixed/changed\nrestore\tmixed/deleted\ndelete\tmixed/new\nrestore\t"mixed/\ufffd\\u0000\ufffd"\n';
     const asked = await cluster.run(['rewind', 'mixed/', '--prefix', `--to=${revision}`]);
     assert.deepEqual([asked.code, asked.stdout], [1, shown]);
-    assert.match(asked.stderr, /4 to change in one revision\nquorate: nothing was changed: .* --yes\n$/);
+    assert.match(asked.stderr, /4 to change in one transaction\nquorate: nothing was changed: .* --yes\n$/);
     assert.equal((await client.status()).revision, last.revision);
 
     const done = await rewind('mixed/', '--prefix', `--to=${revision}`, '--yes');
@@ -110,7 +110,7 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     await client.deletePrefix('many/');
     const { code, stderr } = await cluster.run(['rewind', 'many/', '--prefix', `--to=${revision}`, '--yes']);
     assert.equal(code, 0, stderr);
-    assert.match(stderr, /301 to change in (\d) steps, a revision each\n\1 of \1 steps are done\n$/);
+    assert.match(stderr, /301 to change in about \d transactions\napplied 301 of 301 changes\n$/);
     assert.deepEqual(await contents('many/'), past);
   });
 
@@ -120,8 +120,8 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     const past = await client.get('guarded/a');
     await client.put('guarded/a', '2');
     const steps = [
-      { kind: 'Restore', key: Buffer.from('guarded/b'), modRevision: 0, past },
-      { kind: 'Revert', key: Buffer.from('guarded/a'), modRevision: revision, past },
+      { kind: 'Restore', key: Buffer.from('guarded/b'), modRevision: 0, past, grows: true },
+      { kind: 'Revert', key: Buffer.from('guarded/a'), modRevision: revision, past, grows: false },
     ] as const;
     await assert.rejects(runStep(client, steps), /^UserError: 'guarded\/a' changed since the preview: /);
     assert.equal(await client.get('guarded/b'), null);

@@ -1,0 +1,13 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Client } from '../../client/client.ts';
+import { QuorateError } from '../../client/errors.ts';
+import { StepRunner } from './step-runner.ts';
+
+test('tries again after the client has given up on a rate quota', async (t) => {
+  const txn = t.mock.fn(async () => ({ succeeded: true, revision: 7 }));
+  txn.mock.mockImplementationOnce(() => Promise.reject(new QuorateError('rate_limited', 'too fast', { status: 429 })));
+  const runner = new StepRunner({ txn } as unknown as Client, null, () => true);
+  await runner.apply([{ kind: 'Delete', key: Buffer.from('a'), modRevision: 2, past: null, grows: false }]);
+  assert.deepEqual([txn.mock.callCount(), runner.appliedCount, runner.revision], [2, 1, 7]);
+});

@@ -1,0 +1,65 @@
+/** Applies the steps of a rewind within the cluster's quotas and transaction limits. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Client } from '../../client/client.ts';
+import { QuorateError } from '../../client/errors.ts';
+import { runStep } from './run-step.ts';
+import { putsIn, type Step } from './steps.ts';
+
+export class StepRunner {
+  /** The number of changes applied so far. */
+  appliedCount = 0;
+  /** The revision of the last transaction. */
+  revision = 0;
+  readonly #client: Client;
+  readonly #writesPerSecond: number | null;
+  readonly #isThrottled: () => boolean;
+  /** Lowered when members reject a transaction for its size, because their settings are not known here. */
+  #maxChanges = Number.POSITIVE_INFINITY;
+  #pauseMs = 0;
+
+  /**
+   * @param writesPerSecond the quota of the keys; null if there is none or it is unknown
+   * @param isThrottled whether a member has responded with `rate_limited` so far
+   */
+  constructor(client: Client, writesPerSecond: number | null, isThrottled: () => boolean) {
+    this.#client = client;
+    this.#writesPerSecond = writesPerSecond;
+    this.#isThrottled = isThrottled;
+  }
+
+  /** Applies the step in one transaction if possible, and otherwise in halves. */
+  async apply(step: Step): Promise<void> {
+    // A transaction may overdraw the rate quota, which then blocks other writers. Single puts cannot do that.
+    const maxPuts = this.#writesPerSecond ?? (this.#isThrottled() ? 1 : Number.POSITIVE_INFINITY);
+    if (step.length <= this.#maxChanges && putsIn(step) <= maxPuts) {
+      const outcome = await this.#attempt(step);
+      if (outcome === 'Applied') return;
+      if (outcome === 'RateLimited') return this.apply(step);
+    }
+    const half = Math.ceil(step.length / 2);
+    await this.apply(step.slice(0, half));
+    await this.apply(step.slice(half));
+  }
+
+  async #attempt(step: Step): Promise<'Applied' | 'RateLimited' | 'TooLarge'> {
+    if (this.#pauseMs > 0) await sleep(this.#pauseMs);
+    try {
+      this.revision = await runStep(this.#client, step);
+    } catch (error) {
+      if (!(error instanceof QuorateError)) throw error;
+      if (error.code === 'rate_limited') {
+        this.#pauseMs = 1000;
+        return 'RateLimited';
+      }
+      if (step.length === 1) throw error;
+      // Quotas do not credit a transaction with its own deletes, so the halves may fit where the whole does not.
+      if (error.code === 'limit_reached') return 'TooLarge';
+      if (error.code !== 'invalid_request' && error.code !== 'too_large') throw error;
+      this.#maxChanges = Math.ceil(step.length / 2);
+      return 'TooLarge';
+    }
+    this.appliedCount += step.length;
+    this.#pauseMs = this.#writesPerSecond === null ? 0 : (1000 * putsIn(step)) / this.#writesPerSecond;
+    return 'Applied';
+  }
+}
