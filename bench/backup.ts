@@ -47,7 +47,7 @@ export async function measureFollow(rounds: number, measureMs: number): Promise<
       await using follower = start([
         ...['backup', 'follow', '--to', join(cluster.directory, 'backups'), '--endpoints', endpointsOf(cluster)],
       ]);
-      await follower.printed(round === 0 ? 'is there' : 'archiving the log');
+      await follower.printed(round === 0 ? 'is complete' : 'archiving the log');
       figures.archived.push(await cpuMicrosecondsAPut(cluster, measureMs));
     }
     for (const [name, values] of Object.entries(figures)) {

@@ -96,9 +96,9 @@ function findMissingLibrary(host, node) {
   var message = (host.loadBinding || loadBinding)(node || host.execPath);
   if (message === null) return null;
   if (message.indexOf('libatomic') >= 0) {
-    return "RocksDB's binding needs the library libatomic.so.1, which is not installed. Run: " + installLibatomic(host);
+    return 'RocksDB needs the library libatomic.so.1, which is not installed. Run: ' + installLibatomic(host);
   }
-  return "RocksDB's binding cannot be loaded (" + message + '). Run: npm install';
+  return 'cannot load the RocksDB binding (' + message + '). Run: npm install';
 }
 
 function installLibatomic(host) {
@@ -106,7 +106,7 @@ function installLibatomic(host) {
   if (host.exists('/usr/bin/dnf')) return 'sudo dnf install -y libatomic';
   if (host.exists('/usr/bin/zypper')) return 'sudo zypper install -y libatomic1';
   if (host.exists('/sbin/apk')) return 'sudo apk add libatomic';
-  return "install your system's package of libatomic";
+  return 'your package manager to install libatomic';
 }
 
 /** What the loader says when the binding does not load; null when it does. */

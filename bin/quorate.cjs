@@ -20,7 +20,7 @@ if (fs.existsSync(program)) {
   launcher.launch(program, args, { needsRocksDb: opensStore && !asksForHelp });
 } else {
   process.stderr.write(
-    'quorate: npm was told to run no scripts, so the package made from the git URL holds no program. ' +
+    'quorate: this package was installed from a git URL with scripts disabled, so it was not built. ' +
       'Run: npm uninstall quorate && npm install --ignore-scripts=false GIT-URL\n',
   );
   process.exitCode = 1;

@@ -43,7 +43,7 @@ test('a folder that cannot be written is named, and not the temporary file in it
   const file = join(directory, 'file');
   await writeFile(file, '');
   for (const inPlace of [file, join(file, 'below')]) {
-    const message = `there can be no folder ${inPlace}, because a file is in its place: choose another folder`;
+    const message = `cannot create the directory ${inPlace} because a file is in the way: choose another path`;
     await assert.rejects(make(join(inPlace, 'a')), { name: 'UserError', message });
   }
   // Tests may run as root, whom no rights keep out.
@@ -53,7 +53,7 @@ test('a folder that cannot be written is named, and not the temporary file in it
     t.mock.restoreAll();
     syncBuiltinESMExports();
   });
-  const message = `this user may not write in the folder ${directory}: choose another one, or mend its rights`;
+  const message = `no permission to write to the directory ${directory}: choose another directory, or fix its permissions`;
   await assert.rejects(make(join(directory, 'a')), { name: 'UserError', message });
 });
 

@@ -39,10 +39,12 @@ async function prepareDirectory(directory: string): Promise<void> {
   } catch (error) {
     const { code = '' } = error as NodeJS.ErrnoException;
     if (['EEXIST', 'ENOTDIR'].includes(code)) {
-      throw new UserError(`there can be no folder ${directory}, because a file is in its place: choose another folder`);
+      throw new UserError(`cannot create the directory ${directory} because a file is in the way: choose another path`);
     }
     if (['EACCES', 'EPERM'].includes(code)) {
-      throw new UserError(`this user may not write in the folder ${directory}: choose another one, or mend its rights`);
+      throw new UserError(
+        `no permission to write to the directory ${directory}: choose another directory, or fix its permissions`,
+      );
     }
     throw error;
   }

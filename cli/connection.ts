@@ -27,25 +27,25 @@ export type ConnectionOptions = {
 /** @param timeout the command's default */
 export function addConnectionOptions(command: Command, timeout = '5s'): Command {
   const options = [
-    new Option('--endpoints <URL,...>', 'client URLs of members; the next one takes over when one is away')
+    new Option('--endpoints <URL,...>', 'client URLs of the members; the command fails over between them')
       .env('QUORATE_ENDPOINTS')
       .argParser(parseEndpoints)
-      .default([...defaultEndpoints], 'those of quorate up'),
-    new Option('--timeout <TIME>', 'for the whole command, with its retries')
+      .default([...defaultEndpoints], 'the endpoints of quorate up'),
+    new Option('--timeout <TIME>', 'timeout for the command, including retries')
       .argParser(parseDurationMs)
       .default(parseDurationMs(timeout), timeout),
-    new Option('--user <NAME[:PASSWORD]>', 'log in as this user; a password that is not given is asked for')
+    new Option('--user <NAME[:PASSWORD]>', 'authenticate as this user; prompts for the password if none is given')
       .env('QUORATE_USER')
       .argParser(parseUser),
-    new Option('--password-file <FILE>', "file with the user's password, - is standard input").env(
+    new Option('--password-file <FILE>', "file with the user's password; - for standard input").env(
       'QUORATE_PASSWORD_FILE',
     ),
-    new Option('--token-file <FILE>', 'file with the token for administrative calls, for who is no user').env(
+    new Option('--token-file <FILE>', 'file with the admin token, as an alternative to --user').env(
       'QUORATE_TOKEN_FILE',
     ),
-    new Option('--ca <FILE>', 'authorities to trust (PEM), for https').env('QUORATE_CA'),
-    new Option('--cert <FILE>', 'own certificate (PEM)').env('QUORATE_CERT'),
-    new Option('--key <FILE>', "the certificate's private key (PEM)").env('QUORATE_KEY'),
+    new Option('--ca <FILE>', 'CA certificates to trust for https (PEM)').env('QUORATE_CA'),
+    new Option('--cert <FILE>', 'client certificate (PEM)').env('QUORATE_CERT'),
+    new Option('--key <FILE>', 'private key of the client certificate (PEM)').env('QUORATE_KEY'),
     new Option('--json', 'print JSON'),
   ];
   for (const option of options) command.addOption(option.helpGroup('Connection and output:'));
@@ -89,7 +89,7 @@ async function credentials({
   if (user !== undefined)
     return { user: user.name, password: user.password ?? (await passwordOf(user.name, passwordFile)) };
   if (tokenFile === undefined) {
-    if (passwordFile !== undefined) throw new UserError('--password-file needs the name of its user: give --user', 2);
+    if (passwordFile !== undefined) throw new UserError('--password-file requires --user', 2);
     return {};
   }
   // The file is read again when members refuse its token: that of a pod is another one after some time.
@@ -98,7 +98,7 @@ async function credentials({
 
 function passwordOf(name: string, file: string | undefined): Promise<string> {
   if (file !== undefined) return readPassword(file);
-  return askPassword(`password of ${name}`, 'give it by --password-file');
+  return askPassword(`password for ${name}`, 'use --password-file');
 }
 
 /**
@@ -106,7 +106,7 @@ function passwordOf(name: string, file: string | undefined): Promise<string> {
  * checked before anything is sent, too: afterwards a file that is wrong looks like a member that does not answer.
  */
 async function certificatesOf({ ca, cert, key }: ConnectionOptions): Promise<(() => ClientTls) | null> {
-  if ((cert === undefined) !== (key === undefined)) throw new UserError('--cert and --key go together', 2);
+  if ((cert === undefined) !== (key === undefined)) throw new UserError('--cert and --key must be used together', 2);
   if (cert === undefined && ca === undefined) return null;
   const { readCaCertificates, readMaterial } = await import('../node/transport/pem-files.ts');
   const read = (): ClientTls => {
@@ -127,7 +127,7 @@ function announceRetries(timeoutMs: number): (error: Error) => void {
   return (error) => {
     if (isAnnounced || performance.now() - startMs < 1_000 || !process.stderr.isTTY) return;
     isAnnounced = true;
-    process.stderr.write(`quorate: ${error.message}; trying for ${timeoutMs / 1000} s\n`);
+    process.stderr.write(`quorate: ${error.message}; retrying for up to ${timeoutMs / 1000} s\n`);
   };
 }
 
@@ -135,6 +135,6 @@ function announceRetries(timeoutMs: number): (error: Error) => void {
 export async function readToken(file: string): Promise<string> {
   const token = (await readDocument(file)).split('\n')[0]!.trim();
   if (!/^[\x21-\x7e]+$/.test(token))
-    throw new UserError(`${file}: its first line is not a token of letters, digits and signs without spaces`);
+    throw new UserError(`${file}: the first line must be a token of printable ASCII characters without spaces`);
   return token;
 }

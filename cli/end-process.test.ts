@@ -39,7 +39,7 @@ test('work that can never be done is a failure, and told', async () => {
   const child = program('await new Promise(() => {});');
   const said = text(child.stderr);
   assert.deepEqual(await once(child, 'exit'), [1, null]);
-  assert.match(await said, /^program: it stopped before its work was done/);
+  assert.match(await said, /^program: the command stopped before it finished/);
 });
 
 test('a signal that the program handles does not replace its exit code during the exit', async () => {

@@ -23,7 +23,7 @@ export async function endAfter(program: string, work: Promise<void>): Promise<vo
   });
   // Node ends a process in which nothing can happen any more, and would call that a success.
   const reportStandstill = (): never => {
-    process.stderr.write(`${program}: it stopped before its work was done, which is a fault of this program\n`);
+    process.stderr.write(`${program}: the command stopped before it finished; this is a bug, please report it\n`);
     process.exit(1);
   };
   process.once('beforeExit', reportStandstill);

@@ -28,7 +28,7 @@ test('keys are shown as they are given', () => {
 test('what names no keys is refused', () => {
   const cases: [Parameters<typeof grantedKeys>, RegExp][] = [
     [['', undefined, {}], /the key is empty/],
-    [['a', 'a', {}], /'a' does not come after 'a'/],
+    [['a', 'a', {}], /'a' must sort after 'a'/],
     [['a', 'b', { prefix: true }], /one of END, --prefix and --from-key/],
   ];
   for (const [given, why] of cases) {

@@ -13,12 +13,12 @@ const ZERO = Buffer.alloc(1);
 /** @param end the first key that does not belong to the range */
 export function grantedKeys(key: string, end: string | undefined, { prefix, fromKey }: KeysOptions): GrantedKeys {
   if ([end, prefix, fromKey].filter((one) => one !== undefined).length > 1)
-    throw new UserError('give one of END, --prefix and --from-key', 2);
+    throw new UserError('specify only one of END, --prefix and --from-key', 2);
   // No key is empty, so that the first one there can be is that of a zero byte.
   const first = key === '' && (prefix || fromKey) ? ZERO : Buffer.from(key);
-  if (first.length === 0) throw new UserError("the key is empty; for all keys say '' --prefix", 2);
+  if (first.length === 0) throw new UserError("the key is empty; for all keys use '' --prefix", 2);
   if (end !== undefined && Buffer.from(end).compare(first) <= 0)
-    throw new UserError(`no key is in this range: '${end}' does not come after '${key}'`, 2);
+    throw new UserError(`the range is empty: '${end}' must sort after '${key}'`, 2);
   const last = prefix && key !== '' ? endOfPrefix(first) : prefix || fromKey ? ZERO : Buffer.from(end ?? '');
   return { key: first.toString('base64'), ...(last.length === 0 ? {} : { range_end: last.toString('base64') }) };
 }

@@ -23,7 +23,7 @@ export async function readDocument(file: string): Promise<string> {
 }
 
 async function readStandardInput(): Promise<Buffer> {
-  if (process.stdin.isTTY) process.stderr.write('reading from the terminal; end with Ctrl-D\n');
+  if (process.stdin.isTTY) process.stderr.write('reading from the terminal; finish with Ctrl-D\n');
   const chunks: Buffer[] = [];
   for await (const chunk of process.stdin) chunks.push(chunk as Buffer);
   return Buffer.concat(chunks);

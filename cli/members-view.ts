@@ -54,7 +54,8 @@ async function notReady(member: Client): Promise<string | null> {
 }
 
 function troubleWithData(status: ApiStatus): string | null {
-  if ((status.corrupt_members ?? []).length > 0) return 'members hold different keys: writes are refused';
+  if ((status.corrupt_members ?? []).length > 0)
+    return 'data corruption detected: members have different keys, so writes are rejected';
   return status.no_space === true ? 'the disk is nearly full' : null;
 }
 

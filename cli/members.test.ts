@@ -11,7 +11,7 @@ const cluster = { members } as unknown as ApiCluster;
 
 test('a member that etcdctl has announced, whose name nobody knows yet, is named by its address', () => {
   assert.throws(() => memberId(cluster, 'm4'), {
-    message: "there is no member 'm4'; there are 1 (m1), 4 (10.0.0.4:2380, has not joined yet)",
+    message: "member 'm4' not found; the members are 1 (m1), 4 (10.0.0.4:2380, has not joined yet)",
   });
   assert.equal(memberId(cluster, '4'), 4);
   assert.equal(nameOf(cluster, 4), 'member 4');

@@ -7,7 +7,7 @@ export function memberId(cluster: ApiCluster, idOrName: string): number {
     cluster.members.find(({ name }) => name === idOrName) ?? cluster.members.find(({ id }) => String(id) === idOrName);
   if (member !== undefined) return member.id;
   const known = cluster.members.map(labelOf).join(', ');
-  throw new UserError(`there is no member '${idOrName}'; there are ${known}`);
+  throw new UserError(`member '${idOrName}' not found; the members are ${known}`);
 }
 
 export function nameOf(cluster: ApiCluster, id: number): string {

@@ -19,7 +19,7 @@ export function parseMoment(text: string): Moment {
 export function parseSince(text: string): Date {
   const isDay = /^\d{4}-\d\d-\d\d$/.test(text) && parseTimeMs(`${text}T00:00:00Z`) !== null;
   if (isDay) return new Date(`${text}T00:00:00`);
-  if (/^\d+$/.test(text)) throw new InvalidArgumentError('It must be a day or a time, such as 2026-12-01 or 14:05.');
+  if (/^\d+$/.test(text)) throw new InvalidArgumentError('It must be a date or a time, such as 2026-12-01 or 14:05.');
   return parseMoment(text) as Date;
 }
 

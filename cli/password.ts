@@ -9,7 +9,7 @@ import { UserError } from './user-error.ts';
 /** @param file `-` is standard input. The end of its last line does not belong to the password. */
 export async function readPassword(file: string): Promise<string> {
   const password = (await readDocument(file)).replace(/\r?\n$/, '');
-  if (password === '') throw new UserError(`${file === '-' ? 'standard input' : file} holds no password`);
+  if (password === '') throw new UserError(`${file === '-' ? 'standard input' : file} contains no password`);
   return password;
 }
 
@@ -27,10 +27,10 @@ export async function askPassword(question: string, otherwise: string): Promise<
   try {
     writeSync(terminal, `${question}: `);
     const closed = new Promise<string>((_, reject) => {
-      line.once('close', () => reject(new UserError('no password was given')));
+      line.once('close', () => reject(new UserError('no password was entered')));
     });
     const password = await Promise.race([line.question(''), closed]);
-    if (password === '') throw new UserError('no password was given');
+    if (password === '') throw new UserError('no password was entered');
     return password;
   } finally {
     writeSync(terminal, '\n');
@@ -43,6 +43,6 @@ function openTerminal(otherwise: string): number {
   try {
     return openSync('/dev/tty', 'r+');
   } catch {
-    throw new UserError(`there is no terminal to ask for the password: ${otherwise}`);
+    throw new UserError(`cannot prompt for the password without a terminal: ${otherwise}`);
   }
 }

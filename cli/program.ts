@@ -19,99 +19,119 @@ const CLUSTER = 'Cluster:';
 const RUN = 'Run:';
 
 const definitions: readonly Definition[] = [
-  { name: 'up', summary: 'run a cluster on this machine', group: RUN, load: () => import('./commands/up.ts') },
-  { name: 'node', summary: 'run one member', group: RUN, load: () => import('./commands/node.ts') },
+  { name: 'up', summary: 'run a local cluster on this machine', group: RUN, load: () => import('./commands/up.ts') },
+  { name: 'node', summary: 'run one cluster member', group: RUN, load: () => import('./commands/node.ts') },
   {
     name: 'operator',
-    summary: 'look after RaftClusters on Kubernetes',
+    summary: 'run the Kubernetes operator for RaftClusters',
     group: RUN,
     load: () => import('./commands/operator.ts'),
   },
   { name: 'put', summary: 'write a key', group: KEYS, load: () => import('./commands/put.ts') },
-  { name: 'get', summary: 'read a key, or many', group: KEYS, load: () => import('./commands/get.ts') },
-  { name: 'del', summary: 'delete a key, or many', group: KEYS, load: () => import('./commands/del.ts') },
-  { name: 'watch', summary: 'print changes as they happen', group: KEYS, load: () => import('./commands/watch.ts') },
+  { name: 'get', summary: 'read a key or a prefix', group: KEYS, load: () => import('./commands/get.ts') },
+  { name: 'del', summary: 'delete a key or a prefix', group: KEYS, load: () => import('./commands/del.ts') },
+  { name: 'watch', summary: 'watch keys for changes', group: KEYS, load: () => import('./commands/watch.ts') },
   {
     name: 'blame',
-    summary: 'who has written a key, and when',
+    summary: 'show who changed a key and when',
     group: KEYS,
     load: () => import('./commands/blame.ts'),
   },
-  { name: 'txn', summary: 'compare and write in one step', group: KEYS, load: () => import('./commands/txn.ts') },
-  { name: 'lease', summary: 'keys that go away by themselves', group: KEYS, load: () => import('./commands/lease.ts') },
+  { name: 'txn', summary: 'run an atomic transaction', group: KEYS, load: () => import('./commands/txn.ts') },
+  {
+    name: 'lease',
+    summary: 'manage leases, which expire keys automatically',
+    group: KEYS,
+    load: () => import('./commands/lease.ts'),
+  },
   {
     name: 'rewind',
-    summary: 'put keys back as they were',
+    summary: 'revert keys to an earlier revision or time',
     group: KEYS,
     load: () => import('./commands/rewind.ts'),
   },
-  { name: 'compact', summary: 'forget old revisions', group: KEYS, load: () => import('./commands/compact.ts') },
+  {
+    name: 'compact',
+    summary: 'compact the history by discarding old revisions',
+    group: KEYS,
+    load: () => import('./commands/compact.ts'),
+  },
   {
     name: 'status',
-    summary: 'every member with role, term and lag',
+    summary: 'show the role, term and lag of every member',
     group: CLUSTER,
     load: () => import('./commands/status.ts'),
   },
-  { name: 'health', summary: 'whether one member lives', group: CLUSTER, load: () => import('./commands/health.ts') },
+  {
+    name: 'health',
+    summary: 'check whether a member is alive',
+    group: CLUSTER,
+    load: () => import('./commands/health.ts'),
+  },
   {
     name: 'member',
-    summary: 'list, add, promote, remove members',
+    summary: 'list, add, promote and remove members',
     group: CLUSTER,
     load: () => import('./commands/member.ts'),
   },
   {
     name: 'transfer-leader',
-    summary: 'hand leadership over',
+    summary: 'transfer leadership to another member',
     group: CLUSTER,
     load: () => import('./commands/transfer-leader.ts'),
   },
   {
     name: 'drill',
-    summary: 'write while you break things, and prove that nothing is lost',
+    summary: 'verify that no data is lost while you inject faults',
     group: CLUSTER,
     load: () => import('./commands/drill.ts'),
   },
   {
     name: 'auth',
-    summary: 'let in users only, or everybody',
+    summary: 'enable or disable authentication',
     group: CLUSTER,
     load: () => import('./commands/auth.ts'),
   },
-  { name: 'user', summary: 'users and their roles', group: CLUSTER, load: () => import('./commands/user.ts') },
+  { name: 'user', summary: 'manage users', group: CLUSTER, load: () => import('./commands/user.ts') },
   {
     name: 'limit',
-    summary: 'how much there may be below a prefix',
+    summary: 'manage per-prefix quotas',
     group: CLUSTER,
     load: () => import('./commands/limit.ts'),
   },
-  { name: 'role', summary: 'what users may do', group: CLUSTER, load: () => import('./commands/role.ts') },
+  {
+    name: 'role',
+    summary: 'manage roles and their permissions',
+    group: CLUSTER,
+    load: () => import('./commands/role.ts'),
+  },
   {
     name: 'recover',
-    summary: 'go on from one member after a quorum is lost for good',
+    summary: 'recover from permanent quorum loss',
     group: CLUSTER,
     load: () => import('./commands/recover.ts'),
   },
   {
     name: 'backup',
-    summary: 'backups that are read back and proved',
+    summary: 'manage verified backups and point-in-time recovery',
     group: CLUSTER,
     load: () => import('./commands/backup.ts'),
   },
   {
     name: 'follow',
-    summary: 'follow an etcd, or another cluster, and take over from it',
+    summary: 'replicate from etcd or another cluster, for migration or as a standby',
     group: CLUSTER,
     load: () => import('./commands/follow.ts'),
   },
   {
     name: 'snapshot',
-    summary: 'save and restore a single file',
+    summary: 'save, verify and restore snapshot files',
     group: CLUSTER,
     load: () => import('./commands/snapshot.ts'),
   },
   {
     name: 'version',
-    summary: 'versions of this program and the cluster',
+    summary: 'show the versions of this program and of the cluster',
     group: CLUSTER,
     load: () => import('./commands/version.ts'),
   },
@@ -119,10 +139,10 @@ const definitions: readonly Definition[] = [
 
 const examples = `
 Examples:
-  quorate up                          three members on this machine
+  quorate up                          start three members on this machine
   quorate put greeting hello
   quorate get greeting
-  quorate COMMAND --help              everything about a command, with examples`;
+  quorate COMMAND --help              show the options and examples of a command`;
 
 /** Runs one command line. What fails is told on standard error, and by the exit code that the process will have. */
 export async function runQuorate(args: readonly string[]): Promise<void> {
@@ -130,7 +150,10 @@ export async function runQuorate(args: readonly string[]): Promise<void> {
     // Node has put U+FFFD where an argument was not UTF-8: the store would keep other bytes than the shell gave.
     const mangled = args.find((arg) => arg.includes('\ufffd'));
     if (mangled !== undefined) {
-      throw new UserError(`'${mangled}' is not UTF-8 text: give such a value on standard input, such a key by HTTP`, 2);
+      throw new UserError(
+        `'${mangled}' is not valid UTF-8: pass binary values on standard input, and use the HTTP API for binary keys`,
+        2,
+      );
     }
     // An empty variable counts as unset: that is how Compose files and manifests leave one out.
     for (const [name, value] of Object.entries(process.env)) {
@@ -147,13 +170,13 @@ export async function runQuorate(args: readonly string[]): Promise<void> {
 /** @param isWanted whether a command is to be loaded with its arguments and options; of others only the name is known */
 export async function quorateProgram(isWanted: (name: string) => boolean): Promise<Command> {
   const program = new Command('quorate')
-    .description('A replicated key-value store.')
-    .version(VERSION.quorate, '--version', 'version of this program')
-    .helpCommand('help [COMMAND]', 'the same as COMMAND --help')
+    .description('A replicated key-value store with the etcd v3 API.')
+    .version(VERSION.quorate, '--version', 'print the version of this program')
+    .helpCommand('help [COMMAND]', 'show the help of a command')
     .addHelpText('after', examples)
     .exitOverride()
     .configureOutput({ writeErr: (text) => void process.stderr.write(text.replace(/^error: /, 'quorate: ')) })
-    .showHelpAfterError('(--help says what there is)');
+    .showHelpAfterError('(use --help for usage)');
   for (const { name, summary, group, load } of definitions) {
     const command = program
       .command(name)
@@ -181,7 +204,7 @@ const words: ErrorWords = {
     'TlsFileError',
   ]),
   hintFor: ({ code, message }) => {
-    if (code === 'unauthenticated') return 'give the right --user, --token-file, or --cert and --key';
+    if (code === 'unauthenticated') return 'check --user, --token-file, or --cert and --key';
     // Where something answers or is silent, the mistake is another one.
     const isNobodyThere = code === 'unreachable' && /^no member answered: .*: connection refused$/.test(message);
     return isNobodyThere ? 'is the cluster running? Start one with: quorate up' : null;

@@ -13,12 +13,12 @@ test('whole numbers are exact', () => {
   assert.equal(parsePositive('9007199254740991'), Number.MAX_SAFE_INTEGER);
   for (const wrong of ['9007199254740992', '1.5', '-1', '1e3', ''])
     assert.throws(() => parseWhole(wrong), /It must be/);
-  assert.throws(() => parsePositive('0'), /from 1/);
+  assert.throws(() => parsePositive('0'), /positive/);
 });
 
 test('a lease id keeps all its digits', () => {
   assert.equal(parseLease('9223372036854775807'), '9223372036854775807');
-  for (const wrong of ['0', 'abc', '-5', '01']) assert.throws(() => parseLease(wrong), /decimal number/);
+  for (const wrong of ['0', 'abc', '-5', '01']) assert.throws(() => parseLease(wrong), /decimal lease ID/);
 });
 
 test('a user comes with a password, which may have colons, or without', () => {

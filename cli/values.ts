@@ -22,7 +22,7 @@ export function parseWhole(text: string): number {
 
 export function parsePositive(text: string): number {
   const value = parseWhole(text);
-  if (value === 0) throw new InvalidArgumentError('It must be a whole number from 1.');
+  if (value === 0) throw new InvalidArgumentError('It must be a positive whole number.');
   return value;
 }
 
@@ -46,7 +46,7 @@ export function parseUser(text: string): User {
 /** A lease id: an int64 as the API writes it. */
 export function parseLease(text: string): string {
   if (!/^[1-9]\d{0,18}$/.test(text))
-    throw new InvalidArgumentError('A lease id is a decimal number, as `lease grant` prints it.');
+    throw new InvalidArgumentError('It must be a decimal lease ID, as printed by `lease grant`.');
   return text;
 }
 

@@ -13,4 +13,4 @@ let last: string | undefined;
 for (let step = 0; step < steps; step++) {
   last = (await client.update('counter', (count) => String(Number(count ?? 0) + 1)))?.value;
 }
-console.log(`raised it ${steps} times; it stands at ${last}`);
+console.log(`incremented the counter ${steps} times; it is now ${last}`);

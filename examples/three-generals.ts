@@ -17,7 +17,7 @@ async function agree(client: Client, wish: string): Promise<string> {
   });
   if (succeeded) return wish;
   const [decided] = results;
-  if (decided?.kind !== 'get') throw new Error('the transaction answers with what it was asked for');
+  if (decided?.kind !== 'get') throw new Error('the else branch must return the result of its get');
   return decided.get.items[0]!.value;
 }
 
@@ -25,6 +25,6 @@ const wishes = { Alice: 'dawn', Bob: 'noon', Carol: 'dusk' };
 const generals = Object.entries(wishes).map(async ([name, wish], index) => {
   // Each general talks to another member first.
   const client = createClient({ endpoints: [...endpoints.slice(index), ...endpoints.slice(0, index)] });
-  return `${name} wishes ${wish} and attacks at ${await agree(client, wish)}`;
+  return `${name} proposes ${wish} and attacks at ${await agree(client, wish)}`;
 });
 for (const line of await Promise.all(generals)) console.log(line);

@@ -41,13 +41,13 @@ test('what is damaged, cut off, or of somebody else is refused', async () => {
   const newer = Buffer.from(packed);
   newer.write('9', packed.indexOf('1}'));
   for (const [object, reason] of [
-    [packed.subarray(0, packed.length - 1), /it is damaged: unexpected end/],
-    [packed.subarray(0, 20), /it is damaged: its header/],
-    [packed.subarray(0, 3), /no object that quorate backup has made/],
-    [Buffer.alloc(0), /no object that quorate backup has made/],
-    [Buffer.from('some other file'), /no object that quorate backup has made/],
-    [flipped, /it is damaged/],
-    [newer, /has format 9, this version reads up to 1/],
+    [packed.subarray(0, packed.length - 1), /the object is corrupt: unexpected end/],
+    [packed.subarray(0, 20), /the object is corrupt: its header/],
+    [packed.subarray(0, 3), /was not created by quorate backup/],
+    [Buffer.alloc(0), /was not created by quorate backup/],
+    [Buffer.from('some other file'), /was not created by quorate backup/],
+    [flipped, /the object is corrupt/],
+    [newer, /has format 9, but this version supports formats up to 1/],
   ] as const) {
     await assert.rejects(buffer(unpack(inPieces(object, 1000), [])), (error: Error) => {
       assert.ok(error instanceof BackupError, String(error));
@@ -94,10 +94,12 @@ test('after a change of the key, old objects are read with the old one', async (
   assert.ok((await read(`${newKey}\n${oldKey}\n`)).equals(content));
   await assert.rejects(
     read(newKey),
-    /encrypted with the key [0-9a-f]{16}, which is not among the keys .* --encryption-key-file, or its Secret in encryptionSecretName$/,
+    /encrypted with key [0-9a-f]{16}, which was not provided: set --encryption-key-file, or encryptionSecretName on Kubernetes$/,
   );
   for (const wrong of ['', 'secret', `${oldKey}0`]) {
-    assert.throws(() => parsed(wrong), { message: /^keys: a key is a line of 64 hexadecimal digits; make one with/ });
+    assert.throws(() => parsed(wrong), {
+      message: /^keys: each line must be a key of 64 hexadecimal digits; generate one with/,
+    });
   }
 });
 
@@ -125,6 +127,6 @@ test('what was encrypted cannot be changed, cut off or put in another order unno
     object.subarray(0, object.length - 1),
     start,
   ]) {
-    await assert.rejects(buffer(unpack(inPieces(changed, 1000), keys)), /it is damaged/);
+    await assert.rejects(buffer(unpack(inPieces(changed, 1000), keys)), /the object is corrupt/);
   }
 });

@@ -52,7 +52,7 @@ export async function* unpack(object: AsyncIterable<Uint8Array>, keys: ArchiveKe
   try {
     yield* through(createZstdDecompress(), compressed);
   } catch (error) {
-    if (isDamage(error)) throw new BackupError(`it is damaged: ${error.message}`, { cause: error });
+    if (isDamage(error)) throw new BackupError(`the object is corrupt: ${error.message}`, { cause: error });
     throw error;
   }
 }
@@ -65,7 +65,7 @@ async function readHeader(
   const [head, afterHead] = await splitAfter(FRAME_HEAD_BYTES, pieces);
   const headerBytes = head.length === FRAME_HEAD_BYTES ? head.readUInt32LE(4) : 0;
   if (headerBytes === 0 || headerBytes > MAX_HEADER_BYTES || head.readUInt32LE(0) !== SKIPPED_FRAME) {
-    throw new BackupError('it is no object that quorate backup has made');
+    throw new BackupError('the object was not created by quorate backup');
   }
   const [text, stored] = await splitAfter(headerBytes, afterHead);
   const { encryption } = parseHeader(text);
@@ -88,9 +88,11 @@ function parseHeader(text: Buffer): Header {
     format = headerSchema.pick({ quorate_archive: true }).parse(value).quorate_archive;
     if (format <= FORMAT) return headerSchema.parse(value);
   } catch (error) {
-    throw new BackupError('it is damaged: its header cannot be read', { cause: error });
+    throw new BackupError('the object is corrupt: its header is unreadable', { cause: error });
   }
-  throw new BackupError(`it has format ${format}, this version reads up to ${FORMAT}: use the version that wrote it`);
+  throw new BackupError(
+    `the object has format ${format}, but this version supports formats up to ${FORMAT}: use the version that wrote it`,
+  );
 }
 
 /** What comes out of `transform` when `content` goes in, at the pace of whoever reads it. */

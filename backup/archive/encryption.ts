@@ -29,7 +29,9 @@ export function parseKeys(file: string, text: string): ArchiveKeys {
   const keys = lines.filter((line) => line !== '');
   if (keys.length > 0 && keys.every((key) => /^[0-9a-f]{64}$/i.test(key)))
     return keys.map((key) => Buffer.from(key, 'hex'));
-  throw new BackupError(`${file}: a key is a line of 64 hexadecimal digits; make one with: openssl rand -hex 32`);
+  throw new BackupError(
+    `${file}: each line must be a key of 64 hexadecimal digits; generate one with: openssl rand -hex 32`,
+  );
 }
 
 export class KeyMissing extends LastingError {}
@@ -39,7 +41,8 @@ export function keyFor({ key_id }: Encryption, keys: ArchiveKeys): Buffer {
   const found = keys.find((key) => keyId(key) === key_id);
   if (found !== undefined) return found;
   throw new KeyMissing(
-    `it is encrypted with the key ${key_id}, which is not among the keys that were given: name its file with --encryption-key-file, or its Secret in encryptionSecretName`,
+    `the object is encrypted with key ${key_id}, which was not provided: set --encryption-key-file, or ` +
+      'encryptionSecretName on Kubernetes',
   );
 }
 
@@ -70,14 +73,14 @@ export async function* decrypt(
 ): AsyncGenerator<Uint8Array, void> {
   const objectKey = derived(key, Buffer.from(salt, 'hex'), 'object', 32);
   for await (const { part, nonce } of numbered(inParts(content, PIECE_BYTES + TAG_BYTES))) {
-    if (part.length < TAG_BYTES) throw new BackupError('it is damaged: it ends within a piece');
+    if (part.length < TAG_BYTES) throw new BackupError('the object is corrupt: its encrypted data is truncated');
     const decipher = createDecipheriv('aes-256-gcm', objectKey, nonce).setAAD(header);
     decipher.setAuthTag(part.subarray(-TAG_BYTES));
     const text = decipher.update(part.subarray(0, -TAG_BYTES));
     try {
       decipher.final();
     } catch (error) {
-      throw new BackupError('it is damaged: a piece is not what was encrypted', { cause: error });
+      throw new BackupError('the object is corrupt: its encrypted data failed authentication', { cause: error });
     }
     yield text;
   }

@@ -37,7 +37,7 @@ test('each cluster has a folder of its own, with its backups in order', async (t
     [9, 20, 100],
   );
   await destination.create('c2/snapshots/moved.json', content(JSON.stringify(compared())));
-  assert.match(await unreadable(other), /moved\.json is the record of a backup of cluster c1$/);
+  assert.match(await unreadable(other), /moved\.json belongs to a backup of another cluster, c1$/);
   assert.equal((await other.records()).length, 1);
 });
 
@@ -59,10 +59,10 @@ test('a record that is damaged, or of a later version, is named, and the others 
   await catalog.add(compared());
   assert.match(
     await unreadable(catalog),
-    /^c1\/snapshots\/a\.json is no record of a backup, or is damaged.*\n.*b\.json was written by a later version of Quorate/,
+    /^c1\/snapshots\/a\.json is corrupt or is not a backup record.*\n.*b\.json was written by a newer version of Quorate/,
   );
   assert.deepEqual(await catalog.records(), [compared()]);
-  await assert.rejects(pruneBackups(catalog, 1), /a\.json is no record/);
+  await assert.rejects(pruneBackups(catalog, 1), /a\.json is corrupt or is not a backup record/);
 });
 
 test('a backup that is pruned while others are listed is left out', async (t) => {

@@ -103,7 +103,7 @@ export class Catalog {
     try {
       const record = parseRecord(name, await text(this.destination.read(name)));
       if (record.cluster_id === this.clusterId) return record;
-      return new RecordUnreadable(`${name} is the record of a backup of cluster ${record.cluster_id}`);
+      return new RecordUnreadable(`${name} belongs to a backup of another cluster, ${record.cluster_id}`);
     } catch (error) {
       if (error instanceof ObjectMissing) return null;
       if (error instanceof RecordUnreadable) return error;

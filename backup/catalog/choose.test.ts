@@ -14,13 +14,13 @@ test('a restore takes the newest backup at or below a revision', () => {
   assert.equal(newestUpTo(records).revision, 40);
   assert.equal(newestUpTo(records, 40).revision, 40);
   assert.equal(newestUpTo(records, 39).revision, 30);
-  assert.throws(() => newestUpTo(records, 9), /the oldest backup holds revision 10, which is after 9/);
-  assert.throws(() => newestUpTo([]), /there is no backup/);
+  assert.throws(() => newestUpTo(records, 9), /no backup covers revision 9: the oldest backup is at revision 10/);
+  assert.throws(() => newestUpTo([]), /no backups found/);
 });
 
 test('a backup is found by its id', () => {
   assert.equal(withId(records, records[1]!.id).revision, 20);
-  assert.throws(() => withId(records, '20'), /there is no backup 20/);
+  assert.throws(() => withId(records, '20'), /backup 20 not found/);
 });
 
 test('the newest backups stay, and the newest that was compared', () => {

@@ -9,8 +9,8 @@ export function newestUpTo(records: readonly BackupRecord[], to = Number.POSITIV
   const first = records[0];
   throw new BackupError(
     first === undefined
-      ? 'there is no backup'
-      : `the oldest backup holds revision ${first.revision}, which is after ${to}`,
+      ? 'no backups found'
+      : `no backup covers revision ${to}: the oldest backup is at revision ${first.revision}`,
   );
 }
 
@@ -21,7 +21,8 @@ export function takenBefore(records: readonly BackupRecord[], time: Date): reado
 
 export function withId(records: readonly BackupRecord[], id: string): BackupRecord {
   const found = records.find((record) => record.id === id);
-  if (found === undefined) throw new BackupError(`there is no backup ${id}: quorate backup list shows those there are`);
+  if (found === undefined)
+    throw new BackupError(`backup ${id} not found: list the available backups with quorate backup list`);
   return found;
 }
 

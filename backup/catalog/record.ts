@@ -41,7 +41,7 @@ export function parseRecord(name: string, text: string): BackupRecord {
     const { format } = recordSchema.pick({ format: true }).parse(value);
     if (format <= RECORD_FORMAT) return recordSchema.parse(value);
   } catch (error) {
-    throw new RecordUnreadable(`${name} is no record of a backup, or is damaged: remove it`, { cause: error });
+    throw new RecordUnreadable(`${name} is corrupt or is not a backup record: remove it`, { cause: error });
   }
-  throw new RecordUnreadable(`${name} was written by a later version of Quorate: use that one`);
+  throw new RecordUnreadable(`${name} was written by a newer version of Quorate: use that version`);
 }

@@ -55,7 +55,7 @@ test('a file in the place of the folder is named', async () => {
   const file = join(await emptyDirectory(), 'file');
   await writeFile(file, '');
   for (const path of [file, join(file, 'below')]) {
-    const message = `${path}: a file is where the folder for backups should be`;
+    const message = `${path}: the backup destination is a file, not a directory`;
     await assert.rejects(new DirectoryDestination(path).list('cluster/snapshots'), { name: 'BackupError', message });
   }
 });
@@ -79,8 +79,8 @@ test('a folder that goes away, as with its volume, is waited for and not made an
   // What is left of a volume that is not mounted is the empty folder where it was.
   for (const remains of [async () => undefined, () => mkdir(root)]) {
     await remains();
-    await assert.rejects(put('cluster/log/2'), { name: 'BackupError', message: /cluster\/log was there and is gone/ });
-    await assert.rejects(destination.list('cluster/log'), /was there and is gone/);
+    await assert.rejects(put('cluster/log/2'), { name: 'BackupError', message: /cluster\/log has disappeared/ });
+    await assert.rejects(destination.list('cluster/log'), /has disappeared/);
   }
   assert.deepEqual(await readdir(root), []);
   await rm(root, { recursive: true });

@@ -35,7 +35,7 @@ export class DirectoryDestination implements Destination {
     const entries = await readdir(path, { withFileTypes: true }).catch((error: unknown) => {
       if (isMissing(error)) return null;
       if (!isError(error, 'ENOTDIR')) throw error;
-      throw new BackupError(`${this.#root}: a file is where the folder for backups should be`, { cause: error });
+      throw new BackupError(`${this.#root}: the backup destination is a file, not a directory`, { cause: error });
     });
     if (entries === null) {
       this.#refuseIfGone(path);
@@ -62,7 +62,10 @@ export class DirectoryDestination implements Destination {
       await writeDurably(unfinished, content);
       await giveName(unfinished, path);
     } catch (error) {
-      throw ifDiskIsFull(error, `${this.#root}: the disk has no room for the backup; quorate backup prune makes some`);
+      throw ifDiskIsFull(
+        error,
+        `${this.#root}: not enough disk space for the backup; remove old backups with quorate backup prune`,
+      );
     } finally {
       await rm(unfinished, { force: true });
     }
@@ -85,7 +88,7 @@ export class DirectoryDestination implements Destination {
   /** @param directory one that is missing */
   #refuseIfGone(directory: string): void {
     if (!this.#found.has(directory)) return;
-    throw new BackupError(`${directory} was there and is gone: bring it back, or mount its volume again`);
+    throw new BackupError(`${directory} has disappeared: restore it, or mount its volume again`);
   }
 
   async #tidy(directory: string): Promise<void> {

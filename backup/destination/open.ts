@@ -14,7 +14,7 @@ export async function openDestination(address: string, { s3Endpoint, patience }:
   const [, scheme, name, path] = /^(s3|azure):\/\/([a-z\d][a-z\d.-]+)(?:\/+(.*?))?\/*$/i.exec(address) ?? [];
   if (scheme === undefined || name === undefined) {
     throw new BackupError(
-      `${address}: backups go to a folder, or to a bucket like s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX`,
+      `${address}: unsupported backup destination; use a directory, s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX`,
     );
   }
   const prefix = path ? `${path}/` : '';
@@ -28,7 +28,9 @@ export async function openDestination(address: string, { s3Endpoint, patience }:
     import('./azure/container.ts'),
   ]).catch((error: unknown) => {
     if ((error as { code?: string }).code !== 'ERR_MODULE_NOT_FOUND') throw error;
-    const message = `${address}: Azure's packages are not installed: install Quorate with Node 22 or later, and with its optional packages`;
+    const message =
+      `${address}: the Azure SDK is not installed: reinstall Quorate with Node 22 or later, including its ` +
+      'optional dependencies';
     throw new LastingError(message, { cause: error });
   });
   return new AzureDestination({ container: await openContainer(name), prefix, patience });

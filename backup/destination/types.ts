@@ -33,13 +33,13 @@ export type Patience = {
 /** Thrown when an object would take the place of another. */
 export class ObjectExists extends BackupError {
   constructor(name: string, options?: ErrorOptions) {
-    super(`${name} is there already, and backups are never overwritten`, options);
+    super(`${name} already exists, and backups are never overwritten`, options);
   }
 }
 
 export class ObjectMissing extends BackupError {
   constructor(name: string, options?: ErrorOptions) {
-    super(`there is no ${name}`, options);
+    super(`${name} does not exist`, options);
   }
 }
 

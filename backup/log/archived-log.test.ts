@@ -55,7 +55,7 @@ test('an object that does not hold what its name says is refused', async (t) => 
   await archive.add([entry(2), entry(3)]);
   const content = destination.read('c1/log/0000000000000002-0000000000000003.entries');
   await destination.create('c1/log/0000000000000004-0000000000000005.entries', content);
-  await assert.rejects(entriesAfter(1), { name: 'BackupError', message: /4-0{15}5\.entries cannot be used/ });
+  await assert.rejects(entriesAfter(1), { name: 'BackupError', message: /cannot use \S+4-0{15}5\.entries: / });
 });
 
 test('an object of format 1 is read', async (t) => {

@@ -89,9 +89,10 @@ export class ArchivedLog {
           last = fresh.at(-1)!.index;
         }
       } catch (error) {
-        throw new BackupError(`${name} cannot be read: ${(error as Error).message}`, { cause: error });
+        throw new BackupError(`cannot read ${name}: ${(error as Error).message}`, { cause: error });
       }
-      if (last !== span.last) throw new BackupError(`${name} cannot be used: it does not hold what its name says`);
+      if (last !== span.last)
+        throw new BackupError(`cannot use ${name}: its entries do not match the index range in its name`);
     }
   }
 

@@ -135,7 +135,7 @@ test('while no member answers that is said once', async (t) => {
   const { asked, news, followUntil } = await start(t, { a: { first: 1, last: 0, isAway: true } });
   await followUntil(async () => asked.length === 3);
   assert.equal(news.length, 1);
-  assert.match(news[0]!, /^the log has not been archived since \S+Z: connection refused; trying again$/);
+  assert.match(news[0]!, /^log archiving has been failing since \S+Z: connection refused; retrying$/);
 });
 
 test('where no member has the next entry it goes on with the present, and a new backup begins at once', async (t) => {
@@ -146,7 +146,7 @@ test('where no member has the next entry it goes on with the present, and a new 
     if ((await catalog.records()).length === 2) members.a.last = 12;
     return (await archive.lastAfter(10)) === 12;
   });
-  assert.match(news[1]!, /^no backup leads there, so one is taken; what was written since entry 3 /);
+  assert.match(news[1]!, /^taking a base backup, because no backup covers the writes after entry 3$/);
   assert.deepEqual(await indexesAfter(archive, 3), []);
   assert.deepEqual(await indexesAfter(archive, 10), [11, 12]);
 });
@@ -156,8 +156,8 @@ test('a backup from after the gap is enough, however much log is archived when i
   await catalog.add(compared({ cluster_id: clusterId, revision: 3, index: 3 }));
   await archive.add([entry(8), entry(9), entry(10)]);
   takeBackup.mock.mockImplementationOnce(async () => compared({ cluster_id: clusterId, revision: 8, index: 8 }));
-  await followUntil(async () => news.some((line) => line.endsWith(' is there')));
-  assert.match(news[1]!, /^no backup leads there, so one is taken; what was written since entry 3 /);
+  await followUntil(async () => news.some((line) => line.endsWith(' is complete')));
+  assert.match(news[1]!, /^taking a base backup, because no backup covers the writes after entry 3$/);
   assert.equal(takeBackup.mock.callCount(), 1);
 });
 
@@ -177,12 +177,12 @@ test('a store that fails costs nothing but time, wherever that happens', async (
   // What the member had sent already was not asked for again: under load it would have been cut meanwhile.
   assert.deepEqual(asked, ['a from 1', 'a from 4']);
   const since = /since \S+Z/.exec(news[0]!)![0];
-  const failing = `the log has not been archived ${since}: cannot`;
+  const failing = `log archiving has been failing ${since}: cannot`;
   assert.deepEqual(news.slice(0, 4), [
-    `${failing} list: connection refused; trying again`,
+    `${failing} list: connection refused; retrying`,
     `archiving the log of cluster ${clusterId} after entry 0`,
-    `${failing} create: connection refused; trying again`,
-    'the log is archived again',
+    `${failing} create: connection refused; retrying`,
+    'log archiving has resumed',
   ]);
   assert.deepEqual(troubles, [`${failing} list: connection refused`, `${failing} create: connection refused`, null]);
   assert.equal(takeBackup.mock.callCount(), 0);
@@ -193,7 +193,7 @@ test('a backup that fails is taken again', async (t) => {
   takeBackup.mock.mockImplementationOnce(() => Promise.reject(new Error('the disk is full')));
   await followUntil(async () => (await catalog.records()).length === 1);
   assert.equal(takeBackup.mock.callCount(), 2);
-  assert.ok(news.some((line) => /^no backup could be taken since \S+Z: the disk is full; trying again$/.test(line)));
+  assert.ok(news.some((line) => /^base backups have been failing since \S+Z: the disk is full; retrying$/.test(line)));
 });
 
 test('what time does not mend ends it, and no member goes on sending its log', async (t) => {

@@ -68,7 +68,7 @@ export async function followLog(options: FollowOptions): Promise<void> {
       patienceMs: Number.POSITIVE_INFINITY,
       onFailure: (error, since) => {
         const trouble = `${failing} since ${since.toISOString()}: ${error instanceof Error ? error.message : error}`;
-        if (trouble !== told) onNews(`${trouble}; trying again`);
+        if (trouble !== told) onNews(`${trouble}; retrying`);
         told = trouble;
         options.onTrouble?.(task, trouble);
       },
@@ -79,14 +79,14 @@ export async function followLog(options: FollowOptions): Promise<void> {
       signal: either,
     });
   };
-  const archiving = persistently('log', 'the log has not been archived', 'the log is archived again');
+  const archiving = persistently('log', 'log archiving has been failing', 'log archiving has resumed');
   const leadingBackup = new LeadingBackup({
     take: () => {
       // It may take an hour, and whoever ends what is not ready for long must not end each try.
       options.onTrouble?.('backup', null);
       return takeBackup();
     },
-    persistence: persistently('backup', 'no backup could be taken', 'backups can be taken again'),
+    persistence: persistently('backup', 'base backups have been failing', 'base backups work again'),
     onNews,
   });
   // The log goes on being read meanwhile. Were it read only then, under load the next entry would be gone once more.
@@ -134,7 +134,7 @@ async function followMember(
   onNews(`archiving the log of cluster ${clusterId} after entry ${log.after}`);
   const restorable = lastAfter(spans, newest);
   if (restorable < log.after) {
-    onNews(`no backup leads there, so one is taken; what was written since entry ${restorable} is in no other`);
+    onNews(`taking a base backup, because no backup covers the writes after entry ${restorable}`);
     // Any backup since the gap will do. Were it to hold all that is archived by now, each member that ends its log
     // meanwhile would have one more taken.
     beginBackup(firstBefore(spans, log.after) - 1);
@@ -143,7 +143,7 @@ async function followMember(
     // What has come is held until the store takes it, and the member keeps the rest: it may soon cut what has come.
     add: (entries) => archiving.until(() => archive.add(entries)),
     onSilence: (silentMs) =>
-      ending.abort(new QuorateError('unreachable', `the member has sent nothing for ${silentMs / 1000} s`)),
+      ending.abort(new QuorateError('unreachable', `the member has sent no data for ${silentMs / 1000} s`)),
     onProgress: () => {
       archiving.succeeded();
       onProgress?.();
@@ -178,5 +178,8 @@ async function openLog(
     }
     if (failed.size === client.endpoints.length) throw failure;
   }
-  throw new QuorateError('unreachable', 'members cut their log faster than it can be read');
+  throw new QuorateError(
+    'unreachable',
+    'the members truncate their Raft log faster than it can be read; raise their --log-archive-size',
+  );
 }

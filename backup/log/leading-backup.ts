@@ -35,7 +35,7 @@ export class LeadingBackup {
       try {
         const backup = await take();
         persistence.succeeded();
-        onNews(`backup ${backup.id} is there`);
+        onNews(`base backup ${backup.id} is complete`);
         // It may come from a member that was behind the one that sends the log.
         if (backup.index >= this.#wantedIndex) this.#wantedIndex = null;
       } catch (error) {

@@ -26,5 +26,5 @@ test('a backup that holds later entries than the time is passed over, whatever t
     [after.record.id, after.revision, after.writtenAt],
     [second.id, second.revision, new Date(began + 3_600_000)],
   );
-  await assert.rejects(restoreTo(began - 1000), /no backup is from before that time: the oldest was taken at /);
+  await assert.rejects(restoreTo(began - 1000), /no backup was taken before that time: the oldest was taken at /);
 });

@@ -75,7 +75,7 @@ export async function restore({ catalog, records, to, scratchDirectory, file }: 
     });
     if (restored !== null) return restored;
   }
-  throw new BackupError(`no backup is from before that time: the oldest was taken at ${records[0]!.taken_at}`);
+  throw new BackupError(`no backup was taken before that time: the oldest was taken at ${records[0]!.taken_at}`);
 }
 
 async function replayToRevision(engine: Engine, archive: ArchivedLog, to: number): Promise<Reached> {
@@ -106,8 +106,10 @@ async function replayToTime(
   for (const place of places) revisions.push(await replay(engine, archive, { place }));
   const [first, last] = [revisions[0]!, revisions.at(-1)!];
   if (first !== last) {
-    const why = "the cluster's clock was set back and showed that time more than once";
-    throw new BackupError(`${why}, first at revision ${first} and last at ${last}: name a revision`);
+    const why = "that time is ambiguous because the cluster's clock was set back";
+    throw new BackupError(
+      `${why}; it occurred first at revision ${first} and last at ${last}: specify a revision instead`,
+    );
   }
   // Where nothing was written until the next backup, there is no later entry, either.
   return { revision: first, isTarget: isReached || (await archive.lastAfter(applied.index)) >= next };

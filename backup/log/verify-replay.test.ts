@@ -26,16 +26,16 @@ test('the archived log has to lead from a backup to the keys of the next', async
   await subject.apply(put('b', '2'));
   const second = await take();
 
-  await assert.rejects(verify(first), /there is no backup before .*: take another one/);
+  await assert.rejects(verify(first), /needs a backup older than .*: take another backup/);
   await archive.add([logged(first.index + 1, 'a', '1')]);
-  await assert.rejects(verify(), /it does not reach so far/);
+  await assert.rejects(verify(), /the archive ends too early/);
   await archive.add([logged(second.index + 1, 'c', '3')]);
-  await assert.rejects(verify(), /it has a gap there/);
+  await assert.rejects(verify(), /the archive has a gap between them/);
   // What comes later belongs to no backup yet.
   await archive.add([logged(second.index, 'b', '2'), logged(second.index + 1, 'c', '3')]);
   assert.equal(await verify(), first.id);
 
   await subject.apply(put('c', 'not what the log says'));
   const third = await take();
-  await assert.rejects(verify(third), /leads from .* to other keys than those of /);
+  await assert.rejects(verify(third), /onto .* produces different keys than /);
 });

@@ -25,20 +25,20 @@ export async function verifyReplay(
   const earlier = records.findLast(({ index }) => index < record.index);
   if (earlier === undefined) {
     throw new BackupError(
-      `there is no backup before ${record.id} to play the log into: take another one after the next write, then this can be checked`,
+      `--replay needs a backup older than ${record.id}: take another backup after the next write, and verify that one`,
     );
   }
   const archive = new ArchivedLog(catalog);
   if ((await archive.lastAfter(earlier.index)) < record.index) {
     const why = (await archive.hasGapAfter(earlier.index))
-      ? 'it has a gap there'
-      : 'it does not reach so far; while quorate backup follow runs, it does some seconds later';
-    throw new BackupError(`the archived log does not lead from ${earlier.id} to ${record.id}: ${why}`);
+      ? 'the archive has a gap between them'
+      : 'the archive ends too early; if quorate backup follow is running, try again in a few seconds';
+    throw new BackupError(`cannot replay the archived log from ${earlier.id} to ${record.id}: ${why}`);
   }
   const replayed = await withStore(scratchDirectory, readBackup(catalog, earlier), async (engine) => {
     await replay(engine, archive, { place: { index: record.index, timeMs: 0 } });
     return stateOf(engine);
   });
   if (replayed.revision === record.revision && replayed.keysHash === keysHash) return earlier;
-  throw new BackupError(`the archived log leads from ${earlier.id} to other keys than those of ${record.id}`);
+  throw new BackupError(`replaying the archived log onto ${earlier.id} produces different keys than ${record.id}`);
 }

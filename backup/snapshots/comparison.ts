@@ -42,7 +42,7 @@ export function proofOf(keysHash: string, members: MembersHash): Proof {
   if ('unknownBecause' in members) return { kind: 'read back', reason: members.unknownBecause };
   if (members.hash === keysHash) return { kind: 'compared', took_ms: members.tookMs };
   throw new BackupError(
-    'the snapshot does not hold the keys that a quorum of the members has, and was not kept: the member that gave it is damaged. ' +
-      'Take the next one from another, named with --endpoints',
+    'the snapshot was discarded because its keys differ from those of a quorum: the member that sent it has corrupt data. ' +
+      'Take the next backup from another member, selected with --endpoints',
   );
 }

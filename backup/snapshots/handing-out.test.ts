@@ -38,7 +38,7 @@ test('whoever does not know the token reads nothing', async (t) => {
   const stranger = fetchHandedOut(url, 'another token', join(directory, 'a'));
   await assert.rejects(stranger, {
     name: 'BackupError',
-    message: /hands out with another token: give both sides the same --token-file$/,
+    message: /uses a different token: give both sides the same --token-file$/,
   });
   const raw = Buffer.from(await (await fetch(url)).arrayBuffer());
   assert.ok(raw.length > 0 && !raw.includes('everything'));

@@ -44,14 +44,14 @@ export async function fetchHandedOut(url: string, token: string, file: string): 
     const { ok, status, body, headers } = await fetch(url);
     if (!ok || body === null) {
       await body?.cancel();
-      throw new BackupError(`it answers ${status}`);
+      throw new BackupError(`the server responded with status ${status}`);
     }
     await pipeline(unpack(body, keysOf(token)), createWriteStream(file, { flags: 'wx', mode: 0o600, flush: true }));
     return headers.get(ABOUT) ?? '{}';
   } catch (error) {
     if (!(error instanceof Error)) throw error;
     if (error instanceof KeyMissing) {
-      throw new BackupError(`${url} hands out with another token: give both sides the same --token-file`, {
+      throw new BackupError(`${url} uses a different token: give both sides the same --token-file`, {
         cause: error,
       });
     }

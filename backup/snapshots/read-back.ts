@@ -26,7 +26,9 @@ export function readBack(
     const { header } = stored.snapshot;
     const { revision, index, keysHash } = await stateOf(engine);
     if (revision === header.revision && index === header.index) return { ...stored, keysHash };
-    throw new BackupError(`the snapshot says that it holds revision ${header.revision}, and holds ${revision}`);
+    throw new BackupError(
+      `the snapshot header says revision ${header.revision}, but its data is at revision ${revision}`,
+    );
   });
 }
 

@@ -35,7 +35,7 @@ export async function* readSnapshot(
     return { snapshot, storedBytes, storedSha256: digest.digest('hex') };
   } catch (error) {
     if (!(error instanceof BackupError || error instanceof SnapshotDamaged)) throw error;
-    throw new BackupError(`${name} cannot be read: ${error.message}`, { cause: error });
+    throw new BackupError(`cannot read ${name}: ${error.message}`, { cause: error });
   }
 }
 
@@ -50,5 +50,5 @@ export async function* readBackup(
 ): AsyncGenerator<VerifiedChunk, StoredSnapshot, undefined> {
   const stored = yield* readSnapshot(catalog, record.id);
   if (stored.storedSha256 === record.stored_sha256) return stored;
-  throw new BackupError(`${catalog.snapshotName(record.id)} is not the object that was proved: it has been replaced`);
+  throw new BackupError(`${catalog.snapshotName(record.id)} was replaced after it was verified`);
 }

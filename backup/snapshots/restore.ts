@@ -28,6 +28,6 @@ export async function writeSnapshotFile(
   try {
     await pipeline(bytes, createWriteStream(file, { flags: 'wx', mode: 0o600, flush: true }));
   } catch (error) {
-    throw ifDiskIsFull(error, `${dirname(file)}: the disk has no room for a snapshot of ${sizeBytes} bytes`);
+    throw ifDiskIsFull(error, `${dirname(file)}: not enough disk space for a snapshot of ${sizeBytes} bytes`);
   }
 }

@@ -29,7 +29,7 @@ export async function withStore<T>(
 }
 
 export function noRoomIn(directory: string): string {
-  return `${directory}: the disk has no room for what the snapshot holds; name a larger one with TMPDIR`;
+  return `${directory}: not enough disk space to unpack the snapshot; set TMPDIR to a larger volume`;
 }
 
 /** Resolves with what `chunks` returns. */

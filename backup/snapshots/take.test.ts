@@ -26,7 +26,7 @@ test('a backup holds the revision that it is named after, whatever is written me
 test('a backup that differs from what a quorum has is not kept', async (t) => {
   const { client, destination, take } = await backedUpStore(t);
   const keysHash = async (): Promise<string> => 'f'.repeat(64);
-  await assert.rejects(take({ client: { ...client, keysHash } }), /does not hold the keys that a quorum/);
+  await assert.rejects(take({ client: { ...client, keysHash } }), /its keys differ from those of a quorum/);
   assert.deepEqual(await destination.list('c1/snapshots'), []);
 });
 
@@ -71,7 +71,7 @@ test('a snapshot that comes back changed is not kept', async (t) => {
       }
     },
   };
-  await assert.rejects(take({ destination: changing }), /\.snapshot cannot be read: /);
+  await assert.rejects(take({ destination: changing }), /cannot read \S+\.snapshot: /);
   assert.deepEqual(await destination.list('c1/snapshots'), []);
 });
 

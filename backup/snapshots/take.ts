@@ -49,12 +49,12 @@ export async function takeBackup(options: TakeOptions): Promise<BackupRecord> {
     const { header, takenAt, packedFile } = received;
     const catalog = new Catalog(destination, header.clusterId, keys);
     const id = backupId(header.revision, takenAt);
-    onStep(`storing revision ${header.revision}`);
+    onStep(`uploading revision ${header.revision}`);
     const packed = createReadStream(packedFile, { highWaterMark: 1 << 20 });
     await destination.create(catalog.snapshotName(id), packed, (await stat(packedFile)).size);
     await rm(packedFile);
     try {
-      onStep(`reading revision ${header.revision} back`);
+      onStep(`verifying revision ${header.revision}`);
       const record = await prove(catalog, id, received, join(scratchDirectory, 'store'));
       await catalog.add(record);
       return record;
@@ -81,7 +81,7 @@ async function receive(
     restEnd === null
       ? askMembers(client, header.revision, signal)
       : Promise.resolve({
-          unknownBecause: `to compare, members read all they hold: not again before ${restEnd.toISOString()}`,
+          unknownBecause: `a comparison makes members read all their data, so the next one is not due before ${restEnd.toISOString()}`,
         });
   // The member keeps what it sends until all of it is taken, so it is not made to wait for the destination.
   const packedFile = join(scratchDirectory, 'packed');
@@ -122,7 +122,7 @@ async function withHeader(
 ): Promise<{ readonly header: SnapshotHeader; readonly bytes: AsyncIterable<Uint8Array> }> {
   const first = await chunks.next();
   if (first.done === true || first.value.content.kind !== 'Header')
-    throw new Error('a snapshot begins with its header');
+    throw new Error('a snapshot must start with its header');
   const { content, bytes } = first.value;
   const all = async function* (): AsyncGenerator<Uint8Array, void> {
     yield bytes;

@@ -29,7 +29,7 @@ export async function blame(name: string, options: BlameOptions): Promise<void> 
       },
       unknownBefore: ({ id, taken_at }) =>
         void process.stderr.write(
-          `the log before backup ${id} is not there: what was written until ${taken_at} is not known\n`,
+          `the archived log has a gap before backup ${id}: changes before ${taken_at} may be missing\n`,
         ),
     }),
   );

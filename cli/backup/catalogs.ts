@@ -18,11 +18,12 @@ export async function onlyCatalog(options: StoredOptions): Promise<Catalog> {
   const [catalog, ...others] = await catalogs(options);
   if (catalog === undefined) {
     const ofWhom = options.clusterId === undefined ? '' : ` of cluster ${options.clusterId}`;
-    throw new UserError(`there are no backups${ofWhom} in ${options.from}`);
+    throw new UserError(`no backups${ofWhom} found in ${options.from}`);
   }
   if (others.length === 0) return catalog;
   throw new UserError(
-    `${options.from} has backups of several clusters; name one with --cluster-id, or in clusterId: ${await describe([catalog, ...others])}`,
+    `${options.from} contains backups of several clusters; select one with --cluster-id, or clusterId on ` +
+      `Kubernetes: ${await describe([catalog, ...others])}`,
   );
 }
 

@@ -8,7 +8,7 @@ import type { StoredOptions } from './options.ts';
 export async function list(options: StoredOptions): Promise<void> {
   const records = (await Promise.all((await catalogs(options)).map((catalog) => catalog.records(warn)))).flat();
   if (options.json) return printJson(records);
-  if (records.length === 0) return printLines([`there are no backups in ${options.from}`]);
+  if (records.length === 0) return printLines([`no backups found in ${options.from}`]);
   const headers = ['CLUSTER ID', 'ID', 'REVISION', 'TAKEN AT', 'SIZE', 'STORED', 'PROOF'];
   printLines(renderTable(headers, records.map(rowOf)));
 }

@@ -15,9 +15,12 @@ export type TakingOptions = ConnectionOptions & DestinationOptions & KeyOptions 
 /** Of those that look at what is stored. */
 export type StoredOptions = DestinationOptions & KeyOptions & { from: string; clusterId?: string; json?: true };
 
-const ADDRESS = 'where backups are kept: a folder, s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX';
-const S3_ENDPOINT = ['--s3-endpoint <URL>', "a store that speaks S3's protocol and is not AWS"] as const;
-export const KEY_FILE = ['--encryption-key-file <FILE>', 'a key a line; the first encrypts, all of them read'] as const;
+const ADDRESS = 'backup location: a directory, s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX';
+const S3_ENDPOINT = ['--s3-endpoint <URL>', 'endpoint of an S3-compatible object store other than AWS'] as const;
+export const KEY_FILE = [
+  '--encryption-key-file <FILE>',
+  'file with one key per line; the first key encrypts, and all keys decrypt',
+] as const;
 
 export function addTakingOptions(command: Command): void {
   command
@@ -31,7 +34,7 @@ export function addStoredOptions(command: Command): void {
   command
     .requiredOption('--from <DESTINATION>', ADDRESS, parseAddress)
     .option(...S3_ENDPOINT)
-    .option('--cluster-id <ID>', 'whose backups, where there are those of several clusters')
+    .option('--cluster-id <ID>', 'cluster to use if the location contains backups of several clusters')
     .option('--json', 'print JSON');
 }
 

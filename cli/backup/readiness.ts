@@ -26,7 +26,7 @@ export class FollowReadiness {
   at(nowMs: number): ApiReadiness {
     const isArchiving = nowMs - this.#progressAtMs < PROGRESS_WITHIN_MS;
     const checks = [...this.#troubles].map(([name, trouble]) => {
-      const message = trouble ?? (name === 'log' && !isArchiving ? 'nothing was archived in the last 30 s' : null);
+      const message = trouble ?? (name === 'log' && !isArchiving ? 'no archiving progress in the last 30 s' : null);
       return message === null ? { name, ok: true } : { name, ok: false, message };
     });
     return { ready: checks.every(({ ok }) => ok), checks };

@@ -33,7 +33,7 @@ type Restored = {
 
 export async function restore(options: RestoreOptions): Promise<Restored> {
   const { out } = options;
-  if (existsSync(out)) throw new UserError(`${out} exists already; a restore does not overwrite it`);
+  if (existsSync(out)) throw new UserError(`${out} already exists: remove it, or choose another --out`);
   const catalog = await onlyCatalog(options);
   const records = await catalog.records(warn);
   const to = options.to === 'latest' ? Number.POSITIVE_INFINITY : options.to;
@@ -43,7 +43,9 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     );
     // Founders begin with what they are handed, and nobody reads what is printed here.
     if (options.serve !== undefined && typeof options.to === 'number' && !restored.isTarget) {
-      throw new UserError(`the backups do not lead to revision ${options.to}: ask for revision ${restored.revision}`);
+      throw new UserError(
+        `the backups cannot restore revision ${options.to}: the closest earlier revision is ${restored.revision}`,
+      );
     }
     return restored;
   });
@@ -51,9 +53,9 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   if (options.json) printJson({ file: out, id, revision, taken_at, written_at: writtenAt });
   else {
     printLines([
-      `${out} holds revision ${revision}${writtenAt === null ? '' : `, as of ${writtenAt.toISOString()}`}`,
+      `${out} contains revision ${revision}${writtenAt === null ? '' : `, as of ${writtenAt.toISOString()}`}`,
       ...(isTarget ? [] : [notTarget(options.to)]),
-      `make a new cluster of it with: quorate snapshot restore ${out} --data-dir FOLDER`,
+      `create a new cluster from it with: quorate snapshot restore ${out} --data-dir DIR`,
     ]);
   }
   const as_of = writtenAt?.toISOString() ?? taken_at;
@@ -62,19 +64,21 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
 
 export async function restoreAndServe(options: RestoreOptions, port: number): Promise<void> {
   const { out, tokenFile } = options;
-  if (tokenFile === undefined) throw new UserError('--serve needs --token-file: a snapshot holds everything', 2);
+  if (tokenFile === undefined)
+    throw new UserError("--serve requires --token-file, because the snapshot contains all of the cluster's data", 2);
   const token = await readToken(tokenFile);
   // After a restart the same file is handed out again: another restore could come to a later state than some have.
   const about = `${out}.json`;
   if (!existsSync(out)) await writeFile(about, JSON.stringify(await restore(options)));
   const server = await handOutSnapshot(out, token, port, await readFile(about, 'utf8').catch(() => undefined));
-  printLines([`handing out ${out} on port ${port}`]);
+  printLines([`serving ${out} on port ${port}`]);
   await once(interruption(), 'abort');
   server.close();
   server.closeAllConnections();
 }
 
 function notTarget(to: Moment | 'latest'): string {
-  if (to === 'latest') return 'it is not the newest: the archived log has a gap there, and no backup after it';
-  return `it is as near to ${to instanceof Date ? to.toISOString() : to} as the backups lead`;
+  if (to === 'latest')
+    return 'this is not the latest state: the archived log has a gap after it, and no later backup exists';
+  return `this is the closest state to ${to instanceof Date ? to.toISOString() : to} that the backups can restore`;
 }

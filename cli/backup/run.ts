@@ -17,12 +17,12 @@ export async function run(options: RunOptions): Promise<void> {
   const { id, proof, stored_bytes } = record;
   progress.done(
     proof.kind === 'compared'
-      ? `backup ${id}, ${formatBytes(stored_bytes)}: read back, and equal to what a quorum has`
-      : `backup ${id}, ${formatBytes(stored_bytes)}: read back, not compared with the members: ${proof.reason}`,
+      ? `backup ${id}, ${formatBytes(stored_bytes)}: verified, and matches a quorum of the members`
+      : `backup ${id}, ${formatBytes(stored_bytes)}: verified, but not compared with the members: ${proof.reason}`,
   );
   const catalog = new Catalog(destination, record.cluster_id);
   const report = await reportOf(catalog, record, await removeOld(catalog, options.keep));
-  if (report.prune_problem !== undefined) progress.done(`old backups could not be removed: ${report.prune_problem}`);
+  if (report.prune_problem !== undefined) progress.done(`cannot remove old backups: ${report.prune_problem}`);
   if (options.reportFile !== undefined) await writeFile(options.reportFile, JSON.stringify(report));
   if (options.json) printJson(record);
 }

@@ -23,7 +23,7 @@ export async function verify(id: string | undefined, options: VerifyOptions): Pr
   });
   if (options.json) return printJson({ ...record, rows: snapshot.rowCount, replayed_from: earlier?.id });
   printLines([
-    `${record.id} is whole, and what was proved: revision ${record.revision}, ${snapshot.rowCount} rows`,
-    ...(earlier === undefined ? [] : [`the archived log leads from ${earlier.id} to the same keys`]),
+    `${record.id} is intact: revision ${record.revision}, ${snapshot.rowCount} rows`,
+    ...(earlier === undefined ? [] : [`replaying the archived log onto ${earlier.id} produces the same keys`]),
   ]);
 }

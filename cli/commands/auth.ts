@@ -10,21 +10,21 @@ export function define(command: Command): void {
     'after',
     `
 Examples:
-  quorate user add root                           the administrator, first of all
-  quorate auth enable                             from now on every call needs a user
+  quorate user add root                           create the administrator first
+  quorate auth enable                             every request now requires a user
   quorate auth status
   quorate auth disable --user root`,
   );
   addConnectionOptions(
     command
       .command('enable')
-      .description('Let in only users, of whom one is root. Gives root the role root, where it has not got it.')
+      .description('Enable authentication. Requires a user named root, and grants it the root role if needed.')
       .action(enable),
   );
   addConnectionOptions(
-    command.command('disable').description('Let in everybody. Users and roles stay.').action(disable),
+    command.command('disable').description('Disable authentication. Users and roles are kept.').action(disable),
   );
-  addConnectionOptions(command.command('status').description('Whether users are needed.').action(status));
+  addConnectionOptions(command.command('status').description('Show whether authentication is enabled.').action(status));
 }
 
 async function enable(options: ConnectionOptions): Promise<void> {
@@ -39,12 +39,12 @@ async function enable(options: ConnectionOptions): Promise<void> {
     await users.change('user/grant', { user: 'root', role: 'root' });
     await users.change('enable', {});
   }
-  printOutcome(options, { enabled: true }, 'every call needs a user: give --user, or set QUORATE_USER');
+  printOutcome(options, { enabled: true }, 'authentication is enabled: pass --user, or set QUORATE_USER');
 }
 
 async function disable(options: ConnectionOptions): Promise<void> {
   await (await connectToUsers(options)).change('disable', {});
-  printOutcome(options, { enabled: false }, 'everybody may do everything');
+  printOutcome(options, { enabled: false }, 'authentication is disabled');
 }
 
 async function status(options: ConnectionOptions): Promise<void> {
@@ -53,6 +53,6 @@ async function status(options: ConnectionOptions): Promise<void> {
     'status',
     {},
   );
-  const line = enabled ? 'enabled: every call needs a user' : 'disabled: everybody may do everything';
+  const line = enabled ? 'enabled: every request requires a user' : 'disabled: requests need no user';
   printOutcome(options, { enabled, revision: Number(authRevision) }, line);
 }

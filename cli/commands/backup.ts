@@ -14,10 +14,10 @@ export function define(command: Command): void {
     'after',
     `
 Examples:
-  quorate backup run --to /backups                        a snapshot, read back and compared with the members
-  quorate backup run --to s3://my-bucket/quorate          with the credentials that the AWS tools use
-  quorate backup run --to azure://backups/quorate         with AZURE_STORAGE_ACCOUNT and _KEY, or an identity
-  quorate backup follow --to /backups                     stays, for a way back to every revision
+  quorate backup run --to /backups                        take a backup and verify it
+  quorate backup run --to s3://my-bucket/quorate          uses the standard AWS credentials
+  quorate backup run --to azure://backups/quorate         uses AZURE_STORAGE_ACCOUNT with a key or an identity
+  quorate backup follow --to /backups                     archive the log for point-in-time recovery
   quorate backup list --from /backups
   quorate backup prune --from /backups --keep 30
   quorate backup blame config/ --prefix --since 2026-12-01 --from /backups
@@ -25,23 +25,23 @@ Examples:
   quorate backup restore --from /backups --to 2026-12-18T14:05:00Z --out then.snapshot
   quorate snapshot restore last.snapshot --data-dir restored && quorate up --data-dir restored
 
-What is read back is unpacked in TMPDIR for a while: it needs room for the whole store.`,
+Verification and restore unpack the backup in TMPDIR, which needs enough free space for the whole store.`,
   );
   addTakingOptions(
     command
       .command('run')
-      .description('Take a backup and prove it: read it back, and compare its keys with those of a quorum.')
-      .option('--keep <N>', 'then remove old ones, as prune does', parsePositive)
-      .option('--report-file <FILE>', 'write what was done there too, as JSON; replaces the file')
+      .description('Take a backup, read it back, and compare its keys with those of a quorum of the members.')
+      .option('--keep <N>', 'afterwards keep only the newest N backups, as prune does', parsePositive)
+      .option('--report-file <FILE>', 'also write the result to this file as JSON, overwriting it')
       .action(async (options: RunOptions) => (await import('../backup/run.ts')).run(options)),
   );
   addTakingOptions(
     command
       .command('follow')
-      .description('Stay, and archive the log, so that every revision since the first backup can be restored.')
+      .description('Continuously archive the Raft log for point-in-time recovery.')
       .option(
         '--health-port <PORT>',
-        'answer /readyz there: 200 while the log is archived, otherwise 503',
+        'serve /readyz on this port: 200 while archiving works, otherwise 503',
         parsePositive,
       )
       .action(async (options: FollowOptions) => (await import('../backup/follow.ts')).follow(options)),
@@ -49,15 +49,15 @@ What is read back is unpacked in TMPDIR for a while: it needs room for the whole
   addStoredOptions(
     command
       .command('list')
-      .description('List the backups, all of them proved.')
+      .description('List the verified backups.')
       .action(async (options: StoredOptions) => (await import('../backup/list.ts')).list(options)),
   );
   addStoredOptions(
     command
       .command('verify')
-      .description('Read a backup again, and check that it is the one that was proved.')
-      .argument('[ID]', 'default: the newest')
-      .option('--replay', 'also play the archived log into the backup before it, and compare what comes out')
+      .description('Read a backup again and check its integrity.')
+      .argument('[ID]', 'backup ID (default: the newest backup)')
+      .option('--replay', 'also replay the archived log onto the previous backup and compare the result')
       .option(...KEY_FILE)
       .action(async (id: string | undefined, options: VerifyOptions) =>
         (await import('../backup/verify.ts')).verify(id, options),
@@ -66,39 +66,45 @@ What is read back is unpacked in TMPDIR for a while: it needs room for the whole
   addStoredOptions(
     command
       .command('prune')
-      .description('Remove old backups, but never the newest, nor the newest that was compared.')
-      .requiredOption('--keep <N>', 'how many of the newest stay', parsePositive)
+      .description(
+        'Remove old backups. Always keeps the newest backup, and the newest that was compared with the members.',
+      )
+      .requiredOption('--keep <N>', 'number of backups to keep', parsePositive)
       .action(async (options: StoredOptions & { keep: number }) => (await import('../backup/prune.ts')).prune(options)),
   );
   addStoredOptions(
     command
       .command('blame')
-      .description('Tell who has written a key, or many, and when, for as long as the log was archived.')
+      .description('Show who changed a key and when, from the archived log.')
       .argument('<KEY>')
-      .option('--prefix', 'all keys that start with KEY')
-      .option('--since <TIME>', 'from then on: 2026-12-01, 14:05 of today, or 2026-12-18T14:05:00Z', parseSince)
+      .option('--prefix', 'include all keys that start with KEY')
+      .option('--since <TIME>', 'start time: 2026-12-01, 14:05 (today), or 2026-12-18T14:05:00Z', parseSince)
       .option(...KEY_FILE)
       .addHelpText(
         'after',
         `
-Each change is a line, the oldest first: revision, time, user, key, value, with tabs between.`,
+Prints one line per change, oldest first, with tab-separated revision, time, user, key and value.`,
       )
       .action(async (key: string, options: BlameOptions) => (await import('../backup/blame.ts')).blame(key, options)),
   );
   addStoredOptions(
     command
       .command('restore')
-      .description('Make a snapshot file of a backup, for quorate snapshot restore.')
+      .description('Restore a backup or a point in time to a snapshot file, for use with quorate snapshot restore.')
       .option(
         '--to <REVISION|TIME>',
-        'as it was then, or last before; TIME: 14:05 of today, or 2026-12-18T14:05:00Z',
+        'restore the latest state at or before this revision or time: 14:05 (today), or 2026-12-18T14:05:00Z',
         parseTarget,
         'latest',
       )
-      .requiredOption('--out <FILE>', 'must not exist')
+      .requiredOption('--out <FILE>', 'snapshot file to create; it must not exist')
       .option(...KEY_FILE)
-      .option('--serve <PORT>', 'stay, and hand FILE out to quorate snapshot fetch; it may be there', parsePositive)
-      .option('--token-file <FILE>', 'with --serve: a secret that both sides know, which encrypts it on its way')
+      .option(
+        '--serve <PORT>',
+        'keep running and serve the file to quorate snapshot fetch; an existing file is reused',
+        parsePositive,
+      )
+      .option('--token-file <FILE>', 'with --serve: file with a shared secret that encrypts the transfer')
       .action(async (options: RestoreOptions) => {
         const { restore, restoreAndServe } = await import('../backup/restore.ts');
         await (options.serve === undefined ? restore(options) : restoreAndServe(options, options.serve));

@@ -13,17 +13,17 @@ export function define(command: Command): void {
   addConnectionOptions(
     command
       .argument('<KEY>')
-      .option('--limit <N>', 'no more than the newest of its changes', parsePositive, 100)
+      .option('--limit <N>', 'maximum number of changes to show', parsePositive, 100)
       .addHelpText(
         'after',
         `
-Each change is a line, the newest first, as far as history goes back. Members note users from the moment on at which the
-cluster has any; a dash is somebody who is not known. What is older, a backup tells: quorate backup blame.
+Prints one line per change, newest first, back to the last compaction. Members record authors once the cluster has
+users; a dash means that the author is unknown. For older changes, use quorate backup blame.
 
 Examples:
-  quorate blame config/colour
-  quorate blame config/colour --limit 1   who has written what is there
-  quorate blame config/colour --json      with the values`,
+  quorate blame config/color
+  quorate blame config/color --limit 1   show who wrote the current value
+  quorate blame config/color --json      include the full values`,
       )
       .action(blame),
   );
@@ -39,6 +39,6 @@ async function blame(key: string, { limit, ...options }: Options): Promise<void>
     count += 1;
     if (count === limit) break;
   }
-  if (count === 0) throw new UserError(`nothing is known of a key '${key}'`);
+  if (count === 0) throw new UserError(`no history found for key '${key}'`);
   if (!options.json) printLines(renderTable(['REVISION', 'TIME', 'USER', 'VALUE'], rows));
 }

@@ -7,7 +7,11 @@ import { parsePositive } from '../values.ts';
 export function define(command: Command): void {
   addConnectionOptions(
     command
-      .argument('<REVISION>', 'stays readable; what was overwritten or deleted before it does not', parsePositive)
+      .argument(
+        '<REVISION>',
+        'oldest revision to keep; versions overwritten or deleted before it are discarded',
+        parsePositive,
+      )
       .addHelpText(
         'after',
         `
@@ -22,5 +26,5 @@ async function compact(revision: number, options: ConnectionOptions): Promise<vo
   const client = await connect(options);
   const answer = await client.compact(revision);
   if (options.json) printJson(answer);
-  else printLines([`history begins at revision ${answer.compacted_revision}`]);
+  else printLines([`history now starts at revision ${answer.compacted_revision}`]);
 }

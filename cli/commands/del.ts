@@ -12,10 +12,10 @@ export function define(command: Command): void {
   addConnectionOptions(
     command
       .argument('[KEY]')
-      .option('--prefix', 'all keys that start with KEY, in one step')
-      .option('--all', 'every key there is')
-      .option('--if-revision <N>', 'only if the key was last changed at this revision', parseWhole)
-      .option('--prev', 'print what was deleted')
+      .option('--prefix', 'atomically delete all keys that start with KEY')
+      .option('--all', 'delete all keys')
+      .option('--if-revision <N>', 'delete only if the key was last modified at this revision', parseWhole)
+      .option('--prev', 'print the deleted keys and values')
       .addHelpText(
         'after',
         `
@@ -30,10 +30,9 @@ Examples:
 
 async function del(key: string | undefined, options: Options): Promise<void> {
   const isEverything = key === undefined || (key === '' && options.prefix === true);
-  if (isEverything !== (options.all === true))
-    throw new UserError('name a key, or say --all for every key there is', 2);
+  if (isEverything !== (options.all === true)) throw new UserError('specify a key, or use --all to delete all keys', 2);
   if (options.ifRevision !== undefined && (options.prefix || options.all))
-    throw new UserError('--if-revision is for one key', 2);
+    throw new UserError('--if-revision cannot be used with --prefix or --all', 2);
   const { ifRevision, prev } = options;
   const client = await connect(options);
   const answer = options.all

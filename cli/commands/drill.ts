@@ -18,22 +18,26 @@ type Options = ConnectionOptions & {
 export function define(command: Command): void {
   addConnectionOptions(
     command
-      .option('--for <TIME>', 'how long, as 90s, 5m or 1h; left out, until Ctrl-C', parseTime)
-      .option('--transfer-leader-every <TIME>', 'hand leadership over that often', parseTime)
-      .option('--writers <N>', 'each makes up to 60 writes a second', parsePositive, 4)
-      .option('--report-file <FILE>', 'the report, as JSON (default: quorate-drill-TIME.json, with --json none)')
+      .option('--for <TIME>', 'duration, such as 90s, 5m or 1h (default: until Ctrl-C)', parseTime)
+      .option('--transfer-leader-every <TIME>', 'transfer leadership at this interval', parseTime)
+      .option('--writers <N>', 'number of writers; each makes up to 60 writes per second', parsePositive, 4)
+      .option(
+        '--report-file <FILE>',
+        'file for the JSON report (default: quorate-drill-TIME.json; no file with --json)',
+      )
       .addHelpText(
         'after',
         `
-Writes and reads keys of its own, quorate-drill/…, while you break things: kill a member, cut a cable, upgrade. Each time
-without an acknowledged write is told. Then it proves that every acknowledged write is there once, that no read went back,
-and that a quorum holds the same keys. Its keys are deleted at the end; if it is killed, after three minutes.
+Writes and reads its own keys under quorate-drill/ while you inject faults: kill a member, cut the network, or upgrade.
+It reports every interval without an acknowledged write. At the end it verifies that every acknowledged write was applied
+exactly once, that no read was stale, and that a quorum has the same keys. It then deletes its keys; if it is killed, they
+expire after three minutes.
 
-Exit code 1 when something was lost, when no member has answered a call for --timeout, or when the members are not well
-within that time, for which it waits to begin. It needs the right to make administrative calls, and with users the role root.
+The exit code is 1 if data was lost, if no member responded to a request within --timeout, or if the members did not
+become healthy within --timeout at the start. The drill needs administrator access: the root role if authentication is enabled.
 
 Examples:
-  quorate drill                       until Ctrl-C
+  quorate drill                       run until Ctrl-C
   quorate drill --for 10m --transfer-leader-every 30s`,
       )
       .action(run),

@@ -19,28 +19,27 @@ type Options = ConnectionOptions & {
 export function define(command: Command): void {
   addConnectionOptions(
     command
-      .argument('[KEY]', 'with --prefix: what the keys start with; left out, all keys')
-      .option('--prefix', 'all keys that start with KEY, as lines of key, tab, value')
-      .option('--revision <N>', 'as it was at this revision', parsePositive)
+      .argument('[KEY]', 'the key, or with --prefix the prefix (default: all keys)')
+      .option('--prefix', 'print all keys that start with KEY, one tab-separated key and value per line')
+      .option('--revision <N>', 'read at this past revision', parsePositive)
       .option(
         '--serializable',
-        'from the first member that answers, without asking the leader: fast, maybe a little behind',
+        'read from the first member that responds without contacting the leader; faster, but possibly stale',
       )
-      .option('--keys-only', 'with --prefix: no values')
-      .option('--count', 'with --prefix: only how many there are')
-      .option('--limit <N>', 'with --prefix: no more than this', parsePositive)
+      .option('--keys-only', 'with --prefix: omit the values')
+      .option('--count', 'with --prefix: print only the number of keys')
+      .option('--limit <N>', 'with --prefix: maximum number of keys', parsePositive)
       .addHelpText(
         'after',
         `
-Of several keys each is a line: a key or value that has line ends, tabs or other control characters is shown as a JSON
-string.
+With --prefix, a key or value that contains newlines, tabs or other control characters is printed as a JSON string.
 
 Examples:
-  quorate get greeting                 the value alone; exit code 1 when there is none
-  quorate get --prefix config/         all keys below config/
-  quorate get --prefix                 everything
-  quorate get greeting --revision 41   as it was
-  quorate get greeting --json          with its revisions`,
+  quorate get greeting                 print the value; exit code 1 if the key does not exist
+  quorate get --prefix config/         all keys under config/
+  quorate get --prefix                 all keys
+  quorate get greeting --revision 41   the value at revision 41
+  quorate get greeting --json          include the revisions`,
       )
       .action(get),
   );
@@ -48,14 +47,14 @@ Examples:
 
 async function get(key: string | undefined, options: Options): Promise<void> {
   if (key === undefined && options.prefix === undefined)
-    throw new UserError('name a key, or say --prefix for all keys', 2);
+    throw new UserError('specify a key, or use --prefix for all keys', 2);
   const client = await connect(options);
   if (options.prefix) return getMany(client, key ?? '', options);
   for (const other of ['keysOnly', 'count', 'limit'] as const) {
-    if (options[other] !== undefined) throw new UserError('--keys-only, --count and --limit go with --prefix', 2);
+    if (options[other] !== undefined) throw new UserError('--keys-only, --count and --limit require --prefix', 2);
   }
   const item = await client.get(key!, readOptions(options));
-  if (item === null) throw new UserError(`there is no key '${key}'`);
+  if (item === null) throw new UserError(`key '${key}' not found`);
   if (options.json) printJson(item);
   else printValue(item.valueBytes);
 }

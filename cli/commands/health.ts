@@ -11,8 +11,8 @@ export function define(command: Command): void {
       .addHelpText(
         'after',
         `
-Exit code 0 while the member answers, also while it waits for others to form a cluster, or for a leader: for whoever
-restarts what does not live, as Compose and Swarm do. What the cluster needs, quorate status tells.
+A liveness check for supervisors such as Docker Compose and Swarm. The exit code is 0 if the member responds, even while
+it waits for the cluster to bootstrap or to elect a leader. To check the whole cluster, use quorate status.
 
 Examples:
   quorate health

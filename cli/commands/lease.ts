@@ -13,17 +13,17 @@ export function define(command: Command): void {
     'after',
     `
 Examples:
-  quorate lease grant 30                          prints its id
+  quorate lease grant 30                          prints the lease ID
   quorate put session/me here --lease 1234
-  quorate lease keep-alive 1234                   renews it until Ctrl-C
-  quorate lease revoke 1234                       deletes its keys now`,
+  quorate lease keep-alive 1234                   renews the lease until Ctrl-C
+  quorate lease revoke 1234                       deletes its keys immediately`,
   );
   addConnectionOptions(
     command
       .command('grant')
       .description('Grant a lease.')
-      .argument('<SECONDS>', 'time to live', parsePositive)
-      .option('--id <ID>', 'with this id, instead of one that the member chooses', parseLease)
+      .argument('<SECONDS>', 'time to live (TTL)', parsePositive)
+      .option('--id <ID>', 'use this lease ID instead of a generated one', parseLease)
       .action(grant),
   );
   addConnectionOptions(
@@ -31,31 +31,31 @@ Examples:
       .command('keep-alive')
       .description('Renew a lease until Ctrl-C.')
       .argument('<ID>', '', parseLease)
-      .option('--once', 'renew it once')
+      .option('--once', 'renew the lease once and exit')
       .action(keepAlive),
   );
   addConnectionOptions(
     command
       .command('revoke')
-      .description('End a lease and delete its keys.')
+      .description('Revoke a lease and delete its keys.')
       .argument('<ID>', '', parseLease)
       .action(revoke),
   );
   addConnectionOptions(
     command
       .command('status')
-      .description('Time left of a lease, and its keys.')
+      .description('Show the remaining TTL and the keys of a lease.')
       .argument('<ID>', '', parseLease)
       .action(status),
   );
-  addConnectionOptions(command.command('list').description('All leases.').action(list));
+  addConnectionOptions(command.command('list').description('List all leases.').action(list));
 }
 
 async function grant(seconds: number, options: ConnectionOptions & { id?: string }): Promise<void> {
   const client = await connect(options);
   const { id, ttlSeconds } = await client.grantLease(seconds, { id: options.id });
   if (options.json) return printJson({ id, ttl_seconds: ttlSeconds });
-  if (ttlSeconds !== seconds) process.stderr.write(`quorate: raised to ${ttlSeconds} s, the shortest there is\n`);
+  if (ttlSeconds !== seconds) process.stderr.write(`quorate: the TTL was raised to the minimum of ${ttlSeconds} s\n`);
   printLines([id]);
 }
 

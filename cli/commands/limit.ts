@@ -15,38 +15,38 @@ export function define(command: Command): void {
     `
 Examples:
   quorate limit set /tenant-a/ --keys 100000 --bytes 256MiB --writes-per-second 200
-  quorate limit list                              with what there is
+  quorate limit list                              show quotas and current usage
   quorate limit remove /tenant-a/
 
-What would go beyond a limit is refused; deletes never are, nor are writes of other keys.`,
+Writes that would exceed a quota are rejected. Deletes, and writes outside the prefix, are not affected.`,
   );
   addConnectionOptions(
     command
       .command('set')
-      .description('Limit the keys that start with PREFIX. These limits take the place of those that it has.')
+      .description('Set the quota for keys that start with PREFIX, replacing any existing quota.')
       .argument('<PREFIX>')
-      .option('--keys <N>', 'the most keys', parsePositive)
-      .option('--bytes <SIZE>', 'the most bytes of keys and values, such as 256MiB', parseSizeBytes)
-      .option('--writes-per-second <N>', 'how many keys may be put in a second', parsePositive)
+      .option('--keys <N>', 'maximum number of keys', parsePositive)
+      .option('--bytes <SIZE>', 'maximum total size of keys and values, such as 256MiB', parseSizeBytes)
+      .option('--writes-per-second <N>', 'maximum number of keys written per second', parsePositive)
       .action(set),
   );
-  addConnectionOptions(command.command('list').description('All limits, and what there is.').action(list));
+  addConnectionOptions(command.command('list').description('List all quotas with their current usage.').action(list));
   addConnectionOptions(
-    command.command('remove').description('Take the limits of a prefix away.').argument('<PREFIX>').action(remove),
+    command.command('remove').description('Remove the quota of a prefix.').argument('<PREFIX>').action(remove),
   );
 }
 
 async function set(prefix: string, options: LimitOptions): Promise<void> {
   const { keys, bytes, writesPerSecond } = options;
   if (keys === undefined && bytes === undefined && writesPerSecond === undefined)
-    throw new UserError('give one or more of --keys, --bytes and --writes-per-second', 2);
+    throw new UserError('specify at least one of --keys, --bytes and --writes-per-second', 2);
   const limits = {
     ...(keys === undefined ? {} : { keys }),
     ...(bytes === undefined ? {} : { bytes }),
     ...(writesPerSecond === undefined ? {} : { writes_per_second: writesPerSecond }),
   };
   await (await connect(options)).setLimit(prefix, limits);
-  printOutcome(options, { prefix, ...limits }, `'${prefix}' is limited`);
+  printOutcome(options, { prefix, ...limits }, `set the quota of '${prefix}'`);
 }
 
 async function list(options: ConnectionOptions): Promise<void> {
@@ -56,8 +56,8 @@ async function list(options: ConnectionOptions): Promise<void> {
 }
 
 async function remove(prefix: string, options: ConnectionOptions): Promise<void> {
-  if (!(await (await connect(options)).removeLimit(prefix))) throw new UserError(`'${prefix}' has no limit`);
-  printOutcome(options, { prefix }, `'${prefix}' has no limit any more`);
+  if (!(await (await connect(options)).removeLimit(prefix))) throw new UserError(`'${prefix}' has no quota`);
+  printOutcome(options, { prefix }, `removed the quota of '${prefix}'`);
 }
 
 function rowOf({ prefix, prefix_base64, keys, bytes, writes_per_second, usage }: ApiLimitedPrefix): string[] {

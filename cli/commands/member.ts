@@ -18,40 +18,40 @@ export function define(command: Command): void {
 Examples:
   quorate member list
   quorate node --name m4 --listen-client 127.0.0.1:2385 --listen-peer 127.0.0.1:2386 --data-dir m4 &
-  quorate member add http://127.0.0.1:2385            brings that empty member in
-  quorate member add http://127.0.0.1:2383 --replace 3   in place of member 3, which has lost its data
+  quorate member add http://127.0.0.1:2385               add that empty member
+  quorate member add http://127.0.0.1:2383 --replace 3   replace member 3, which has lost its data
   quorate member remove m4
-  quorate member replace-voters m4 m5 m6              has the cluster move to them, from wherever it was`,
+  quorate member replace-voters m4 m5 m6                 move the cluster to these members`,
   );
-  addConnectionOptions(command.command('list').description('Members with their roles.').action(list));
+  addConnectionOptions(command.command('list').description('List the members and their roles.').action(list));
   addConnectionOptions(
     command
       .command('add')
-      .description('Bring a running, empty member in: learner first, then voter.')
+      .description('Add a running, empty member as a learner, and promote it when it has caught up.')
       .argument('<URL>', "the new member's client URL")
-      .option('--learner', 'leave it a learner, which has no vote')
-      .option('--replace <ID>', 'remove this member, which has lost its data, first', parsePositive)
+      .option('--learner', 'keep it as a non-voting learner')
+      .option('--replace <ID>', 'first remove the member with this ID, which has lost its data', parsePositive)
       .action(add),
   );
   addConnectionOptions(
     command
       .command('promote')
-      .description('Make a learner a voter.')
-      .argument('<MEMBER>', 'id or name')
+      .description('Promote a learner to a voter.')
+      .argument('<MEMBER>', 'member ID or name')
       .action(promote),
   );
   addConnectionOptions(
     command
       .command('remove')
-      .description('Take a member out for good.')
-      .argument('<MEMBER>', 'id or name')
+      .description('Permanently remove a member.')
+      .argument('<MEMBER>', 'member ID or name')
       .action(remove),
   );
   addConnectionOptions(
     command
       .command('replace-voters')
-      .description('Make exactly these members the voters, in one change. Voters that are left out leave the cluster.')
-      .argument('<MEMBER...>', 'ids or names')
+      .description('Replace the set of voters in one change. Voters that are not listed are removed from the cluster.')
+      .argument('<MEMBER...>', 'member IDs or names')
       .action(replaceVoters),
   );
 }
@@ -75,7 +75,7 @@ async function add(url: string, options: AddOptions): Promise<void> {
   const newcomer = client.at(url);
   const { name } = await newcomer.status().catch((error: unknown) => {
     if (!(error instanceof QuorateError) || error.code !== 'unreachable') throw error;
-    throw new UserError(`the new member does not answer, which must run before it is added: ${error.message}`);
+    throw new UserError(`the new member does not respond; start it before you add it: ${error.message}`);
   });
   const progress = new Progress();
   const id = await joinCluster(client, newcomer, {
@@ -95,7 +95,7 @@ function describe(name: string, progress: JoinProgress): string {
     case 'Adding':
       return `adding ${name} as a learner`;
     case 'CatchingUp':
-      return `${name} catches up: ${progress.applied} of ${progress.commit} entries`;
+      return `${name} is catching up: ${progress.applied} of ${progress.commit} entries`;
     case 'Promoting':
       return `promoting ${name}`;
   }
@@ -116,7 +116,7 @@ async function remove(member: string, options: ConnectionOptions): Promise<void>
   const id = memberId(cluster, member);
   const answer = await client.removeMember(id, { expected_config_index: cluster.config_index });
   if (options.json) printJson(answer);
-  else printLines([`${nameOf(cluster, id)} is removed; its process can be stopped and its data folder deleted`]);
+  else printLines([`removed ${nameOf(cluster, id)}; you can stop its process and delete its data directory`]);
 }
 
 async function replaceVoters(members: readonly string[], options: ConnectionOptions): Promise<void> {
@@ -128,8 +128,6 @@ async function replaceVoters(members: readonly string[], options: ConnectionOpti
   const gone = cluster.members.filter(({ id, role }) => role === 'Voter' && !voters.includes(id));
   printLines([
     `the voters are ${voters.map((id) => nameOf(cluster, id)).join(', ')}`,
-    ...gone.map(
-      ({ id }) => `${nameOf(cluster, id)} is removed; its process can be stopped and its data folder deleted`,
-    ),
+    ...gone.map(({ id }) => `removed ${nameOf(cluster, id)}; you can stop its process and delete its data directory`),
   ]);
 }

@@ -13,7 +13,7 @@ Examples:
   quorate node --name m1 --initial-cluster m1=http://10.0.0.1:2379,m2=http://10.0.0.2:2379,m3=http://10.0.0.3:2379 \\
     --listen-client {{private}}:2379 --listen-peer {{private}}:2380
   quorate node --name m4 --join http://10.0.0.1:2379 --listen-client {{private}}:2379 --listen-peer {{private}}:2380
-  quorate node                       an empty member that waits for quorate member add`,
+  quorate node                       start an empty member that waits for quorate member add`,
     )
     .action(run);
 }

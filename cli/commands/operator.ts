@@ -9,9 +9,9 @@ export function define(command: Command): void {
       'after',
       `
 Examples:
-  quorate operator                                      in a pod of the cluster
+  quorate operator                                      run inside a Kubernetes pod
   quorate operator --context kind-kind --image quorate:dev --lease-namespace default
-                                                        outside of it, against what a kubeconfig names`,
+                                                        run locally against a kubeconfig context`,
     )
     .action(run);
 }

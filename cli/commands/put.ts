@@ -12,11 +12,11 @@ export function define(command: Command): void {
   addConnectionOptions(
     command
       .argument('<KEY>')
-      .argument('[VALUE]', 'left out or -: read from standard input')
-      .option('--lease <ID>', 'bind the key to this lease', parseLease)
-      .option('--if-revision <N>', 'only if the key was last changed at this revision', parseWhole)
-      .option('--if-absent', 'only if there is no such key')
-      .option('--prev', 'print the value that was replaced')
+      .argument('[VALUE]', 'the value; if omitted or -, it is read from standard input')
+      .option('--lease <ID>', 'attach the key to this lease', parseLease)
+      .option('--if-revision <N>', 'write only if the key was last modified at this revision', parseWhole)
+      .option('--if-absent', 'write only if the key does not exist')
+      .option('--prev', 'print the previous value')
       .addHelpText(
         'after',
         `

@@ -12,19 +12,20 @@ export function define(command: Command): void {
   addConnectionOptions(
     command
       .description(
-        'Go on from one member after a quorum is lost for good. What only the others had is lost. Stop the processes of all ' +
-          'others first, and never start them again with the data that they have.',
+        'Recover the cluster from one surviving member after permanent quorum loss. Writes that this member did not receive are lost. ' +
+          'Stop all other members first, and never restart them with their old data.',
       )
       .argument(
         '<URL>',
-        "the survivor's client URL; of several the one whose status shows the highest last term, then index",
+        'client URL of the surviving member; if several survive, choose the one with the highest last term, ' +
+          'then the highest last index',
       )
-      .option('--others-are-stopped', 'yes: no other member runs, or will run again with its data')
+      .option('--others-are-stopped', 'confirm that no other member is running or will restart with its old data')
       .addHelpText(
         'after',
         `
 Examples:
-  quorate recover http://127.0.0.1:2381                        says what would be given up, does nothing
+  quorate recover http://127.0.0.1:2381                        dry run: show which members would be dropped
   quorate recover http://127.0.0.1:2381 --others-are-stopped`,
       )
       .action(recover),
@@ -37,8 +38,8 @@ async function recover(url: string, options: RecoverOptions): Promise<void> {
   const others = othersOf(status);
   if (options.othersAreStopped !== true) {
     throw new UserError(
-      `${status.name} would go on alone under a new cluster id, without ${others.join(', ') || 'any other'} and what only these had: ` +
-        'stop them all, then say --others-are-stopped',
+      `${status.name} would continue alone under a new cluster ID, without ${others.join(', ') || 'any other member'} and any writes that only they have: ` +
+        'stop them all, then pass --others-are-stopped',
     );
   }
   const cluster_id = randomBytes(8).toString('hex');
@@ -48,13 +49,14 @@ async function recover(url: string, options: RecoverOptions): Promise<void> {
     `${status.name} is the only voter of the new cluster ${cluster_id}`,
     ...(others.length === 0
       ? []
-      : [`empty the data folders of ${others.join(', ')}, start them, and add each with quorate member add`]),
+      : [`empty the data directories of ${others.join(', ')}, start them, and add each with quorate member add`]),
   ]);
 }
 
 /** @throws UserError when there is nothing to recover, or nothing to recover from */
 function othersOf({ name, state, message, leader, member_id, members }: ApiStatus): string[] {
-  if (state !== 'Member') throw new UserError(`${name} has nothing to go on from: ${message ?? `it is ${state}`}`);
-  if (leader !== undefined && leader !== 0) throw new UserError(`${name} knows a leader: the quorum is not lost`);
+  if (state !== 'Member') throw new UserError(`cannot recover from ${name}: ${message ?? `its state is ${state}`}`);
+  if (leader !== undefined && leader !== 0)
+    throw new UserError(`${name} has a leader, so the cluster has not lost its quorum`);
   return (members ?? []).filter(({ id }) => id !== member_id).map((member) => member.name);
 }

@@ -22,30 +22,30 @@ type Options = ConnectionOptions & { prefix?: true; to: Moment; yes?: true };
 export function define(command: Command): void {
   addConnectionOptions(
     command
-      .argument('[KEY]', 'with --prefix: what the keys start with; left out, all keys')
-      .option('--prefix', 'all keys that start with KEY')
+      .argument('[KEY]', 'the key, or with --prefix the prefix (default: all keys)')
+      .option('--prefix', 'rewind all keys that start with KEY')
       .requiredOption(
         '--to <REVISION|TIME>',
-        'as they were then; TIME: 14:05 of today, or 2026-12-18T14:05:00Z',
+        'revision or time to return to: 14:05 (today), or 2026-12-18T14:05:00Z',
         parseMoment,
       )
-      .option('--yes', 'do it without asking')
+      .option('--yes', 'skip the confirmation prompt')
       .addHelpText(
         'after',
         `
-Shows what differs between then and now, one key a line, and asks before it changes anything:
+Lists the differences between that revision and the present, one key per line, and asks for confirmation:
 
-  restore  it was deleted since, and comes back
-  revert   it was written since, and gets its value back
-  delete   it did not exist then
-  expired  it belonged to a lease that has ended, and stays as it is
+  restore  the key was deleted and will be recreated
+  revert   the key was modified and will get its old value
+  delete   the key did not exist then and will be deleted
+  expired  the key's lease has ended, so the key is left unchanged
 
-Watchers see the changes like any others. Those that do not fit one transaction are made in steps, a revision each. A
-step is refused when one of its keys changed after it was shown. History reaches back as far as it is not compacted. A
-time is exact to ten seconds of writing: what was written just before it may be missing, never what came after.
+Watchers see the changes as ordinary writes. The changes are split into several transactions if they are too large for
+one, or if a quota requires it. A transaction fails if one of its keys changed after the preview. You can go back as far
+as the last compaction. A time selects a revision from up to ten seconds earlier, never a later one.
 
 Examples:
-  quorate watch orders/ --prefix --start-revision 400   when was it?
+  quorate watch orders/ --prefix --start-revision 400   find the revision of the mistake
   quorate rewind orders/ --prefix --to 412
   quorate rewind orders/ --prefix --to 14:05
   quorate rewind greeting --to 41 --yes`,
@@ -58,7 +58,7 @@ type Preview = { readonly changeCount: number; readonly stepCount: number };
 
 async function rewind(key: string | undefined, options: Options): Promise<void> {
   if (key === undefined && options.prefix === undefined)
-    throw new UserError('name a key, or say --prefix for all keys', 2);
+    throw new UserError('specify a key, or use --prefix for all keys', 2);
   let isThrottled = false;
   const client = await connectObserving(options, ({ code }) => {
     isThrottled ||= code === 'rate_limited';
@@ -103,15 +103,15 @@ async function show(steps: AsyncIterable<Step>, revision: number, { prefix }: Op
   }
   const how = stepCount === 1 ? 'one transaction' : `about ${stepCount} transactions`;
   const summary = stepCount === 0 ? nothingToChange(revision, prefix) : `${changeCount} to change in ${how}`;
-  process.stderr.write(`back to revision ${revision}: ${summary}\n`);
+  process.stderr.write(`rewind to revision ${revision}: ${summary}\n`);
   return { changeCount, stepCount };
 }
 
 /** Names what is easily forgotten: whoever comes to undo a mistake must not take it for lost. */
 function nothingToChange(revision: number, prefix: true | undefined): string {
   const hints = [
-    ...(prefix ? [] : ['--prefix takes all keys that start with this one']),
-    ...(revision === 1 ? [] : [`--to ${revision - 1} undoes what revision ${revision} itself did`]),
+    ...(prefix ? [] : ['use --prefix to include all keys that start with this key']),
+    ...(revision === 1 ? [] : [`use --to ${revision - 1} to undo revision ${revision} itself`]),
   ];
   return ['nothing to change', ...hints].join('; ');
 }
@@ -128,8 +128,9 @@ async function* printed(changes: AsyncIterable<Change>, json: true | undefined):
 
 async function isWanted({ yes }: Options): Promise<boolean> {
   if (yes) return true;
-  if (!process.stdin.isTTY) throw new UserError('nothing was changed: there is no terminal to ask at, so say --yes');
-  return isConsentTyped('Change them?');
+  if (!process.stdin.isTTY)
+    throw new UserError('nothing was changed: no terminal is available for confirmation, so pass --yes');
+  return isConsentTyped('Apply these changes?');
 }
 
 async function runSteps(
@@ -151,5 +152,5 @@ async function runSteps(
   }
   const { revision } = runner;
   if (json) printJson({ revision, changed: changeCount });
-  else printLines([`changed ${changeCount} by revision ${revision}`]);
+  else printLines([`changed ${changeCount} ${changeCount === 1 ? 'key' : 'keys'} at revision ${revision}`]);
 }

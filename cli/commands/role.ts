@@ -20,31 +20,33 @@ Examples:
   quorate user grant-role me app`,
   );
   addConnectionOptions(
-    command.command('add').description('Add a role, without permissions yet.').argument('<ROLE>').action(add),
+    command.command('add').description('Add a role without permissions.').argument('<ROLE>').action(add),
   );
   addConnectionOptions(
     command
       .command('delete')
-      .description('Delete a role, and take it from all users who have it.')
+      .description('Delete a role and revoke it from all users.')
       .argument('<ROLE>')
       .action(remove),
   );
-  addConnectionOptions(command.command('get').description('What a role permits.').argument('<ROLE>').action(get));
-  addConnectionOptions(command.command('list').description('All roles.').action(list));
+  addConnectionOptions(
+    command.command('get').description('Show the permissions of a role.').argument('<ROLE>').action(get),
+  );
+  addConnectionOptions(command.command('list').description('List all roles.').action(list));
   addConnectionOptions(
     withKeys(
       command
         .command('grant-permission')
-        .description('Permit to read or write keys. For the same keys, the new right takes the place of the old one.')
+        .description('Grant read or write access to keys. Replaces an existing permission for the same keys.')
         .argument('<ROLE>')
-        .addArgument(new Argument('<RIGHT>').choices(rights)),
+        .addArgument(new Argument('<ACCESS>').choices(rights)),
     ).action(grant),
   );
   addConnectionOptions(
     withKeys(
       command
         .command('revoke-permission')
-        .description('Take back what was permitted for just these keys.')
+        .description('Revoke the permission for exactly these keys.')
         .argument('<ROLE>'),
     ).action(revoke),
   );
@@ -53,19 +55,19 @@ Examples:
 function withKeys(command: Command): Command {
   return command
     .argument('<KEY>')
-    .argument('[END]', 'all keys from KEY up to this one, which is left out')
+    .argument('[END]', 'end of the key range (exclusive)')
     .option('--prefix', 'all keys that start with KEY')
-    .option('--from-key', 'all keys from KEY on');
+    .option('--from-key', 'all keys greater than or equal to KEY');
 }
 
 async function add(role: string, options: ConnectionOptions): Promise<void> {
   await (await connectToUsers(options)).change('role/add', { name: role });
-  printOutcome(options, { role }, `role '${role}' is added`);
+  printOutcome(options, { role }, `added role '${role}'`);
 }
 
 async function remove(role: string, options: ConnectionOptions): Promise<void> {
   await (await connectToUsers(options)).change('role/delete', { role });
-  printOutcome(options, { role }, `role '${role}' is deleted`);
+  printOutcome(options, { role }, `deleted role '${role}'`);
 }
 
 async function get(role: string, options: ConnectionOptions): Promise<void> {
@@ -102,5 +104,5 @@ async function revoke(
 ): Promise<void> {
   const keys = grantedKeys(key, end, options);
   await (await connectToUsers(options)).change('role/revoke', { role, ...keys });
-  printOutcome(options, { role, ...keys }, `role '${role}' has no right to ${describeKeys(keys)} of its own`);
+  printOutcome(options, { role, ...keys }, `revoked the permission of role '${role}' for ${describeKeys(keys)}`);
 }

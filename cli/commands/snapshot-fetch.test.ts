@@ -74,7 +74,7 @@ test('a file is fetched through the proxy that the usual variables name', async 
   await fetchSnapshot('http://backups.invalid/snapshot', join(directory, 'a'), good);
   assert.deepEqual(asked, ['http://backups.invalid/snapshot']);
   process.env['HTTP_PROXY'] = 'http://no url';
-  await assert.rejects(fetchSnapshot(url, join(directory, 'b'), good), /HTTP_PROXY .* cannot be used: /);
+  await assert.rejects(fetchSnapshot(url, join(directory, 'b'), good), /cannot use the proxy in HTTP_PROXY .*: /);
 });
 
 test('what has arrived before a connection broke is not fetched again', async (t) => {

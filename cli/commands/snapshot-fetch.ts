@@ -57,7 +57,7 @@ function useProxy(): () => void {
     return http.setGlobalProxyFromEnv?.() ?? (() => undefined);
   } catch (error) {
     const { message } = error as Error;
-    throw new UserError(`the proxy that HTTP_PROXY or HTTPS_PROXY names cannot be used: ${message}`);
+    throw new UserError(`cannot use the proxy in HTTP_PROXY or HTTPS_PROXY: ${message}`);
   }
 }
 

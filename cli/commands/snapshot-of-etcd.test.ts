@@ -18,6 +18,6 @@ test('a snapshot of etcd that was fetched becomes one of Quorate, once', async (
   assert.equal(header.revision, 57);
   await makeOwn(file, false);
   assert.equal((await verifySnapshot(file)).hash, hash);
-  await assert.rejects(makeOwn(file, true), /--go-on is for snapshots of etcd, and .*fetched is none/);
+  await assert.rejects(makeOwn(file, true), /--go-on applies only to etcd snapshots, and .*fetched is not one/);
   assert.deepEqual(await readdir(directory.path), ['fetched']);
 });

@@ -54,15 +54,15 @@ export async function withOwnSnapshot<T>(
 ): Promise<T> {
   if (!(await isOfEtcd(file))) {
     if (!goesOn) return use(file);
-    throw new UserError(`--go-on is for snapshots of etcd, and ${file} is none: leave it out`, 2);
+    throw new UserError(`--go-on applies only to etcd snapshots, and ${file} is not one: remove the flag`, 2);
   }
   // RocksDB's binding is loaded only here: no other file needs it before it is restored.
   const { convertEtcdSnapshot } = await import('../../node/etcd/snapshot-file/from-etcd.ts');
   return withTemporary(join(directory, 'of-etcd'), (converted) =>
     withTemporary(`${converted}-scratch`, async (scratchDirectory) => {
       const moved = await convertEtcdSnapshot(file, converted, { goesOn, scratchDirectory }).catch((error: unknown) => {
-        const noRoom = `${directory}: the disk has no room for what ${file} holds, up to twice its size meanwhile`;
-        throw ifDiskIsFull(error, `${noRoom}. Make some`);
+        const noRoom = `${directory}: not enough disk space to convert ${file}, which temporarily needs up to twice its size`;
+        throw ifDiskIsFull(error, `${noRoom}. Free some space and try again`);
       });
       process.stderr.write(`${describe(moved, goesOn).join('\n')}\n`);
       return use(converted);
@@ -95,13 +95,18 @@ export function makeOwn(file: string, goesOn: boolean): Promise<void> {
 function describe(moved: MovedIn, goesOn: boolean): readonly string[] {
   const { revision, keyCount, leaseCount, userCount, keysOfGoneLeases, largestValueBytes } = moved;
   const counts = `keys ${keyCount}, leases ${leaseCount}, users ${userCount}`;
-  const lines = [`a snapshot of etcd at revision ${revision}: ${counts}`];
-  if (goesOn) lines.push(`revisions go on after ${revision}: nobody may write to that etcd any more`);
+  const lines = [`etcd snapshot at revision ${revision}: ${counts}`];
+  if (goesOn) lines.push(`revisions continue after ${revision}: the source etcd must not accept any more writes`);
   if (keysOfGoneLeases > 0)
-    lines.push(`without a lease, because theirs was gone or had a negative id: ${keysOfGoneLeases} keys`);
+    lines.push(
+      `${keysOfGoneLeases} keys were imported without a lease, because their lease no longer existed or had a ` +
+        'negative ID',
+    );
   if (largestValueBytes > USUAL_REQUEST_BYTES) {
     const size = formatBytes(largestValueBytes);
-    lines.push(`the largest value has ${size}: to write such ones, start members with a larger --max-request-size`);
+    lines.push(
+      `the largest value is ${size}: to write values of this size, start the members with a larger --max-request-size`,
+    );
   }
   return lines;
 }

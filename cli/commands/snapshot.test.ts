@@ -8,10 +8,10 @@ test('members of a restored cluster are names with peer addresses', () => {
     { name: 'm2', peerAddress: '[::1]:2380' },
   ]);
   for (const [wrong, message] of [
-    ['m1', /'m1' is not like m1=/],
-    ['m1=host', /is not like/],
-    ['m1=a:1,m1=b:1', /'m1' is there twice/],
-    ['m1=a:1,m2=a:1', /'a:1' is there twice/],
+    ['m1', /'m1' must have the form NAME=HOST:PORT/],
+    ['m1=host', /must have the form/],
+    ['m1=a:1,m1=b:1', /'m1' is listed twice/],
+    ['m1=a:1,m2=a:1', /'a:1' is listed twice/],
   ] as const) {
     assert.throws(() => parseInitialCluster(wrong), message);
   }

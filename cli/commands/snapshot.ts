@@ -30,7 +30,9 @@ type RestoreOptions = {
 };
 type FetchOptions = { tokenFile?: string; reportFile?: string; goOn?: boolean };
 
-const GO_ON = 'of an etcd that has ended: revisions go on, and watches with them, instead of rising by 10^12';
+const GO_ON =
+  'for a snapshot of an etcd that is permanently stopped: continue its revisions so that watches can resume, ' +
+  'instead of raising them by 10^12';
 
 export function define(command: Command): void {
   command.addHelpText(
@@ -38,49 +40,56 @@ export function define(command: Command): void {
     `
 Examples:
   quorate snapshot save backup.snapshot
-  quorate snapshot save - | gzip > backup.gz        in a script with set -o pipefail, or a failure goes unseen
+  quorate snapshot save - | gzip > backup.gz        in a script, use set -o pipefail to detect a failure
   quorate snapshot status backup.snapshot
   quorate snapshot restore backup.snapshot --data-dir restored && quorate up --data-dir restored
   quorate snapshot restore backup.snapshot --data-dir restored --initial-cluster m1=10.0.0.1:2380,m2=10.0.0.2:2380
-                                                    then quorate node --name m1 --data-dir restored/m1 ... on each
+                                                    then start each member: quorate node --name m1 --data-dir restored/m1 ...
 
-status, fetch and restore also take what etcdctl snapshot save has made of an etcd.`,
+status, fetch and restore also accept snapshots from etcdctl snapshot save, and files compressed with gzip or zip.`,
   );
   addConnectionOptions(
     command
       .command('save')
-      .description('Save a consistent backup of everything.')
-      .argument('<FILE>', 'must not exist; -: standard output')
-      .option('--serializable', 'what the first member that answers has: for a cluster that has lost its quorum')
-      .addOption(new Option('--format <FORMAT>', 'etcd: for etcdutl snapshot restore').choices(['etcd']))
+      .description('Save a consistent snapshot of the whole store.')
+      .argument('<FILE>', 'file to create, which must not exist; - for standard output')
+      .option('--serializable', 'use the local state of the first member that responds; works without a quorum')
+      .addOption(
+        new Option('--format <FORMAT>', "write etcd's snapshot format, for etcdutl snapshot restore").choices(['etcd']),
+      )
       .action(save),
   );
   command
     .command('status')
-    .description('Check a backup and say what is in it.')
-    .argument('<FILE>', '-: standard input')
+    .description('Verify a snapshot and show a summary.')
+    .argument('<FILE>', 'snapshot file; - for standard input')
     .option('--json', 'print JSON')
     .action(status);
   command
     .command('fetch')
-    .description('Fetch a backup and check it. Does nothing when it is there.')
-    .argument('<URL>', 'http, https or file')
+    .description('Download and verify a snapshot. An existing file is only verified.')
+    .argument('<URL>', 'an http, https or file URL')
     .argument('<FILE>')
-    .option('--token-file <FILE>', 'for what quorate backup restore --serve hands out')
-    .addOption(new Option('--report-file <FILE>', 'write there what it holds, as JSON').env('QUORATE_REPORT_FILE'))
+    .option('--token-file <FILE>', 'file with the shared secret of quorate backup restore --serve')
+    .addOption(
+      new Option('--report-file <FILE>', "write the snapshot's cluster ID and revision to this file as JSON").env(
+        'QUORATE_REPORT_FILE',
+      ),
+    )
     .option('--go-on', GO_ON)
     .action(fetched);
   command
     .command('restore')
-    .description('Make the data folders of a new cluster from a backup. Its members must not run yet.')
-    .argument('<FILE>', '-: standard input')
-    .requiredOption('--data-dir <FOLDER>', 'must not exist; gets a folder for each member', parseDataDirectory)
-    .option('--members <N>', 'for quorate up: how many, 1 to 7 (default 3)', parsePositive)
-    .option('--port <PORT>', 'for quorate up: client port of the first (default 2379)', parsePositive)
-    .option(
-      '--initial-cluster <NAME=HOST:PORT,...>',
-      'instead: names and peer addresses of members run with quorate node',
+    .description('Create the data directories of a new cluster from a snapshot. Start the members afterwards.')
+    .argument('<FILE>', 'snapshot file; - for standard input')
+    .requiredOption(
+      '--data-dir <DIR>',
+      'directory to create, with one subdirectory per member; it must not exist',
+      parseDataDirectory,
     )
+    .option('--members <N>', 'for quorate up: number of members, 1 to 7 (default 3)', parsePositive)
+    .option('--port <PORT>', 'for quorate up: client port of the first member (default 2379)', parsePositive)
+    .option('--initial-cluster <NAME=HOST:PORT,...>', 'for quorate node: names and peer addresses of the members')
     .option('--go-on', GO_ON)
     .option('--json', 'print JSON')
     .action(restore);
@@ -119,7 +128,7 @@ async function fetched(
     const { clusterId: cluster_id, revision } = summary!.header;
     await writeFile(reportFile, JSON.stringify({ cluster_id, revision, ...(JSON.parse(about) as object) }));
   }
-  printLines([isNew ? `fetched ${file}` : `${file} is there already`]);
+  printLines([isNew ? `fetched ${file}` : `${file} already exists`]);
 }
 
 /** @param told is called with what the file was restored from, as JSON */
@@ -131,10 +140,10 @@ async function fetchWithToken(tokenFile: string, told: (about: string) => void):
 
 async function restore(file: string, options: RestoreOptions): Promise<void> {
   const { dataDir } = options;
-  if (existsSync(dataDir)) throw new UserError(`${dataDir} exists already; a restore begins with a new folder`);
+  if (existsSync(dataDir)) throw new UserError(`${dataDir} already exists: choose a new directory for --data-dir`);
   const isForUp = options.initialCluster === undefined;
   if (!isForUp && (options.members !== undefined || options.port !== undefined)) {
-    throw new UserError('--initial-cluster does not go with --members and --port', 2);
+    throw new UserError('--initial-cluster cannot be used with --members or --port', 2);
   }
   const plan = decidePlan(options, null, dataDir);
   const members = isForUp
@@ -156,7 +165,8 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
     );
   });
   progress.done(
-    `restored revision ${revision} for ${members.map(({ name }) => name).join(', ')} under the new cluster id ${clusterId}`,
+    `restored revision ${revision} for ${members.map(({ name }) => name).join(', ')} with the new cluster ID ` +
+      `${clusterId}`,
   );
   if (options.json)
     printJson({ cluster_id: clusterId, revision, folders: members.map(({ name }) => resolve(dataDir, name)) });
@@ -164,7 +174,7 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
     printLines([
       isForUp
         ? `start it with: quorate up --data-dir ${dataDir}`
-        : `start each with: quorate node --name NAME --data-dir ${dataDir}/NAME`,
+        : `start each member with: quorate node --name NAME --data-dir ${dataDir}/NAME`,
     ]);
 }
 
@@ -202,7 +212,7 @@ async function verified(file: string): Promise<SnapshotSummary> {
     return await verifySnapshot(file);
   } catch (error) {
     if (!(error instanceof Error) || error.name !== 'SnapshotDamaged') throw error;
-    throw new UserError(`${error.message}. Copy it again, or save another`);
+    throw new UserError(`${error.message}. Copy the file again, or save a new snapshot`);
   }
 }
 
@@ -213,9 +223,9 @@ async function verified(file: string): Promise<SnapshotSummary> {
 async function withSnapshotFile<T>(file: string, directory: string, use: (file: string) => Promise<T>): Promise<T> {
   if (file !== '-') {
     const found = await stat(file).catch((error: NodeJS.ErrnoException) => {
-      throw error.code === 'ENOENT' ? new UserError(`there is no file ${file}`) : error;
+      throw error.code === 'ENOENT' ? new UserError(`${file} does not exist`) : error;
     });
-    if (!found.isFile()) throw new UserError(`${file} is no file`);
+    if (!found.isFile()) throw new UserError(`${file} is not a regular file`);
     return withDecompressed(file, directory, use);
   }
   return withTemporary(join(directory, 'standard-input'), async (copy) => {
@@ -228,19 +238,21 @@ async function withSnapshotFile<T>(file: string, directory: string, use: (file: 
 export function parseInitialCluster(text: string): { name: string; peerAddress: string }[] {
   const members = text.split(',').map((one) => {
     const match = /^([\w.-]+)=(\S+:\d+)$/.exec(one.trim());
-    if (match === null) throw new UserError(`--initial-cluster: '${one}' is not like m1=10.0.0.1:2380`, 2);
+    if (match === null)
+      throw new UserError(`--initial-cluster: '${one}' must have the form NAME=HOST:PORT, such as m1=10.0.0.1:2380`, 2);
     return { name: match[1]!, peerAddress: match[2]! };
   });
   for (const field of ['name', 'peerAddress'] as const) {
     const twice = members.find((one, at) => members.findIndex((other) => other[field] === one[field]) !== at);
-    if (twice !== undefined) throw new UserError(`--initial-cluster: '${twice[field]}' is there twice`, 2);
+    if (twice !== undefined) throw new UserError(`--initial-cluster: '${twice[field]}' is listed twice`, 2);
   }
   return members;
 }
 
 async function save(file: string, options: SaveOptions): Promise<void> {
   if (file === '-') return print(options);
-  if (existsSync(file)) throw new UserError(`${file} exists already; a backup does not overwrite another`);
+  if (existsSync(file))
+    throw new UserError(`${file} already exists, and snapshots are never overwritten: choose another name`);
   const client = await connect(options);
   const progress = new Progress();
   const sizeBytes = await makeWhole(file, async (unfinished) => {
@@ -272,9 +284,10 @@ function wantedOf({ serializable, format }: SaveOptions): SnapshotOptions {
 
 /** Writes the backup to standard output. Whoever reads it learns by the exit code alone whether it was all. */
 async function print(options: SaveOptions): Promise<void> {
-  if (options.json) throw new UserError('--json does not go with -: standard output is the backup', 2);
+  if (options.json)
+    throw new UserError('--json cannot be used with -, because the snapshot is written to standard output', 2);
   if (process.stdout.isTTY)
-    throw new UserError('a backup is no text for a terminal: send it to a file or a program', 2);
+    throw new UserError('cannot write a binary snapshot to a terminal: redirect it to a file or a pipe', 2);
   const client = await connect(options);
   // The exit code says "failed" until everything is written, even where the reader leaves before the end, which is no
   // failure of other commands.

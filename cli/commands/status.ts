@@ -11,7 +11,8 @@ export function define(command: Command): void {
       .addHelpText(
         'after',
         `
-Each member tells its own view; LAG is how many entries it has yet to apply. Exit code 1 when one is not healthy.
+Each member reports its own view. LAG is the number of committed entries that it has not applied yet.
+The exit code is 1 if any member is unhealthy.
 
 Examples:
   quorate status

@@ -7,7 +7,7 @@ import { printJson, printLines } from '../output.ts';
 export function define(command: Command): void {
   addConnectionOptions(
     command
-      .argument('[MEMBER]', 'id or name; left out, the most caught-up voter')
+      .argument('[MEMBER]', 'member ID or name (default: the most up-to-date voter)')
       .addHelpText(
         'after',
         `
@@ -24,5 +24,5 @@ async function transferLeader(to: string | undefined, options: ConnectionOptions
   const cluster = await client.cluster();
   const answer = await client.transferLeader(to === undefined ? {} : { to: memberId(cluster, to) });
   if (options.json) printJson(answer);
-  else printLines([`${nameOf(cluster, answer.leader)} leads`]);
+  else printLines([`${nameOf(cluster, answer.leader)} is the leader`]);
 }

@@ -11,20 +11,20 @@ import { UserError } from '../user-error.ts';
 export function define(command: Command): void {
   addConnectionOptions(
     command
-      .argument('[FILE]', 'JSON; left out or -: standard input')
+      .argument('[FILE]', 'JSON file; if omitted or -, standard input')
       .addHelpText(
         'after',
         `
-The input is one JSON object. All of "if" must hold for "then" to be carried out, otherwise "else" is; all of it at one
-revision, or nothing.
+The input is one JSON object. If all comparisons in "if" are true, the operations in "then" run; otherwise those in "else"
+run. The operations are applied atomically at one revision.
 
   if     [{key, exists: true} | {key, comparison: "=" "!=" "<" ">", and one of
-          value, create_revision, mod_revision, version, lease}]       "=" when left out; version 0 means absent
+          value, create_revision, mod_revision, version, lease}]       the default is "="; version 0 means absent
   then,  [{put: {key, value, lease, prev}} | {delete: {key, prefix, prev}}
   else    | {get: {key, prefix, limit, keys_only, count_only}} | {txn: {if, then, else}}]
 
-Bytes that are not text: key_base64, value_base64. Exit code 0 for "then" and for "else"; the first line says which.
-What "get" finds is a line for each key; one with line ends, tabs or other control characters is shown as JSON strings.
+For binary data, use key_base64 and value_base64. The exit code is 0 for both branches; the first output line names the branch.
+"get" prints one line per key. Keys and values with newlines, tabs or other control characters are printed as JSON strings.
 
 Examples:
   quorate txn transfer.json

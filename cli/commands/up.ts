@@ -5,14 +5,18 @@ import { parseDataDirectory, parsePositive } from '../values.ts';
 
 export function define(command: Command): void {
   command
-    .option('--members <N>', 'how many, 1 to 7 (default 3)', parsePositive)
-    .option('--port <PORT>', 'client port of the first member; each takes two ports (default 2379)', parsePositive)
-    .option('--data-dir <FOLDER>', 'where their data is kept', parseDataDirectory, '.quorate')
+    .option('--members <N>', 'number of members, 1 to 7 (default 3)', parsePositive)
+    .option(
+      '--port <PORT>',
+      'client port of the first member; each member uses two ports (default 2379)',
+      parsePositive,
+    )
+    .option('--data-dir <DIR>', "directory for the members' data and logs", parseDataDirectory, '.quorate')
     .addHelpText(
       'after',
       `
-Each member is a process of its own on 127.0.0.1. Started again, the cluster goes on with the same data.
-Ctrl-C stops all members cleanly; a second Ctrl-C kills them.
+Each member runs as a separate process on 127.0.0.1. The cluster keeps its data across restarts.
+Ctrl-C stops all members gracefully; a second Ctrl-C kills them.
 
 Examples:
   quorate up

@@ -17,40 +17,40 @@ export function define(command: Command): void {
     'after',
     `
 Examples:
-  quorate user add me                                       asks for the password
+  quorate user add me                                       prompts for the password
   quorate user add app --new-password-file app.password
-  quorate user add web --no-password                        known by its certificate alone
-  quorate user grant-role me app                            roles: quorate role --help
-  quorate user get me                                       what it may`,
+  quorate user add web --no-password                        authenticates only by client certificate
+  quorate user grant-role me app                            see quorate role --help
+  quorate user get me                                       shows roles and permissions`,
   );
   const passwordFile = [
     '--new-password-file <FILE>',
-    'file with the password, - is standard input; otherwise it is asked for',
+    'file with the new password; - for standard input (default: prompt)',
   ] as const;
   addConnectionOptions(
     command
       .command('add')
-      .description('Add a user, without roles yet.')
+      .description('Add a user without roles.')
       .argument('<NAME[:PASSWORD]>', '', parseUser)
       .option(...passwordFile)
-      .option('--no-password', 'a user who cannot log in, but show a certificate of this name')
+      .option('--no-password', 'create a user that authenticates only with a client certificate of this name')
       .action(add),
   );
   addConnectionOptions(
     command
       .command('delete')
-      .description('Delete a user, whose tokens are void at once.')
+      .description('Delete a user and invalidate its tokens immediately.')
       .argument('<NAME>')
       .action(remove),
   );
   addConnectionOptions(
-    command.command('get').description("A user's roles, and what these permit.").argument('<NAME>').action(get),
+    command.command('get').description('Show the roles and permissions of a user.').argument('<NAME>').action(get),
   );
-  addConnectionOptions(command.command('list').description('All users.').action(list));
+  addConnectionOptions(command.command('list').description('List all users.').action(list));
   addConnectionOptions(
     command
       .command('passwd')
-      .description('Give a user another password, which voids all tokens of the old one. Open watches go on.')
+      .description("Change a user's password and invalidate its tokens. Open watches continue.")
       .argument('<NAME[:PASSWORD]>', '', parseUser)
       .option(...passwordFile)
       .action(changePassword),
@@ -58,7 +58,7 @@ Examples:
   addConnectionOptions(
     command
       .command('grant-role')
-      .description('Give a user a role.')
+      .description('Grant a role to a user.')
       .argument('<NAME>')
       .argument('<ROLE>')
       .action(grantRole),
@@ -66,7 +66,7 @@ Examples:
   addConnectionOptions(
     command
       .command('revoke-role')
-      .description('Take a role from a user.')
+      .description('Revoke a role from a user.')
       .argument('<NAME>')
       .argument('<ROLE>')
       .action(revokeRole),
@@ -77,12 +77,12 @@ async function add(user: User, options: AddOptions): Promise<void> {
   const { name } = user;
   const secret = options.password ? { password: await newPassword(user, options) } : { options: { no_password: true } };
   await (await connectToUsers(options)).change('user/add', { name, ...secret });
-  printOutcome(options, { user: name }, `user '${name}' is added`);
+  printOutcome(options, { user: name }, `added user '${name}'`);
 }
 
 async function remove(name: string, options: ConnectionOptions): Promise<void> {
   await (await connectToUsers(options)).change('user/delete', { name });
-  printOutcome(options, { user: name }, `user '${name}' is deleted`);
+  printOutcome(options, { user: name }, `deleted user '${name}'`);
 }
 
 async function get(name: string, options: ConnectionOptions): Promise<void> {
@@ -108,24 +108,25 @@ async function changePassword(user: User, options: PasswordOptions): Promise<voi
   const { name } = user;
   const password = await newPassword(user, options);
   await (await connectToUsers(options)).change('user/changepw', { name, password });
-  printOutcome(options, { user: name }, `user '${name}' has a new password`);
+  printOutcome(options, { user: name }, `changed the password of user '${name}'`);
 }
 
 async function grantRole(name: string, role: string, options: ConnectionOptions): Promise<void> {
   await (await connectToUsers(options)).change('user/grant', { user: name, role });
-  printOutcome(options, { user: name, role }, `user '${name}' has the role '${role}'`);
+  printOutcome(options, { user: name, role }, `granted role '${role}' to user '${name}'`);
 }
 
 async function revokeRole(name: string, role: string, options: ConnectionOptions): Promise<void> {
   await (await connectToUsers(options)).change('user/revoke', { name, role });
-  printOutcome(options, { user: name, role }, `user '${name}' has no longer the role '${role}'`);
+  printOutcome(options, { user: name, role }, `revoked role '${role}' from user '${name}'`);
 }
 
 async function newPassword({ name, password }: User, { newPasswordFile }: PasswordOptions): Promise<string> {
   if (password !== null) return password;
   if (newPasswordFile !== undefined) return readPassword(newPasswordFile);
-  const otherwise = 'give it by --new-password-file';
-  const typed = await askPassword(`new password of ${name}`, otherwise);
-  if ((await askPassword('once more', otherwise)) !== typed) throw new UserError('these are two different passwords');
+  const otherwise = 'use --new-password-file';
+  const typed = await askPassword(`new password for ${name}`, otherwise);
+  if ((await askPassword('repeat the password', otherwise)) !== typed)
+    throw new UserError('the passwords do not match');
   return typed;
 }

@@ -14,16 +14,16 @@ export function define(command: Command): void {
   addConnectionOptions(
     command
       .argument('[KEY]')
-      .option('--prefix', 'all keys that start with KEY; without KEY, all keys')
-      .option('--start-revision <N>', 'begin with what happened at this revision', parsePositive)
-      .option('--prev', 'print what was there before, too')
-      .option('--count <N>', 'end after this many changes', parsePositive)
+      .option('--prefix', 'watch all keys that start with KEY; without KEY, all keys')
+      .option('--start-revision <N>', 'start at this revision (inclusive)', parsePositive)
+      .option('--prev', 'also print the previous value')
+      .option('--count <N>', 'exit after this many changes', parsePositive)
       .addHelpText(
         'after',
         `
-Each change is a line: revision, put or delete, key, value, with tabs between. A key or value that has line ends, tabs
-or other control characters is shown as a JSON string. The watch goes on at another member when one is away, without
-gap or repeat, until Ctrl-C.
+Prints one line per change, with tab-separated revision, put or delete, key and value. A key or value that contains
+newlines, tabs or other control characters is printed as a JSON string. If a member becomes unavailable, the watch resumes
+on another member without missing or repeating events. It runs until Ctrl-C.
 
 Examples:
   quorate watch greeting
@@ -36,7 +36,7 @@ Examples:
 
 async function watch(key: string | undefined, options: Options): Promise<void> {
   if (key === undefined && options.prefix === undefined)
-    throw new UserError('name a key, or say --prefix for all keys', 2);
+    throw new UserError('specify a key, or use --prefix for all keys', 2);
   const { startRevision, prev } = options;
   const client = await connect(options);
   const signal = interruption();

@@ -22,10 +22,10 @@ test('a write without an answer may be there or not', () => {
 });
 
 test('a lost write, one that is there twice, and one that nobody has sent', () => {
-  assert.match(written(3).beginRead()(found(2))!, /write 3 was acknowledged, and a later read found 2/);
-  assert.match(written(3).beginRead()(null)!, /found 0/);
-  assert.match(written(3).beginRead()(found(3, 4))!, /3 writes were carried out 4 times/);
-  assert.match(written(3).beginRead()(found(3, 2))!, /of 3 writes only 2/);
+  assert.match(written(3).beginRead()(found(2))!, /write 3 was acknowledged, but a later read returned 2/);
+  assert.match(written(3).beginRead()(null)!, /returned 0/);
+  assert.match(written(3).beginRead()(found(3, 4))!, /3 writes were applied 4 times/);
+  assert.match(written(3).beginRead()(found(3, 2))!, /only 2 of 3 writes/);
   assert.match(written(3).beginRead()(found(5))!, /found 5, which was never written/);
   assert.match(written(3).beginRead()({ value: 'mine', version: 4 })!, /found mine/);
 });
@@ -37,5 +37,5 @@ test('a read may find what was acknowledged while it was on its way, and none go
   assert.equal(judge(found(3)), null);
   key.next();
   assert.equal(key.beginRead()(found(5)), null);
-  assert.match(key.beginRead()(found(4))!, /found 4 after one that had found 5/);
+  assert.match(key.beginRead()(found(4))!, /returned 4 after an earlier read had returned 5/);
 });

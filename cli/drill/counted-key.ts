@@ -39,12 +39,12 @@ export class CountedKey {
       const version = found?.version ?? 0;
       const { name } = this;
       if (value < acknowledged)
-        return `${name}: write ${acknowledged} was acknowledged, and a later read found ${value}`;
-      if (value < seen) return `${name}: a read found ${value} after one that had found ${seen}`;
+        return `${name}: write ${acknowledged} was acknowledged, but a later read returned ${value}`;
+      if (value < seen) return `${name}: a read returned ${value} after an earlier read had returned ${seen}`;
       // A value that is no number is somebody else's.
-      if (!(value <= this.#sent)) return `${name}: a read found ${found?.value}, which was never written`;
-      if (version > value) return `${name}: ${value} writes were carried out ${version} times`;
-      if (version < value) return `${name}: of ${value} writes only ${version} were carried out`;
+      if (!(value <= this.#sent)) return `${name}: a read returned ${found?.value}, which was never written`;
+      if (version > value) return `${name}: ${value} writes were applied ${version} times`;
+      if (version < value) return `${name}: only ${version} of ${value} writes were applied`;
       this.#seen = Math.max(this.#seen, value);
       return null;
     };

@@ -21,7 +21,8 @@ const PREFIX = 'quorate-drill/';
 /** It is renewed after a third of this, and no call takes longer than a minute: the lease outlives what the drill bears with. */
 const LEASE_SECONDS = 180;
 const LEASE_GONE =
-  'the keys have gone with their lease: this machine slept for minutes, or the lease was revoked, or members have lost it';
+  "the drill's lease ended and its keys were deleted: this machine was suspended for minutes, the lease was " +
+  'revoked, or the cluster lost it';
 /**
  * How long one member is tried. A writer that gives a frozen one the usual five seconds would make a gap that is not the
  * cluster's.
@@ -138,8 +139,8 @@ async function transferLeader(
     await waitMs(everyMs, signal).catch(() => undefined);
     if (signal.aborted) return;
     const outcome = await client.transferLeader({}, { signal }).then(
-      ({ leader }) => `${nameOf(cluster, leader)} leads`,
-      (error: Error) => `leadership was not handed over: ${error.message}`,
+      ({ leader }) => `${nameOf(cluster, leader)} is the leader`,
+      (error: Error) => `leadership transfer failed: ${error.message}`,
     );
     if (signal.aborted) return;
     onNews({ kind: 'LeaderAsked', time_ms: Date.now(), outcome });
@@ -167,7 +168,7 @@ async function outcomeOf(
     if (error instanceof Violation) return { verdict: 'FAILED', why: error.message };
     if (!(error instanceof QuorateError)) throw error;
     if (error.code === 'lease_not_found') return { verdict: 'FAILED', why: LEASE_GONE };
-    const why = isPassing(error) ? `given up, since it does not heal: ${error.message}` : error.message;
+    const why = isPassing(error) ? `the cluster did not recover in time: ${error.message}` : error.message;
     return { verdict: 'FAILED', why };
   }
 }

@@ -36,7 +36,9 @@ export function linesOf(news: News): readonly string[] {
     case 'Waiting':
       return [`waiting: ${news.why}`];
     case 'Began':
-      return [`${news.writers} writers and as many readers on ${news.members.join(', ')}: now break something`];
+      return [
+        `${news.writers} writers and as many readers are running on ${news.members.join(', ')}: inject faults now`,
+      ];
     case 'NoWrite':
       return [`${clock(news.time_ms)}  no write since ${clock(news.time_ms - news.gap_ms)}${circumstances(news)}`];
     case 'Gap':
@@ -51,7 +53,7 @@ export function linesOf(news: News): readonly string[] {
 }
 
 function circumstances({ stalled_ms, errors }: Gap): string {
-  const stalled = stalled_ms > 0 ? ` (${stalled_ms} ms of it this program did not run)` : '';
+  const stalled = stalled_ms > 0 ? ` (this process was stalled for ${stalled_ms} ms of that time)` : '';
   return `${stalled}${errors.map((error) => `; ${error}`).join('')}`;
 }
 
@@ -59,8 +61,8 @@ export function linesOfReport({ why, writes, reads, gaps, keys }: Report): reado
   const [longest = null] = gaps;
   const counts = `${count(writes)} writes acknowledged, ${count(reads)} reads`;
   return [
-    why === undefined ? `${counts}: each write is there once, and no read went back` : counts,
-    ...(keys === undefined ? [] : [`a quorum holds the same keys at revision ${count(keys.revision)}: ${keys.hash}`]),
+    why === undefined ? `${counts}: every write was applied exactly once, and no read was stale` : counts,
+    ...(keys === undefined ? [] : [`a quorum has the same keys at revision ${count(keys.revision)}: ${keys.hash}`]),
     `longest time without a write: ${gapLength(longest)}`,
     ...(why === undefined ? [] : [why]),
   ];

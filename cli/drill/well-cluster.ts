@@ -41,14 +41,15 @@ export async function wellCluster(client: Client, { forMs, interrupted, onWait }
 
 async function clusterIfWell(client: Client, timeoutMs: number): Promise<ApiCluster> {
   const cluster = await client.cluster({ timeoutMs });
-  if (cluster.leaving !== undefined) throw new UserError('no drill while the membership changes');
+  if (cluster.leaving !== undefined) throw new UserError('cannot start a drill during a membership change');
   const views = await viewMembers(client);
   const troubles = cluster.members.flatMap(({ id, name, client_url }) => {
     const view = views.find(({ status, endpoint }) => status?.member_id === id || endpoint === client_url);
-    const trouble = view === undefined ? 'does not answer' : view.trouble;
+    const trouble = view === undefined ? 'not responding' : view.trouble;
     return trouble === null ? [] : [`${name}: ${trouble}`];
   });
-  if (troubles.length > 0) throw new UserError(`no drill while a member is not well: ${troubles.join('; ')}`);
+  if (troubles.length > 0)
+    throw new UserError(`cannot start a drill while a member is unhealthy: ${troubles.join('; ')}`);
   return cluster;
 }
 
@@ -58,9 +59,7 @@ export async function takeLock(client: Client, key: string, owner: string, lease
     await client.put(key, owner, { lease, ifAbsent: true });
   } catch (error) {
     if (!(error instanceof QuorateError) || error.code !== 'precondition_failed') throw error;
-    const holder = (await client.get(key))?.value ?? 'somebody who has just ended it';
-    throw new UserError(
-      `another drill runs, of ${holder}; what one leaves that was killed is gone after three minutes`,
-    );
+    const holder = (await client.get(key))?.value ?? 'a client that has just finished';
+    throw new UserError(`another drill is running (${holder}); if it was killed, its lock expires after three minutes`);
   }
 }

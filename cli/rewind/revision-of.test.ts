@@ -7,5 +7,5 @@ test('a time that the clock showed twice is no moment', async () => {
   const answer = { revision: 9, time: '2026-12-18T14:04:57Z', first_revision: 3 };
   const client = { revisionAt: async () => answer } as unknown as Client;
   const time = new Date('2026-12-18T14:05:00Z');
-  await assert.rejects(revisionOf(client, time), /set back .* first at revision 3 and last at 9/);
+  await assert.rejects(revisionOf(client, time), /set back; .* first at revision 3 and last at 9/);
 });

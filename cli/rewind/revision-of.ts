@@ -7,9 +7,11 @@ export async function revisionOf(client: Client, moment: Moment): Promise<number
   if (typeof moment === 'number') return moment;
   const { revision, time, first_revision: first } = await client.revisionAt(moment);
   if (first !== undefined) {
-    const why = "the cluster's clock was set back and showed that time more than once";
-    throw new UserError(`${why}, first at revision ${first} and last at ${revision}: name a revision`);
+    const why = "that time is ambiguous because the cluster's clock was set back";
+    throw new UserError(
+      `${why}; it occurred first at revision ${first} and last at ${revision}: specify a revision instead`,
+    );
   }
-  process.stderr.write(`revision ${revision} is of ${time}\n`);
+  process.stderr.write(`using revision ${revision}, recorded at ${time}\n`);
   return revision;
 }

@@ -39,6 +39,6 @@ function changedSince(changes: readonly Change[]): UserError {
   const named = changes.slice(0, 5).map(({ key }) => `'${toText(key)}'`);
   const others = changes.length > named.length ? ` and ${changes.length - named.length} more` : '';
   return new UserError(
-    `${named.join(', ')}${others} changed since the preview: nothing of this step was done, look again`,
+    `${named.join(', ')}${others} changed since the preview, so this transaction was not applied: run rewind again`,
   );
 }

@@ -29,7 +29,7 @@ test('in a pipe the table comes once there is a leader, then a line for each cha
   assert.equal(output, '');
   display.members(members('Leader', null));
   display.members(members('Leader', 'Follower'));
-  assert.equal(output, 'm2 does not answer\nm2 is Follower in term 2\n');
+  assert.equal(output, 'm2 is not responding\nm2 is Follower in term 2\n');
 });
 
 test('lines of the table are cut to the width of the terminal, for a wrapped one could not be drawn over', () => {

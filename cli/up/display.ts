@@ -19,7 +19,7 @@ export type LocalMember = { readonly plan: PlannedMember; readonly view: MemberV
 export function localTable(members: readonly LocalMember[]): string[] {
   const rows = members.map(({ plan, view }) => {
     const status = view?.status ?? null;
-    if (status === null) return [plan.name, plan.endpoint, 'starting or away', null, null];
+    if (status === null) return [plan.name, plan.endpoint, 'starting or down', null, null];
     return [plan.name, plan.endpoint, roleOf(status), status.term ?? null, status.commit ?? null];
   });
   return renderTable(['MEMBER', 'ENDPOINT', 'ROLE', 'TERM', 'COMMIT'], rows);
@@ -95,7 +95,7 @@ export function leaderOf(members: readonly LocalMember[]): LocalMember | null {
 
 function stateOf({ view }: LocalMember): string {
   const status = view?.status ?? null;
-  if (status === null) return 'does not answer';
+  if (status === null) return 'is not responding';
   if (status.state === 'Parked') return `is parked (${status.reason})`;
   return `is ${roleOf(status)}${status.term === undefined ? '' : ` in term ${status.term}`}`;
 }

@@ -51,7 +51,7 @@ export class LocalCluster {
 
   stop(): void {
     this.#display.clear();
-    this.#display.note('stopping; Ctrl-C again kills');
+    this.#display.note('stopping; press Ctrl-C again to kill the members');
     this.#stopping.abort();
   }
 
@@ -70,7 +70,7 @@ export class LocalCluster {
       await formCluster(this.#client, founders, { signal: this.#stopping.signal });
     } catch (error) {
       if (!(error instanceof QuorateError)) throw error;
-      this.#display.note(`not all members take part: ${error.message}`);
+      this.#display.note(`not all members have joined: ${error.message}`);
     }
   }
 
@@ -113,8 +113,8 @@ export class LocalCluster {
   #noteDeath(name: string, how: string, restartDelayMs: number | null): void {
     const then =
       restartDelayMs === null
-        ? `not starting it again, for ${this.#dataDir} is gone: stop with Ctrl-C and start anew`
-        : `starting it again in ${restartDelayMs / 1000} s`;
+        ? `not restarting it because ${this.#dataDir} no longer exists: press Ctrl-C and run quorate up again`
+        : `restarting it in ${restartDelayMs / 1000} s`;
     this.#display.note(`${name} ${how}; ${then}`);
   }
 }

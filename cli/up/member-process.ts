@@ -67,11 +67,11 @@ export class MemberProcess {
     this.#child = child;
     this.#ended = new Promise((resolve) => {
       child.once('error', (error) => {
-        this.#died(`cannot be started: ${error.message}`, startedMs, true);
+        this.#died(`failed to start: ${error.message}`, startedMs, true);
         resolve();
       });
       child.once('exit', (code, signal) => {
-        if (signal === null) this.#died(`ended with code ${code}`, startedMs, false);
+        if (signal === null) this.#died(`exited with code ${code}`, startedMs, false);
         else this.#died(`was killed by ${signal}`, startedMs, true);
         resolve();
       });

@@ -27,19 +27,19 @@ test('what a folder holds is what is run, and other wishes are refused', () => {
   assert.deepEqual(decidePlan({ members: 5 }, recorded, 'data'), { memberCount: 5, firstPort: 4001 });
   assert.throws(
     () => decidePlan({ members: 3 }, recorded, 'data'),
-    /data holds a cluster of 5 on port 4001: leave out .*restore the snapshot once more with --port/,
+    /data contains a cluster of 5 on port 4001: omit .*restore the snapshot again with --port/,
   );
-  assert.throws(() => decidePlan({ port: 4003 }, recorded, 'data'), /data holds a cluster of 5/);
+  assert.throws(() => decidePlan({ port: 4003 }, recorded, 'data'), /data contains a cluster of 5/);
 });
 
 test('a folder of another version, or with something else in it, is refused', () => {
   const newer = recordOf({ memberCount: 3, firstPort: 2379 }).replace('"format":1', '"format":2');
   assert.throws(
     () => decidePlan({}, newer, 'data'),
-    /written by another version of Quorate \(format 2, this one knows 1\)/,
+    /written by another version of Quorate \(format 2; this version supports 1\)/,
   );
   for (const other of ['', '{}', 'null', '{"format":1,"members":99,"port":1}']) {
-    assert.throws(() => decidePlan({}, other, 'data'), /cluster\.json is not what quorate up writes/);
+    assert.throws(() => decidePlan({}, other, 'data'), /cluster\.json is corrupt or was not written by quorate up/);
   }
 });
 

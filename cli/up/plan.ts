@@ -19,7 +19,7 @@ export type Plan = { readonly memberCount: number; readonly firstPort: number };
 export const HOST = '127.0.0.1';
 /** Whoever has restored a snapshot and is only told to choose another folder gets an empty cluster there, and misses the keys. */
 export const OTHER_PORTS_REMEDY =
-  'For others begin an empty cluster with another --data-dir, or restore the snapshot once more with --port';
+  'To use other ports, start an empty cluster with another --data-dir, or restore the snapshot again with --port';
 const MOST_MEMBERS = 7;
 const DEFAULT: Plan = { memberCount: 3, firstPort: 2379 };
 const FORMAT = 1;
@@ -40,7 +40,8 @@ export function decidePlan(
     const plan = readRecord(recorded, directory);
     if ((members ?? plan.memberCount) !== plan.memberCount || (port ?? plan.firstPort) !== plan.firstPort) {
       throw new UserError(
-        `${directory} holds a cluster of ${plan.memberCount} on port ${plan.firstPort}: leave out --members and --port. ${OTHER_PORTS_REMEDY}`,
+        `${directory} contains a cluster of ${plan.memberCount} on port ${plan.firstPort}: omit --members and ` +
+          `--port. ${OTHER_PORTS_REMEDY}`,
       );
     }
     return plan;
@@ -71,12 +72,14 @@ function readRecord(text: string, directory: string): Plan {
   const parsed = record.safeParse(parseJson(text));
   if (!parsed.success)
     throw new UserError(
-      `${directory}/cluster.json is not what quorate up writes; move ${directory} away or choose another --data-dir`,
+      `${directory}/cluster.json is corrupt or was not written by quorate up; move ${directory} away or choose ` +
+        'another --data-dir',
     );
   const { format, members, port } = parsed.data;
   if (format !== FORMAT) {
     throw new UserError(
-      `${directory} was written by another version of Quorate (format ${format}, this one knows ${FORMAT}); choose another --data-dir`,
+      `${directory} was written by another version of Quorate (format ${format}; this version supports ` +
+        `${FORMAT}); choose another --data-dir`,
     );
   }
   return { memberCount: members, firstPort: port };

@@ -12,10 +12,10 @@ export async function assertPortsFree(members: readonly PlannedMember[], isNew: 
     for (const port of [clientPort, peerPort]) {
       const problem = await problemWith(port);
       if (problem === null) continue;
-      const what = problem === 'EADDRINUSE' ? 'is in use' : `cannot be listened on (${problem})`;
+      const what = problem === 'EADDRINUSE' ? 'is in use' : `is not available (${problem})`;
       const remedy = isNew
-        ? 'stop what listens there, or choose others with --port'
-        : `stop what listens there. ${OTHER_PORTS_REMEDY}`;
+        ? 'stop the process that uses it, or choose other ports with --port'
+        : `stop the process that uses it. ${OTHER_PORTS_REMEDY}`;
       throw new UserError(`port ${port}, which member ${name} needs, ${what}: ${remedy}`);
     }
   }

@@ -57,7 +57,7 @@ async function lockDirectory(dataDir: string): Promise<DirectoryLock> {
   } catch (error) {
     if (error instanceof Error && error.name === 'DataDirectoryInUse') throw error;
     throw new UserError(
-      `cannot use the data folder ${dataDir}: ${(error as Error).message}: choose another with --data-dir`,
+      `cannot use the data directory ${dataDir}: ${(error as Error).message}: choose another with --data-dir`,
     );
   }
 }

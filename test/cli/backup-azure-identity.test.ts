@@ -62,7 +62,7 @@ test('the token of a ServiceAccount opens the container', async (t) => {
   };
   const { code, stdout, stderr } = await run(['backup', 'list', '--from', 'azure://backups/quorate'], { env });
   assert.deepEqual([code, stderr], [0, '']);
-  assert.match(stdout, /^there are no backups/);
+  assert.match(stdout, /^no backups found/);
   assert.deepEqual(
     store.calls.map(({ authorization }) => authorization),
     ['Bearer token-of-azure'],

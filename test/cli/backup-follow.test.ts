@@ -19,7 +19,7 @@ test('what was written while the log was followed can be restored, to any revisi
   const healthPort = await freePorts(1);
   const options = ['--endpoints', client.endpoints.join(), '--health-port', String(healthPort)];
   await using follower = start(['backup', 'follow', '--to', backups, ...options]);
-  await follower.printed('is there');
+  await follower.printed('is complete');
   await until(
     'the follower to be ready',
     async () => (await fetch(`http://127.0.0.1:${healthPort}/readyz`)).ok || null,
@@ -41,16 +41,19 @@ test('what was written while the log was followed can be restored, to any revisi
   assert.equal(taken.code, 0, taken.stderr);
   const verified = await until('the log to lead to the new backup', async () => {
     const { code, stdout, stderr } = await cluster.run(['backup', 'verify', '--replay', '--from', backups]);
-    if (code !== 0) assert.match(stderr, /has a gap there/);
+    if (code !== 0) assert.match(stderr, /has a gap between them/);
     return code === 0 ? stdout : null;
   });
-  assert.match(verified, /\nthe archived log leads from \S+ to the same keys\n$/);
+  assert.match(verified, /\nreplaying the archived log onto \S+ produces the same keys\n$/);
   follower.child.kill('SIGTERM');
   assert.equal((await follower.ended).code, 0);
-  const ofWanted = new RegExp(`holds revision ${wanted}, as of \\S+Z\nmake a new cluster`);
+  const ofWanted = new RegExp(`contains revision ${wanted}, as of \\S+Z\ncreate a new cluster`);
   assert.match(await restore(String(wanted)), ofWanted);
   const late = new Date(Date.now() + 3_600_000).toISOString();
-  assert.match(await restore(late), new RegExp(`revision ${last}, .*\nit is as near to ${late} as the backups lead\n`));
+  assert.match(
+    await restore(late),
+    new RegExp(`revision ${last}, .*\nthis is the closest state to ${late} that the backups can restore\n`),
+  );
   assert.match(await restore(time.toISOString()), ofWanted);
 
   const port = await freePorts(2);

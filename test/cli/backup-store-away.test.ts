@@ -12,7 +12,7 @@ import { UpCluster } from './testing/cluster.ts';
 import { start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
-test('the log is archived again once the store is back, and until then its probe says why not', async () => {
+test('log archiving has resumed once the store is back, and until then its probe says why not', async () => {
   let trouble: Trouble = null;
   await using store = await startS3Store({ trouble: () => trouble });
   useS3Store(store.url);
@@ -23,7 +23,7 @@ test('the log is archived again once the store is back, and until then its probe
     (await (await fetch(`http://127.0.0.1:${port}/readyz`)).json()) as ApiReadiness;
   const to = 's3://bucket/quorate';
   await using follower = start(['backup', 'follow', '--to', to, `--health-port=${port}`], { env: cluster.env });
-  await follower.printed('is there');
+  await follower.printed('is complete');
   await until('the log to be archived', async () => (await readiness()).ready || null);
 
   trouble = { status: 503, code: 'ServiceUnavailable' };
@@ -32,16 +32,16 @@ test('the log is archived again once the store is back, and until then its probe
     const found = await readiness();
     return found.ready ? null : found;
   });
-  const why = /^the log has not been archived since \S+Z: s3:\/\/bucket\/quorate\/.*\(ServiceUnavailable\)/;
+  const why = /^log archiving has been failing since \S+Z: s3:\/\/bucket\/quorate\/.*\(ServiceUnavailable\)/;
   assert.match(checks.find(({ name }) => name === 'log')!.message!, why);
   trouble = null;
-  await follower.printed('the log is archived again');
+  await follower.printed('log archiving has resumed');
   await until('the log to be archived', async () => (await readiness()).ready || null);
   follower.child.kill('SIGTERM');
   assert.equal((await follower.ended).code, 0);
   const out = join(directory.path, 'restored.snapshot');
   const { stdout } = await cluster.run(['backup', 'restore', '--from', to, '--to', String(revision), '--out', out]);
-  assert.match(stdout, new RegExp(`holds revision ${revision}`));
+  assert.match(stdout, new RegExp(`contains revision ${revision}`));
 });
 
 test('a command ends with its error, also while the store has not sent everything', async () => {
@@ -68,5 +68,5 @@ test('a command ends with its error, also while the store has not sent everythin
     keys,
   ]);
   assert.equal(code, 1);
-  assert.match(stderr, /is not among the keys/);
+  assert.match(stderr, /which was not provided/);
 });

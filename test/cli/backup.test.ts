@@ -55,11 +55,11 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     const second = await take();
     assert.deepEqual(JSON.parse(await ok('list', '--from', backups, '--json')), [first, second]);
     assert.match(await ok('list', '--from', backups), /CLUSTER ID +ID .*\n.* compared\n.* compared\n$/);
-    assert.match(await ok('verify', '--from', backups, first.id), /is whole/);
+    assert.match(await ok('verify', '--from', backups, first.id), /is intact/);
 
     const out = join(directory.path, 'then.snapshot');
     await ok('restore', '--from', backups, '--to', String(revision), '--out', out);
-    assert.match(await refused('restore', '--from', backups, '--out', out), /exists already/);
+    assert.match(await refused('restore', '--from', backups, '--out', out), /already exists/);
     const port = await freePorts(2);
     const data = join(directory.path, 'restored');
     const options = ['--data-dir', data, '--members=1', `--port=${port}`];
@@ -78,9 +78,9 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     const { cluster_id } = JSON.parse(ofCopy.stdout) as BackupRecord;
     assert.match(
       await refused('verify', '--from', backups),
-      /several clusters; name one with --cluster-id, or in clusterId: \w+ \(last backup \S+Z\), \w+ \(last backup \S+Z\)$/m,
+      /several clusters; select one with --cluster-id, or clusterId on Kubernetes: \w+ \(last backup \S+Z\), \w+ \(last backup \S+Z\)$/m,
     );
-    assert.match(await ok('verify', '--from', backups, '--cluster-id', cluster_id), /is whole/);
+    assert.match(await ok('verify', '--from', backups, '--cluster-id', cluster_id), /is intact/);
 
     assert.equal(
       await ok('prune', '--from', backups, '--keep=1', '--cluster-id', first.cluster_id),
@@ -90,11 +90,11 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     assert.deepEqual((await readdir(ofFirst)).sort(), [`${second.id}.json`, `${second.id}.snapshot`]);
 
     await appendFile(join(ofFirst, `${second.id}.snapshot`), 'x');
-    assert.match(await refused('verify', '--from', backups, '--cluster-id', first.cluster_id), /has been replaced/);
     assert.match(
-      await refused('verify', '--from', backups, '--cluster-id', 'f0'),
-      /there are no backups of cluster f0 in/,
+      await refused('verify', '--from', backups, '--cluster-id', first.cluster_id),
+      /was replaced after it was verified/,
     );
+    assert.match(await refused('verify', '--from', backups, '--cluster-id', 'f0'), /no backups of cluster f0 found in/);
   });
 
   test('to a bucket, encrypted, and read after a change of the key', async (t) => {
@@ -104,9 +104,9 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     const to = 's3://bucket/quorate/';
     const record: BackupRecord = JSON.parse(await ok('run', '--to', to, '--encryption-key-file', keys, '--json'));
     assert.deepEqual(JSON.parse(await ok('list', '--from', to, '--json')), [record]);
-    assert.match(await refused('verify', '--from', to), /encrypted with the key [0-9a-f]{16}, which is not among/);
+    assert.match(await refused('verify', '--from', to), /encrypted with key [0-9a-f]{16}, which was not provided/);
     await writeFile(keys, `${'b'.repeat(64)}\n${'a'.repeat(64)}\n`);
-    assert.match(await ok('verify', '--from', to, '--encryption-key-file', keys), /is whole/);
+    assert.match(await ok('verify', '--from', to, '--encryption-key-file', keys), /is intact/);
     const out = join(directory.path, 'from-bucket.snapshot');
     await ok('restore', '--from', to, '--encryption-key-file', keys, '--out', out);
     assert.equal((await run(['snapshot', 'status', out])).code, 0);
@@ -144,7 +144,10 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     assert.doesNotMatch(await restore('whole.snapshot'), /gap/);
     await mkdir(join(from, cluster_id, 'log'));
     await writeFile(join(from, cluster_id, 'log', '0000000000900000-0000000000900001.entries'), '');
-    assert.match(await restore('before-gap.snapshot'), /^it is not the newest: the archived log has a gap there/m);
+    assert.match(
+      await restore('before-gap.snapshot'),
+      /^this is not the latest state: the archived log has a gap after it/m,
+    );
   });
 
   test('a backup is restored although the log after it, or the record of another, is damaged', async () => {
@@ -154,14 +157,14 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     await mkdir(join(from, cluster_id, 'log'));
     await writeFile(join(from, cluster_id, 'log', `${next}-${next}.entries`), 'damaged');
     const out = join(directory.path, 'before-damage.snapshot');
-    assert.match(await refused('restore', '--from', from, '--out', out), /\.entries cannot be read: /);
+    assert.match(await refused('restore', '--from', from, '--out', out), /cannot read \S+\.entries: /);
     await writeFile(join(from, cluster_id, 'snapshots', 'bad.json'), 'damaged');
     const { code, stdout, stderr } = await cluster.run(['backup', 'list', '--from', from]);
     assert.equal(code, 0);
     assert.match(stdout, /compared\n$/);
-    assert.match(stderr, /^\S+bad\.json is no record of a backup, or is damaged: remove it\n$/);
+    assert.match(stderr, /^\S+bad\.json is corrupt or is not a backup record: remove it\n$/);
     const restored = await ok('restore', '--from', from, '--to', String(revision), '--out', out);
-    assert.match(restored, new RegExp(`holds revision ${revision}, `));
+    assert.match(restored, new RegExp(`contains revision ${revision}, `));
   });
 
   test('one restore is handed out to several, and the same again after a restart', async () => {
@@ -175,10 +178,10 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     const restore = ['restore', '--from', from, '--out', out!, `--serve=${port}`];
     assert.equal((await run(['backup', ...restore])).code, 2);
     const tooFar = await run(['backup', ...restore, '--token-file', token!, '--to=999999']);
-    assert.match(tooFar.stderr, /the backups do not lead to revision 999999: ask for revision \d+/);
+    assert.match(tooFar.stderr, /the backups cannot restore revision 999999: the closest earlier revision is \d+/);
     for (const copy of copies) {
       await using server = start(['backup', ...restore, '--token-file', token!]);
-      await server.printed('handing out');
+      await server.printed('serving');
       const report = `${copy}.report`;
       const fetch = ['snapshot', 'fetch', `http://127.0.0.1:${port}/`, copy, '--token-file', token!];
       const fetched = await run([...fetch, '--report-file', report]);
@@ -221,15 +224,18 @@ describe('quorate backup', { timeout: 240_000 }, () => {
 
   test('mistakes are told in one line', async () => {
     const empty = join(directory.path, 'nothing');
-    assert.match(await refused('verify', '--from', empty), /there are no backups in/);
-    assert.match(await refused('list', '--from', 'ftp://host/x'), /backups go to a folder, or to a bucket like s3:/);
+    assert.match(await refused('verify', '--from', empty), /no backups found in/);
+    assert.match(
+      await refused('list', '--from', 'ftp://host/x'),
+      /unsupported backup destination; use a directory, s3:/,
+    );
     assert.equal(await ok('list', '--from', empty, '--json'), '[]\n');
-    assert.equal(await ok('list', '--from', empty), `there are no backups in ${empty}\n`);
+    assert.equal(await ok('list', '--from', empty), `no backups found in ${empty}\n`);
     await using file = await temporaryDirectory();
     await appendFile(join(file.path, 'file'), '');
     assert.match(
       await refused('run', '--to', join(file.path, 'file')),
-      /a file is where the folder for backups should be/,
+      /the backup destination is a file, not a directory/,
     );
   });
 });

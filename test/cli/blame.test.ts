@@ -37,7 +37,7 @@ test('who has written a key is told by the cluster, and by the archived log', { 
 
   const backups = join(directory.path, 'backups');
   await using follower = start(['backup', 'follow', '--to', backups, '--endpoints', cluster.endpoints.join(), ROOT]);
-  await follower.printed('is there');
+  await follower.printed('is complete');
   // Each member takes writes; two of them hand them on to the third.
   for (const [at, [user, ...args]] of [
     [ANN, 'put', 'config/colour', 'red'],

@@ -48,10 +48,10 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
       await refused(['put', 'kv/a', 'three', '--if-absent']),
       /the condition is not met: the key is at revision \d+/,
     );
-    assert.match(await refused(['get', 'kv/nothing']), /there is no key 'kv\/nothing'/);
+    assert.match(await refused(['get', 'kv/nothing']), /key 'kv\/nothing' not found/);
     assert.match(await ok(['del', 'kv/', '--prefix']), /^deleted 2 at revision \d+\n$/);
     assert.match(await ok(['del', 'kv/a']), /^deleted 0 /);
-    assert.match((await cluster.run(['del', '', '--prefix'])).stderr, /say --all for every key there is\n$/);
+    assert.match((await cluster.run(['del', '', '--prefix'])).stderr, /use --all to delete all keys\n$/);
   });
 
   test('watch prints what happens, over several members', async () => {
@@ -102,7 +102,7 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
     assert.match(await ok(['lease', 'keep-alive', id, '--once']), /^renewed for 60 s\n$/);
     assert.match(await ok(['lease', 'list']), new RegExp(id));
     await ok(['lease', 'revoke', id]);
-    assert.match(await refused(['get', 'leased']), /no key/);
+    assert.match(await refused(['get', 'leased']), /key 'leased' not found/);
     assert.match(await refused(['lease', 'revoke', id]), /lease/);
   });
 
@@ -118,7 +118,7 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
   test('compact forgets, and says so to who asks for it', async () => {
     await ok(['put', 'compacted', '1']);
     const { revision } = JSON.parse(await ok(['put', 'compacted', '2', '--json']));
-    assert.equal(await ok(['compact', String(revision)]), `history begins at revision ${revision}\n`);
+    assert.equal(await ok(['compact', String(revision)]), `history now starts at revision ${revision}\n`);
     assert.match(await refused(['get', 'compacted', '--revision', String(revision - 1)]), /compacted/);
     assert.match(await refused(['watch', 'compacted', '--start-revision', '1']), /compacted/);
   });
@@ -137,10 +137,10 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
       const follower = views.find(({ status }) => status?.role === 'Follower')?.status?.name;
       if (follower === undefined) return null;
       const { stdout: answer } = await cluster.run(['transfer-leader', follower]);
-      return new RegExp(`^${follower} \\(\\d\\) leads\n$`).test(answer) ? true : null;
+      return new RegExp(`^${follower} \\(\\d\\) is the leader\n$`).test(answer) ? true : null;
     });
     assert.match(await ok(['member', 'list']), /1 +m1 +Voter .*\n *2 +m2 +Voter .*\n *3 +m3 +Voter/);
-    assert.match(await refused(['transfer-leader', 'nobody']), /there is no member 'nobody'; there are 1 \(m1\)/);
+    assert.match(await refused(['transfer-leader', 'nobody']), /member 'nobody' not found; the members are 1 \(m1\)/);
     assert.match(await ok(['health', `--endpoints=${cluster.endpoints[1]}`]), /^m2 lives \((Leader|Follower)\)\n$/);
     assert.match(await refused(['health', '--endpoints=http://127.0.0.1:1', '--timeout=1s']), /no member answered/);
     const gone = `http://127.0.0.1:${await freePorts(1)}`;
@@ -158,7 +158,7 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
     const saved = await cluster.run(['snapshot', 'save', file]);
     assert.match(saved.stderr, /^saved .* to .*backup\n$/);
     assert.equal((await stat(file)).mode & 0o777, 0o600);
-    assert.match(await refused(['snapshot', 'save', file]), /exists already/);
+    assert.match(await refused(['snapshot', 'save', file]), /already exists/);
     const { revision, cluster_id } = JSON.parse(await ok(['snapshot', 'status', file, '--json']));
     const piped = `${directory.path}/piped`;
     const output = await open(piped, 'w');
@@ -203,19 +203,22 @@ test('whoever has a file that is no whole snapshot is told what to do', async ()
   await writeFile(file, '');
   const { code, stderr } = await run(['snapshot', 'status', file]);
   assert.equal(code, 1);
-  assert.match(stderr, /^quorate: .*\/cut is no whole snapshot: it ends before .*\. Copy it again, or save another\n$/);
+  assert.match(
+    stderr,
+    /^quorate: .*\/cut is no whole snapshot: it ends before .*\. Copy the file again, or save a new snapshot\n$/,
+  );
 });
 
 test('mistakes on the command line get one line and exit code 2', async () => {
   for (const [args, message] of [
-    [['get'], /name a key/],
+    [['get'], /specify a key/],
     [['put', 'a', 'b', '--if-revision', 'x'], /argument 'x' is invalid\. It must be a whole number/],
     [['get', 'a', '--endpoints', 'localhost'], /'localhost' is not a URL such as http:/],
     [['gte', 'a'], /unknown command 'gte'/],
-    [['get', 'a', '--prefx'], /unknown option '--prefx'\n\(Did you mean --prefix\?\)\n\(--help says what there is\)/],
-    [['put', 'a', 'caf\ufffd'], /'caf\ufffd' is not UTF-8 text: give such a value on standard input/],
+    [['get', 'a', '--prefx'], /unknown option '--prefx'\n\(Did you mean --prefix\?\)\n\(use --help for usage\)/],
+    [['put', 'a', 'caf\ufffd'], /'caf\ufffd' is not valid UTF-8: pass binary values on standard input/],
     [['up', '--members', '9'], /must be from 1 to 7/],
-    [['status', '--cert', 'x'], /--cert and --key go together/],
+    [['status', '--cert', 'x'], /--cert and --key must be used together/],
     [['up', '--data-dir=~/x'], /begins with '~'/],
   ] as [string[], RegExp][]) {
     const { code, stdout, stderr } = await run(args);
@@ -260,7 +263,7 @@ test('a new member that does not run is told as that, and not as a cluster that 
   const newcomer = `http://127.0.0.1:${await freePorts(1)}`;
   const { code, stderr } = await run(['member', 'add', newcomer, '--timeout', '2s']);
   assert.equal(code, 1);
-  assert.match(stderr, /^quorate: the new member does not answer, .*: connection refused\n$/);
+  assert.match(stderr, /^quorate: the new member does not respond; .*: connection refused\n$/);
 });
 
 test('without a cluster a command says so within its timeout', async () => {

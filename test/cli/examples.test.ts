@@ -27,7 +27,7 @@ describe('the examples', { timeout: 120_000 }, () => {
 
   test('a counter raised from three terminals loses no step', async () => {
     const runs = await Promise.all([1, 2, 3].map(() => example('counter', '20').ended));
-    for (const run of runs) assert.match(outputOf(run), /raised it 20 times/);
+    for (const run of runs) assert.match(outputOf(run), /incremented the counter 20 times/);
     assert.equal((await cluster.client.get('counter'))?.value, '60');
   });
 

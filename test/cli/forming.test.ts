@@ -140,7 +140,7 @@ test('members join a cluster of one by --join, and leave it by member remove', l
   const env = { QUORATE_ENDPOINTS: one.endpoint };
   const { code, stdout, stderr } = await run(['member', 'remove', 'm2'], { env });
   assert.equal(code, 0, stderr);
-  assert.match(stdout, /^m2 \(\d\) is removed; /);
+  assert.match(stdout, /^removed m2 \(\d\); /);
   assert.equal((await one.client.cluster()).members.length, 2);
   assert.equal((await two.status(({ state }) => state === 'Parked')).reason, 'Removed');
 });

@@ -54,11 +54,11 @@ describe('quorate limit', { timeout: 240_000 }, () => {
   test('limits are listed and removed, and a wrong one is explained', async () => {
     await ok('limit', 'set', 'a/', '--bytes=1MiB', '--writes-per-second=5000');
     assert.match(await ok('limit', 'list'), /^PREFIX +KEYS +BYTES +WRITES\/S\na\/ +2 +\d+ B of 1.0 MiB +5000\n$/);
-    assert.match(await refused('limit', 'set', 'a/'), /give one or more of --keys/);
+    assert.match(await refused('limit', 'set', 'a/'), /specify at least one of --keys/);
     assert.match(await refused('limit', 'set', 'a/x', '--keys=1'), /'a\/x' and 'a\/' share keys/);
     assert.match(await refused('limit', 'set', 'c/', '--bytes=much'), /a size such as/);
-    assert.equal(await ok('limit', 'remove', 'a/'), "'a/' has no limit any more\n");
-    assert.match(await refused('limit', 'remove', 'a/'), /'a\/' has no limit/);
+    assert.equal(await ok('limit', 'remove', 'a/'), "removed the quota of 'a/'\n");
+    assert.match(await refused('limit', 'remove', 'a/'), /'a\/' has no quota/);
   });
 
   test('a new cluster from a snapshot has them, but for one of etcd', async (t) => {

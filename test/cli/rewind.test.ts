@@ -51,7 +51,7 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     assert.equal((await client.status()).revision, last.revision);
 
     const done = await rewind('mixed/', '--prefix', `--to=${revision}`, '--yes');
-    assert.equal(done, `${shown}changed 4 by revision ${last.revision + 1}\n`);
+    assert.equal(done, `${shown}changed 4 keys at revision ${last.revision + 1}\n`);
     assert.deepEqual(await contents('mixed/'), past);
     assert.equal((await client.get('other'))?.value, '2');
     for await (const batch of client.watch({ prefix: '', startRevision: last.revision + 1 })) {
@@ -66,10 +66,10 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     await client.put('forgotten/a', '1');
     const { revision } = await client.deletePrefix('forgotten/');
     const withPrefix = await cluster.run(['rewind', 'forgotten/', '--prefix', `--to=${revision}`]);
-    const undo = `--to ${revision - 1} undoes what revision ${revision} itself did`;
-    assert.equal(withPrefix.stderr, `back to revision ${revision}: nothing to change; ${undo}\n`);
+    const undo = `use --to ${revision - 1} to undo revision ${revision} itself`;
+    assert.equal(withPrefix.stderr, `rewind to revision ${revision}: nothing to change; ${undo}\n`);
     const single = await cluster.run(['rewind', 'forgotten/', `--to=${revision - 1}`]);
-    assert.match(single.stderr, /: nothing to change; --prefix takes all keys that start with this one; /);
+    assert.match(single.stderr, /: nothing to change; use --prefix to include all keys that start with this key; /);
   });
 
   test('a single key goes back, and not those that begin with it', async () => {

@@ -97,10 +97,7 @@ test('administrative calls need the token where one is set, others do not', limi
   assert.equal((await run(['put', 'a', '1', ...shared])).code, 0);
   const refused = await run(['snapshot', 'save', `${directory.path}/backup`, ...shared]);
   assert.equal(refused.code, 1);
-  assert.match(
-    refused.stderr,
-    /^quorate: .*administrative call.*; give the right --user, --token-file, or --cert and --key\n$/,
-  );
+  assert.match(refused.stderr, /^quorate: .*administrative call.*; check --user, --token-file, or --cert and --key\n$/);
   const allowed = await run(['snapshot', 'save', `${directory.path}/backup`, ...shared, `--token-file=${tokenFile}`]);
   assert.equal(allowed.code, 0, allowed.stderr);
 });

@@ -71,7 +71,7 @@ test(
     await client.put('a', '1');
     const [member] = await childrenOf(program.child.pid!);
     process.kill(member!, 'SIGKILL');
-    await program.printed('m1 was killed by SIGKILL; starting it again in 0.5 s');
+    await program.printed('m1 was killed by SIGKILL; restarting it in 0.5 s');
     assert.equal((await client.get('a'))?.value, '1');
 
     const [restarted] = await childrenOf(program.child.pid!);
@@ -105,7 +105,7 @@ test('a Ctrl-C that arrives from the terminal and from npm stops the members cle
   await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`]);
   await program.printed('The cluster is ready');
   program.child.kill('SIGINT');
-  await program.printed('stopping; Ctrl-C again kills');
+  await program.printed('stopping; press Ctrl-C again to kill the members');
   program.child.kill('SIGINT');
   assert.equal((await program.ended).code, 0);
   await program.printed('all members have stopped');
@@ -119,7 +119,7 @@ test('a second Ctrl-C kills members that do not stop', limits, async () => {
   const [member] = await childrenOf(program.child.pid!);
   process.kill(member!, 'SIGSTOP');
   program.child.kill('SIGINT');
-  await program.printed('stopping; Ctrl-C again kills');
+  await program.printed('stopping; press Ctrl-C again to kill the members');
   const pressingAgain = setInterval(() => program.child.kill('SIGINT'), 100);
   const { code } = await program.ended;
   clearInterval(pressingAgain);
@@ -136,7 +136,7 @@ test('up whose folder was removed says so, starts nothing in its place, and stop
   await rm(dataDir, { recursive: true });
   const [member] = await childrenOf(program.child.pid!);
   process.kill(member!, 'SIGKILL');
-  await program.printed(`m1 was killed by SIGKILL; not starting it again, for ${dataDir} is gone`);
+  await program.printed(`m1 was killed by SIGKILL; not restarting it because ${dataDir} no longer exists`);
   program.child.kill('SIGINT');
   assert.deepEqual([(await program.ended).code, (await program.ended).stderr], [0, '']);
 });
@@ -200,5 +200,5 @@ function isAlive(pid: number): boolean {
 test('a data folder that cannot be made ends `up` with a sentence, where Node tries for ever', async () => {
   const { code, stderr } = await run(['up', '--data-dir=/proc/none']);
   assert.equal(code, 1);
-  assert.match(stderr, /^quorate: cannot use the data folder \/proc\/none: .*: choose another with --data-dir\n$/);
+  assert.match(stderr, /^quorate: cannot use the data directory \/proc\/none: .*: choose another with --data-dir\n$/);
 });

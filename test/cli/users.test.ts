@@ -40,15 +40,15 @@ describe('users, roles and rights', { timeout: 240_000 }, () => {
   };
 
   test('the first user is root, and from then on everybody must be one', async () => {
-    assert.equal(await ok(['auth', 'status']), 'disabled: everybody may do everything\n');
+    assert.equal(await ok(['auth', 'status']), 'disabled: requests need no user\n');
     assert.match(await refused(['auth', 'enable']), /root user does not exist: add it with: quorate user add root/);
     await ok(['user', 'add', 'root', '--new-password-file=-'], 'secret\n');
     await ok(['auth', 'enable']);
     assert.equal(JSON.parse(await ok(['auth', 'status', '--json'])).enabled, true);
-    assert.match(await refused(['get', 'a']), /authentication is enabled.*; give the right --user/);
+    assert.match(await refused(['get', 'a']), /authentication is enabled.*; check --user/);
     const nameless = await cluster.run(['get', 'a', `--password-file=${passwords.root}`]);
-    assert.equal(nameless.stderr, 'quorate: --password-file needs the name of its user: give --user\n');
-    assert.match(await refused(['user', 'list']), /user name is empty; give the right --user/);
+    assert.equal(nameless.stderr, 'quorate: --password-file requires --user\n');
+    assert.match(await refused(['user', 'list']), /user name is empty; check --user/);
     assert.match(
       await refused(['put', 'a', '1', '--user=root:wrong']),
       /^quorate: authentication failed, invalid user ID or password;/,
@@ -89,16 +89,16 @@ describe('users, roles and rights', { timeout: 240_000 }, () => {
 
   test('a password is asked for on the terminal, and not shown', async () => {
     const added = await onTerminal(['user', 'add', 'me', ...root], ['typed', 'typed']);
-    assert.match(added, /new password of me: \r\nonce more: \r\nuser 'me' is added/);
+    assert.match(added, /new password for me: \r\nrepeat the password: \r\nadded user 'me'/);
     assert.match(
       await onTerminal(['get', 'a', '--user=me'], ['typed']),
-      /^password of me: \r\n.*lacks read permission/,
+      /^password for me: \r\n.*lacks read permission/,
     );
-    assert.match(await onTerminal(['user', 'passwd', 'me', ...root], ['one', 'two']), /two different passwords/);
+    assert.match(await onTerminal(['user', 'passwd', 'me', ...root], ['one', 'two']), /the passwords do not match/);
     // A process that leads a session of its own has no terminal, wherever the tests were started.
     const alone = spawn(process.execPath, ['cli/main.ts', 'get', 'a', '--user=me'], { detached: true });
     const [why] = await Promise.all([text(alone.stderr), once(alone, 'close')]);
-    assert.equal(why, 'quorate: there is no terminal to ask for the password: give it by --password-file\n');
+    assert.equal(why, 'quorate: cannot prompt for the password without a terminal: use --password-file\n');
   });
 
   /** Runs the program in a terminal of its own, and types a line at each colon that it prints. */

@@ -51,7 +51,7 @@ test("blame reports a key's changes from the cluster and from the archive", { ti
   await using directory = await temporaryDirectory();
   await using cluster = await UpCluster.start(1);
   await using follower = start(['backup', 'follow', '--to', `${directory.path}/backups`], { env: cluster.env });
-  await follower.printed('is there');
+  await follower.printed('is complete');
   await cluster.client.put('config/colour', 'red');
   await cluster.client.delete('config/colour');
   await cluster.client.put('config/colour', 'green');

@@ -79,7 +79,7 @@ test('a cluster that is gone with its volumes comes back as it was at a second, 
   const { sentMs } = written.find(({ number }) => number === back)!;
   assert.ok(sentMs <= wantedMs, `${back} was sent ${sentMs - wantedMs} ms after the moment that was asked for`);
   const failed = await untilCluster(wrong, 'a restore that fails', (object) => isConditionTrue(object, 'Stalled'));
-  assert.match(conditionOf(failed, 'Stalled')!.message, /there are no backups of cluster ffffffffffffffff in/i);
+  assert.match(conditionOf(failed, 'Stalled')!.message, /no backups of cluster ffffffffffffffff found in/i);
   const left = await kubectl.list('deployments');
   assert.deepEqual(
     left.map(({ metadata }) => metadata.name),

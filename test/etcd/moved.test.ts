@@ -44,7 +44,10 @@ test('a cluster goes on where an etcd has ended, and an etcd where the cluster h
   const restore = ['snapshot', 'restore', file, `--data-dir=${data}`, '--members=1', `--port=${port}`, '--go-on'];
   const restored = await run(restore);
   assert.equal(restored.code, 0, restored.stderr);
-  assert.match(restored.stderr, new RegExp(`revisions go on after ${newest}: nobody may write to that etcd any more`));
+  assert.match(
+    restored.stderr,
+    new RegExp(`revisions continue after ${newest}: the source etcd must not accept any more writes`),
+  );
   await using program = start(['up', `--data-dir=${data}`]);
   await program.printed('The cluster is ready');
   const url = `http://127.0.0.1:${port}`;

@@ -135,7 +135,7 @@ test('snapshot save without the token leaves no file', async () => {
 test('transfer-leader reaches the member, which says what it thinks', async () => {
   const { code, stdout, stderr } = await kubectl('transfer-leader', '--to', 'nobody');
   assert.deepEqual([code, stdout], [1, '']);
-  assert.match(stderr, /there is no member 'nobody'; there are 1 \(db-0\)/);
+  assert.match(stderr, /member 'nobody' not found; the members are 1 \(db-0\)/);
 });
 
 test('drill: refused where a fault would be an outage, and nothing is done', async () => {

@@ -24,27 +24,30 @@ async function assertNothingIsLeft(): Promise<void> {
 test('the leader dies: told, proved, and nothing is left behind', async () => {
   const file = `${cluster.directory}/report.json`;
   await using program = start(['drill', endpoints(), `--report-file=${file}`]);
-  await program.printed('4 writers and as many readers on m1, m2, m3');
+  await program.printed('4 writers and as many readers are running on m1, m2, m3');
   const second = await run(['drill', endpoints(), '--for=1s']);
   assert.equal(second.code, 1);
-  assert.match(second.stderr, /^quorate: another drill runs, of \S+ since 20/);
+  assert.match(second.stderr, /^quorate: another drill is running \(\S+ since 20/);
 
   const leader = await cluster.leader();
   await cluster.kill(leader);
   await cluster.leader(cluster.members.filter((member) => member !== leader));
-  const notWell = `no drill while a member is not well: ${leader.name}: `;
+  const notWell = `cannot start a drill while a member is unhealthy: ${leader.name}: `;
   await using impatient = start(['drill', endpoints()]);
   await using patient = start(['drill', endpoints()]);
   await Promise.all([impatient, patient].map((one) => one.printed(`waiting: ${notWell}`)));
   impatient.child.kill('SIGINT');
   assert.match((await impatient.ended).stderr, new RegExp(`^quorate: ${notWell}`));
   cluster.restart(leader);
-  assert.match((await patient.ended).stderr, /^quorate: another drill runs, /, 'it waits until all are well');
+  assert.match((await patient.ended).stderr, /^quorate: another drill is running /, 'it waits until all are well');
   await cluster.settled();
   program.child.kill('SIGINT');
   const { code, stdout, stderr } = await program.ended;
   assert.deepEqual([code, stderr], [0, ''], stdout);
-  assert.match(stdout, /each write is there once, and no read went back\na quorum holds the same keys at revision /);
+  assert.match(
+    stdout,
+    /every write was applied exactly once, and no read was stale\na quorum has the same keys at revision /,
+  );
   assert.match(stdout, /\nPASSED, report in .*report\.json\n$/);
   const report = JSON.parse(readFileSync(file, 'utf8')) as Report;
   assert.equal(report.verdict, 'PASSED');
@@ -54,7 +57,7 @@ test('the leader dies: told, proved, and nothing is left behind', async () => {
 
 test('it hands leadership over by itself, and tells programs what happens', async () => {
   await using program = start(['drill', endpoints(), '--transfer-leader-every=200ms', '--json']);
-  await program.printed(/"LeaderAsked".* leads"/);
+  await program.printed(/"LeaderAsked".* is the leader"/);
   program.child.kill('SIGINT');
   const { code, stdout } = await program.ended;
   assert.equal(code, 0, stdout);
@@ -63,7 +66,7 @@ test('it hands leadership over by itself, and tells programs what happens', asyn
     .split('\n')
     .map((line) => JSON.parse(line));
   assert.ok(
-    news.some(({ kind, outcome }) => kind === 'LeaderAsked' && outcome.endsWith(' leads')),
+    news.some(({ kind, outcome }) => kind === 'LeaderAsked' && outcome.endsWith(' is the leader')),
     stdout,
   );
   assert.equal(news.at(-1).verdict, 'PASSED');
@@ -76,9 +79,9 @@ test('--for ends the drill without a signal', async () => {
 });
 
 const lies: readonly { readonly lie: Lie; readonly found: RegExp }[] = [
-  { lie: 'LosesWrite', found: /write \d+ was acknowledged, and a later read found \d+|of \d+ writes only \d+/ },
-  { lie: 'WritesTwice', found: /\d+ writes were carried out \d+ times/ },
-  { lie: 'ReadsThePast', found: /was acknowledged, and a later read found/ },
+  { lie: 'LosesWrite', found: /write \d+ was acknowledged, but a later read returned \d+|only \d+ of \d+ writes/ },
+  { lie: 'WritesTwice', found: /\d+ writes were applied \d+ times/ },
+  { lie: 'ReadsThePast', found: /was acknowledged, but a later read returned/ },
 ];
 
 for (const { lie, found } of lies) {
@@ -103,6 +106,6 @@ test('a quorum that stays away ends it, and the time until then is told', async 
   assert.equal(code, 1);
   assert.match(stdout, /"NoWrite"/, 'it is told while it lasts');
   const report = JSON.parse(stdout.trim().split('\n').at(-1)!) as Report;
-  assert.match(report.why!, /^given up, since it does not heal: /);
+  assert.match(report.why!, /^the cluster did not recover in time: /);
   assert.ok(report.gaps[0]!.gap_ms > 1000, stdout);
 });

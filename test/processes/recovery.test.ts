@@ -16,7 +16,7 @@ test('quorate recover says what is given up, and does it when told that the othe
     await cluster.client().put('kept', 'safe');
     assert.match(
       (await run(['recover', survivor.url, '--others-are-stopped'])).stderr,
-      /knows a leader: the quorum is not lost\n$/,
+      /has a leader, so the cluster has not lost its quorum\n$/,
     );
     await cluster.kill(other);
     await until('a survivor without a leader', async () =>
@@ -24,11 +24,14 @@ test('quorate recover says what is given up, and does it when told that the othe
     );
     const asked = await run(['recover', survivor.url]);
     assert.equal(asked.code, 1);
-    assert.match(asked.stderr, /^quorate: m1 would go on alone .* without m2 .*--others-are-stopped\n$/);
+    assert.match(asked.stderr, /^quorate: m1 would continue alone .* without m2 .*--others-are-stopped\n$/);
     assert.equal((await cluster.answerOf(survivor)).members?.length, 2);
 
     const done = await run(['recover', survivor.url, '--others-are-stopped']);
-    assert.match(done.stdout, /^m1 is the only voter of the new cluster [0-9a-f]{16}\nempty the data folders of m2, /);
+    assert.match(
+      done.stdout,
+      /^m1 is the only voter of the new cluster [0-9a-f]{16}\nempty the data directories of m2, /,
+    );
     assert.equal((await cluster.client([survivor]).get('kept'))?.value, 'safe');
     await cluster.client([survivor]).put('after', 'x');
   } finally {

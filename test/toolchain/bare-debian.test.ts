@@ -52,7 +52,7 @@ test('without libatomic1, npm ci succeeds without warnings, and npm start names 
     const { status, output } = root.run('cd ~/quorate; npm start --silent', 'loopback', minutes);
     assert.equal(
       output,
-      "quorate: RocksDB's binding needs the library libatomic.so.1, which is not installed. Run: sudo apt-get install -y libatomic1\n",
+      'quorate: RocksDB needs the library libatomic.so.1, which is not installed. Run: sudo apt-get install -y libatomic1\n',
     );
     assert.equal(status, 1);
   } finally {

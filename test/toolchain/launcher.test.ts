@@ -75,7 +75,7 @@ test('a missing libatomic gets one line with the command that mends it', () => {
   };
   assert.equal(
     findProblem(bare, true),
-    "RocksDB's binding needs the library libatomic.so.1, which is not installed. Run: sudo apt-get install -y libatomic1",
+    'RocksDB needs the library libatomic.so.1, which is not installed. Run: sudo apt-get install -y libatomic1',
   );
   assert.equal(findProblem(bare, false), null, 'a command that opens no store does not ask for it');
 });
@@ -102,7 +102,10 @@ test('a package that npm made of a git URL without running scripts gets one line
   try {
     await cp(path.join(root, 'bin'), path.join(directory, 'bin'), { recursive: true });
     const run = spawnSync(process.execPath, [path.join(directory, 'bin/quorate.cjs'), 'up'], { encoding: 'utf8' });
-    assert.match(run.stderr, /^quorate: npm was told to run no scripts, .*--ignore-scripts=false GIT-URL\n$/);
+    assert.match(
+      run.stderr,
+      /^quorate: this package was installed from a git URL with scripts disabled, .*--ignore-scripts=false GIT-URL\n$/,
+    );
     assert.equal(run.status, 1);
   } finally {
     await rm(directory, { recursive: true });

@@ -81,9 +81,12 @@ describe('Azure Blob Storage', () => {
     assert.match(store.calls.at(-1)!.authorization!, /^SharedKey madeup:/);
 
     process.env['AZURE_STORAGE_CONNECTION_STRING'] = 'made-up';
-    await assert.rejects(open(), /^BackupError: azure:\/\/backups: Invalid URL \(see AZURE_STORAGE_/);
+    await assert.rejects(open(), /^BackupError: azure:\/\/backups: Invalid URL \(check the AZURE_STORAGE_/);
 
     for (const name of ['AZURE_STORAGE_CONNECTION_STRING', 'AZURE_STORAGE_ACCOUNT']) delete process.env[name];
-    await assert.rejects(open(), /^BackupError: azure:\/\/backups: the account is missing: set AZURE_STORAGE_ACCOUNT$/);
+    await assert.rejects(
+      open(),
+      /^BackupError: azure:\/\/backups: no storage account is configured: set AZURE_STORAGE_ACCOUNT$/,
+    );
   });
 });

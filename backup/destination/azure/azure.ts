@@ -92,7 +92,7 @@ export class AzureDestination implements Destination {
         return bodyOf(answer, timeout, address);
       } catch (error) {
         if ((error as { code?: string }).code !== 'ConditionNotMet') throw toBackupError(error, address);
-        throw new BackupError(`${address} was replaced while it was read`, { cause: error });
+        throw new BackupError(`${address} was replaced during the download`, { cause: error });
       }
     };
     return readOn(openAt, patient(this.#patience));

@@ -11,7 +11,7 @@ const options = {
 export async function openContainer(name: string): Promise<ContainerClient> {
   const { AZURE_STORAGE_ACCOUNT: account, AZURE_STORAGE_CONNECTION_STRING: connectionString } = process.env;
   if (!account && !connectionString) {
-    throw new LastingError(`azure://${name}: the account is missing: set AZURE_STORAGE_ACCOUNT`);
+    throw new LastingError(`azure://${name}: no storage account is configured: set AZURE_STORAGE_ACCOUNT`);
   }
   try {
     const service = connectionString
@@ -19,7 +19,7 @@ export async function openContainer(name: string): Promise<ContainerClient> {
       : await openAccount(account!);
     return service.getContainerClient(name);
   } catch (error) {
-    const message = `azure://${name}: ${(error as Error).message} (see AZURE_STORAGE_* in the environment)`;
+    const message = `azure://${name}: ${(error as Error).message} (check the AZURE_STORAGE_* environment variables)`;
     throw new LastingError(message, { cause: error });
   }
 }

@@ -16,4 +16,4 @@ export function toBackupError(error: unknown, address: string): BackupError {
   return mayPass ? new StoreUnavailable(message, options) : new BackupError(message, options);
 }
 
-const HINT = 'set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN, or give this process an identity';
+const HINT = 'set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN, or configure a managed or workload identity';

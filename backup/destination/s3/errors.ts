@@ -10,7 +10,7 @@ export function toBackupError(error: unknown, address: string): BackupError {
   if (!(error instanceof Error)) return new BackupError(`${address}: ${String(error)}`);
   const options = { cause: error };
   if (error.message === 'Region is missing') {
-    return new LastingError(`${address}: the region is missing: set AWS_REGION`, options);
+    return new LastingError(`${address}: no region is configured: set AWS_REGION`, options);
   }
   const code = codeOf(error);
   if (code === 'PreconditionFailed') return new ObjectExists(address, options);

@@ -62,7 +62,9 @@ test('half of a list is not taken for all', async () => {
   const { store, destination } = await open({ cutsLists: true });
   await using _ = store;
   await destination.create('a', pieces());
-  await assert.rejects(destination.list(''), { message: /^s3:\/\/b\/p\/: the store ends its list after 1 names/ });
+  await assert.rejects(destination.list(''), {
+    message: /^s3:\/\/b\/p\/: the object store truncated the listing after 1 names/,
+  });
 });
 
 /** Has the first requests of these operations meet a trouble, as often as they are named. */
@@ -109,7 +111,7 @@ test('another object that has taken its place is not read on with', async () => 
       await destination.create('a', pieces(Buffer.alloc(LARGE.length)));
     }
   })();
-  await assert.rejects(reading, { name: 'BackupError', message: 's3://b/p/a was replaced while it was read' });
+  await assert.rejects(reading, { name: 'BackupError', message: 's3://b/p/a was replaced during the download' });
 });
 
 test('a part is sent again for as long as the store may come back', async () => {

@@ -55,7 +55,8 @@ export class S3Destination implements Destination {
       if (page.IsTruncated === true && !ContinuationToken) {
         // Half of a list would pass for all: the newest backups and the end of the log would be missing, without a word.
         throw new LastingError(
-          `s3://${this.#bucket}/${Prefix}: the store ends its list after ${found.length} names and gives no way to go on, as it does not know ListObjectsV2`,
+          `s3://${this.#bucket}/${Prefix}: the object store truncated the listing after ${found.length} names ` +
+            'without a continuation token; it must support ListObjectsV2',
         );
       }
     } while (ContinuationToken);
@@ -83,7 +84,7 @@ export class S3Destination implements Destination {
         return this.#bodyOf(await this.#client.send(new GetObjectCommand({ ...object, ...rest })), object);
       } catch (error) {
         if (!(error instanceof ObjectExists)) throw error;
-        throw new BackupError(`${addressOf(object)} was replaced while it was read`, { cause: error });
+        throw new BackupError(`${addressOf(object)} was replaced during the download`, { cause: error });
       }
     };
     return readOn(openAt, patient(this.#patience));

@@ -74,7 +74,7 @@ describe('those that run for long go on without their server, and end when told'
     await program.printed('The cluster is ready');
     const { pid } = program.child;
     process.kill(Number(await readFile(`/proc/${pid}/task/${pid}/children`, 'utf8')), 'SIGKILL');
-    await program.printed('m1 was killed by SIGKILL; starting it again');
+    await program.printed('m1 was killed by SIGKILL; restarting it');
     await end(program);
   });
 });
