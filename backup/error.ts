@@ -1,4 +1,4 @@
-/** Thrown for what the user can mend, or has to know: it is shown as one line. */
+/** An error that the user can fix or needs to know about. It is printed as one line. */
 export class BackupError extends Error {
   constructor(message: string, options?: ErrorOptions) {
     super(message, options);
@@ -6,5 +6,5 @@ export class BackupError extends Error {
   }
 }
 
-/** One that stays however often it is tried again: a key that was not given, a setting that is missing. */
+/** An error that retrying cannot fix, such as a missing key or setting. */
 export class LastingError extends BackupError {}

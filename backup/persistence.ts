@@ -1,19 +1,19 @@
-/** Something that is tried until it succeeds, with pauses that grow. */
+/** Retries with exponential backoff. */
 import { setTimeout } from 'node:timers/promises';
 
 const FIRST_PAUSE_MS = 1000;
 const LONGEST_PAUSE_MS = 10_000;
 
 export type PersistenceOptions = {
-  /** Whether an error may be over some time later, by itself or because somebody mends what is behind it. */
+  /** Whether an error may be temporary. */
   readonly mayPass: (error: unknown) => boolean;
-  /** For how long it may fail without any success. */
+  /** How long to keep retrying without a success. */
   readonly patienceMs: number;
   /** Called before each pause. */
   readonly onFailure: (error: unknown, since: Date) => void;
   /** Called at the first success after a failure. */
   readonly onRecovery?: () => void;
-  /** Nobody waits any longer once it is aborted. */
+  /** Aborting it ends the retries. */
   readonly signal?: AbortSignal;
 };
 
@@ -27,10 +27,9 @@ export class Persistence {
   }
 
   /**
-   * Resolves when it is time to try again.
-   *
-   * @param restMs the shortest pause, where trying costs others much
-   * @throws the error itself, when it is not to be tried again
+   * Resolves when it is time to retry.
+   * @param restMs the minimum pause, for attempts that are expensive for others
+   * @throws the error itself, if it must not be retried
    */
   async failed(error: unknown, restMs = 0): Promise<void> {
     const { mayPass, patienceMs, onFailure, signal } = this.#options;
@@ -50,7 +49,7 @@ export class Persistence {
     this.#options.onRecovery?.();
   }
 
-  /** Tries until it succeeds. @throws what `failed` throws */
+  /** Retries until the attempt succeeds. @throws the errors of `failed` */
   async until<T>(attempt: () => Promise<T>): Promise<T> {
     for (;;) {
       try {

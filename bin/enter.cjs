@@ -1,4 +1,4 @@
-/** This function is apart from launch.cjs because a Node too old for `import()` must not parse it. */
+/** Separate from launch.cjs, because a Node version without `import()` cannot parse this file. */
 'use strict';
 
 var url = require('url');

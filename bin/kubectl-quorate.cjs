@@ -1,12 +1,12 @@
 #!/usr/bin/env node
-/** The command `kubectl-quorate`, which kubectl runs as `kubectl quorate`. */
+/** The `kubectl-quorate` executable, which kubectl runs as `kubectl quorate`. */
 'use strict';
 
 var fs = require('fs');
 var path = require('path');
 var launcher = require('./launch.cjs');
 
-// A checkout has the source, the npm package what was compiled from it: see quorate.cjs.
+// A checkout has the source, and the npm package has the compiled code: see quorate.cjs.
 var source = path.join(__dirname, '..', 'kubectl', 'main.ts');
 var program = fs.existsSync(source) ? source : path.join(__dirname, '..', 'dist', 'kubectl', 'main.js');
 

@@ -1,6 +1,6 @@
 /**
- * Runs a TypeScript file under the Node that this project pins, whatever Node the user has.
- * Written so that any Node can parse it: an old one has to get a sentence, not a syntax error.
+ * Runs a TypeScript file with the Node version that this project pins, whichever version is installed. It uses old
+ * syntax, so that an old Node prints a clear error instead of a syntax error.
  */
 'use strict';
 
@@ -12,7 +12,7 @@ var path = require('path');
 var ROOT = path.join(__dirname, '..');
 var OLDEST_MAJOR = 24;
 
-/** The facts that the decisions below are made from; tests give others. */
+/** The properties of this machine. Tests pass in others. */
 function realHost() {
   return {
     platform: process.platform,
@@ -25,13 +25,13 @@ function realHost() {
   };
 }
 
-/** The path of the pinned Node; null where there is none that this system can run. */
+/** The path of the pinned Node; null if this system cannot run it. */
 function findPinnedNode(platform, arch) {
   // The pinned Node is linked against glibc: on musl (Alpine) it is installed but does not start.
   var loader = arch === 'arm64' ? '/lib/ld-linux-aarch64.so.1' : '/lib64/ld-linux-x86-64.so.2';
   if (platform === 'linux' && !fs.existsSync(loader)) return null;
   var name = 'node-' + platform + '-' + arch;
-  // The package of Node lies beside this one when this is a dependency of another, and inside it otherwise.
+  // The Node package is a sibling of this package if Quorate is installed as a dependency, and is inside it otherwise.
   var directories = [path.join(ROOT, 'node_modules'), path.join(ROOT, '..')];
   var found = directories
     .map(function (directory) {
@@ -41,7 +41,10 @@ function findPinnedNode(platform, arch) {
   return found.length > 0 ? found[0] : null;
 }
 
-/** Which Node to use: `{node}` is its path, `{node: null}` means this very process, `{problem}` says why none. */
+/**
+ * Chooses the Node to run: `{node}` is its path, `{node: null}` is the current process, and `{problem}` explains why
+ * none fits.
+ */
 function chooseNode(host) {
   if (host.pinnedNode !== null) {
     return { node: sameFile(host.pinnedNode, host.execPath) ? null : host.pinnedNode };
@@ -81,8 +84,8 @@ function sameFile(a, b) {
 }
 
 /**
- * RocksDB's binding is linked against libatomic, which a minimal Debian lacks. Looking for the file costs
- * microseconds; only where it is in none of the usual places is the binding itself loaded, to be sure.
+ * The RocksDB binding links against libatomic, which a minimal Debian lacks. Looking for the file is cheap, so the
+ * binding itself is loaded only if the file is not in a usual place.
  */
 function findMissingLibrary(host, node) {
   if (host.platform !== 'linux') return null;
@@ -109,19 +112,19 @@ function installLibatomic(host) {
   return 'your package manager to install libatomic';
 }
 
-/** What the loader says when the binding does not load; null when it does. */
+/** The loader's error message if the binding does not load; otherwise null. */
 function loadBinding(node) {
-  // The system's own words are at the end of the chain of causes.
+  // The system's error is at the end of the chain of causes.
   var script =
     'try { require("rocksdb-native") } catch (e) { while (e.cause) e = e.cause; console.log(e.message); process.exitCode = 1 }';
   var result = childProcess.spawnSync(node, ['-e', script], { cwd: ROOT, encoding: 'utf8' });
   if (result.status === 0) return null;
   if (result.error) return result.error.message;
-  // Node itself may need the library too. It then prints nothing but the loader's words.
+  // Node itself may need the library too. It then prints only the loader's message.
   return result.stdout.trim() || result.stderr.trim() || 'status ' + result.status;
 }
 
-/** The sentence that stops the launch; null when nothing does. */
+/** The error message that prevents the launch; null if there is none. */
 function findProblem(host, needsRocksDb) {
   var chosen = chooseNode(host);
   if (chosen.problem) return chosen.problem;
@@ -141,8 +144,8 @@ function launch(file, args, options) {
     process.exitCode = 1;
     return;
   }
-  // Node trusts the authorities of the system, as a company adds its own to them, only if it is told to when it starts.
-  // Set to 0, this variable has Node trust its own list alone.
+  // Node trusts the system's CAs, such as a company's own, only if this is set at startup. With 0, Node trusts only its
+  // bundled list.
   var isTrustSet = process.env.NODE_USE_SYSTEM_CA !== undefined;
   if (!isTrustSet) process.env.NODE_USE_SYSTEM_CA = '1';
   var node = chooseNode(host).node;
@@ -159,14 +162,14 @@ function launch(file, args, options) {
 }
 
 /**
- * Runs the program in a child process, because an old Node cannot replace this one. Signals are passed down, exit code
- * or signal come back up.
+ * Runs the program in a child process, because an old Node has no execve. Forwards signals, and exits like the child.
  */
 function runAsChild(node, args) {
   var child = childProcess.spawn(node, args, { stdio: 'inherit' });
   var signals = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'];
   var forward = function (signal) {
-    // A terminal sends Ctrl-C and Ctrl-\ to the child as well: a second copy would read as "stop at once".
+    // The terminal also sends Ctrl-C and Ctrl-\ to the child, which would treat a second signal as a request to stop
+    // immediately.
     var fromTerminal = (signal === 'SIGINT' || signal === 'SIGQUIT') && process.stdin.isTTY;
     if (!fromTerminal) child.kill(signal);
   };
@@ -187,7 +190,7 @@ function runAsChild(node, args) {
       process.removeAllListeners(name);
     });
     process.kill(process.pid, signal);
-    // The process is still here after a signal whose default is to be ignored: it ends with the matching exit code.
+    // The process survives a signal that is ignored by default, so exit with the corresponding code.
     process.exit(128 + (os.constants ? os.constants.signals[signal] : 0));
   });
 }

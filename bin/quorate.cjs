@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** The command `quorate`. */
+/** The `quorate` executable. */
 'use strict';
 
 var fs = require('fs');
@@ -7,11 +7,12 @@ var path = require('path');
 var launcher = require('./launch.cjs');
 
 var args = process.argv.slice(2);
-// Only these commands open a store on this machine; a client of a far cluster needs no RocksDB.
+// Only these commands need RocksDB. Client commands work without it.
 var opensStore = args[0] === 'up' || args[0] === 'node' || (args[0] === 'snapshot' && args[1] === 'restore');
 var asksForHelp = args.indexOf('--help') >= 0 || args.indexOf('-h') >= 0;
 
-// A checkout has the source, the npm package what was compiled from it: Node runs no TypeScript below node_modules.
+// A checkout has the source. The npm package has compiled code, because Node does not run TypeScript inside
+// node_modules.
 var source = path.join(__dirname, '..', 'cli', 'main.ts');
 var compiled = path.join(__dirname, '..', 'dist', 'cli', 'main.js');
 var program = fs.existsSync(source) ? source : compiled;

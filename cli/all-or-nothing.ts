@@ -1,6 +1,6 @@
 /**
- * Makes files and folders that take a while. Half of one must not be taken for the whole, nor stand in the way of the
- * next try: so it is made under another name, and removed when the work has failed or a signal has ended it.
+ * Creates files and directories atomically. They are built under a temporary name, which is removed after a failure or
+ * a signal, so that a partial result is never used and never blocks a retry.
  */
 import { randomBytes } from 'node:crypto';
 import { rmSync } from 'node:fs';
@@ -11,8 +11,8 @@ import { syncFile } from '../node/storage/sync-file.ts';
 import { UserError } from './user-error.ts';
 
 /**
- * @param path does not exist yet; it does, durably, once this resolves
- * @param make makes the file or folder under the name that it is given
+ * @param path must not exist; it exists durably once this resolves
+ * @param make creates the file or directory at the temporary path
  */
 export async function makeWhole<T>(path: string, make: (unfinished: string) => Promise<T>): Promise<T> {
   const target = resolve(path);
@@ -31,7 +31,7 @@ export async function makeWhole<T>(path: string, make: (unfinished: string) => P
   });
 }
 
-/** An error that came later would name the temporary file, of which the user knows nothing. */
+/** Checks the parent directory early, because a later error would name the temporary file. */
 async function prepareDirectory(directory: string): Promise<void> {
   try {
     await mkdir(directory, { recursive: true });
@@ -51,10 +51,10 @@ async function prepareDirectory(directory: string): Promise<void> {
 }
 
 const SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP'] as const;
-/** What removes each temporary file that there is: a signal ends the process at once, whichever of them hears it first. */
+/** The cleanup of every temporary path. The first signal handler exits the process, so it must run all of them. */
 const removals = new Set<() => void>();
 
-/** Runs `use` with a path. Whatever it makes there is removed when it is done, however that comes. */
+/** Calls `use` with a temporary path, and always removes that path afterwards. */
 export async function withTemporary<T>(prefix: string, use: (path: string) => Promise<T>): Promise<T> {
   const path = `${prefix}-${randomBytes(4).toString('hex')}`;
   const remove = (): void => rmSync(path, { recursive: true, force: true, maxRetries: 3 });

@@ -1,4 +1,4 @@
-/** The folder for compiled code: only the user who installed the program writes there, so nobody else's code runs. */
+/** The compile cache. Only the user who installed the program can write there, so no other user can inject code. */
 import { fileURLToPath } from 'node:url';
 
 export const compileCacheDirectory: string = fileURLToPath(new URL('../node_modules/.cache/compiled', import.meta.url));

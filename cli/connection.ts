@@ -1,4 +1,4 @@
-/** The options of every command that speaks to a cluster, and the client made from them. */
+/** The connection options of all client commands, and the client that they configure. */
 import { statSync } from 'node:fs';
 import { type Command, Option } from 'commander';
 import type { Client } from '../client/client.ts';
@@ -9,7 +9,7 @@ import { askPassword, readPassword } from './password.ts';
 import { UserError } from './user-error.ts';
 import { parseDurationMs, parseEndpoints, parseUser, type User } from './values.ts';
 
-/** The addresses at which `quorate up` serves its first three members. */
+/** The client URLs of the first three members of `quorate up`. */
 export const defaultEndpoints: readonly string[] = [2379, 2381, 2383].map((port) => `http://127.0.0.1:${port}`);
 
 export type ConnectionOptions = {
@@ -52,10 +52,10 @@ export function addConnectionOptions(command: Command, timeout = '5s'): Command 
   return command.hook('preAction', (_, acting) => preferTyped(acting));
 }
 
-/** Each says who one is, and a call can say it once. */
+/** The mutually exclusive ways to authenticate. */
 const identities: readonly (readonly (keyof ConnectionOptions)[])[] = [['user', 'passwordFile'], ['tokenFile']];
 
-/** Lets go of what the environment says of who one is where the command line says it in another way. */
+/** Ignores credentials from the environment if the command line authenticates in another way. */
 function preferTyped(command: Command): void {
   const isFrom = (source: 'cli' | 'env', name: keyof ConnectionOptions): boolean =>
     command.getOptionValueSource(name) === source;
@@ -63,7 +63,7 @@ function preferTyped(command: Command): void {
   if (typed === undefined) return;
   for (const name of identities.flat())
     if (!typed.includes(name) && isFrom('env', name)) command.setOptionValue(name, undefined);
-  // A variable may hold a password beside the name.
+  // The variable may contain a password as well as the name.
   const { user } = command.opts<ConnectionOptions>();
   if (user !== undefined && isFrom('env', 'user') && isFrom('cli', 'passwordFile'))
     command.setOptionValueWithSource('user', { ...user, password: null }, 'env');
@@ -92,7 +92,7 @@ async function credentials({
     if (passwordFile !== undefined) throw new UserError('--password-file requires --user', 2);
     return {};
   }
-  // The file is read again when members refuse its token: that of a pod is another one after some time.
+  // The file is read again when members reject the token, because a pod's token is rotated.
   return { token: tokenFile === '-' ? await readToken(tokenFile) : () => readToken(tokenFile) };
 }
 
@@ -102,8 +102,8 @@ function passwordOf(name: string, file: string | undefined): Promise<string> {
 }
 
 /**
- * How to read the certificates, which is done for each connection: `backup follow` outlives them. They are read and
- * checked before anything is sent, too: afterwards a file that is wrong looks like a member that does not answer.
+ * Returns a function that reads the certificates for each connection, because `backup follow` outlives them. They are
+ * also checked now: later, a wrong file would look like an unreachable member.
  */
 async function certificatesOf({ ca, cert, key }: ConnectionOptions): Promise<(() => ClientTls) | null> {
   if ((cert === undefined) !== (key === undefined)) throw new UserError('--cert and --key must be used together', 2);
@@ -115,12 +115,12 @@ async function certificatesOf({ ca, cert, key }: ConnectionOptions): Promise<(()
     return { ca: material.ca?.toString(), cert: material.cert.toString(), key: material.key.toString() };
   };
   const certificates = read();
-  // What comes through a pipe is there once.
+  // A pipe can be read only once.
   const areFiles = [ca, cert, key].every((path) => path === undefined || statSync(path).isFile());
   return areFiles ? read : () => certificates;
 }
 
-/** Tells once why a command hangs, but not at the first failover, which is nobody's concern. */
+/** Explains once why a command is waiting. It stays quiet during a quick failover. */
 function announceRetries(timeoutMs: number): (error: Error) => void {
   const startMs = performance.now();
   let isAnnounced = false;
@@ -131,7 +131,7 @@ function announceRetries(timeoutMs: number): (error: Error) => void {
   };
 }
 
-/** Reads the token, which is the first line: members take a file of several, of which the first is the newest. */
+/** Reads the token from the first line. A member's token file can hold several, with the newest first. */
 export async function readToken(file: string): Promise<string> {
   const token = (await readDocument(file)).split('\n')[0]!.trim();
   if (!/^[\x21-\x7e]+$/.test(token))

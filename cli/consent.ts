@@ -1,7 +1,7 @@
-/** Asks a person before something is done that they may not want. */
+/** Asks the user to confirm a destructive action. */
 import { createInterface } from 'node:readline/promises';
 
-/** Whether the answer is the whole word. The question goes to standard error: standard output may be a file. */
+/** True only if the user types `yes`. The prompt goes to standard error, because standard output may be redirected. */
 export async function isConsentTyped(question: string, input: NodeJS.ReadableStream = process.stdin): Promise<boolean> {
   process.stderr.write(`${question} Type yes: `);
   const lines = createInterface({ input });
@@ -9,7 +9,7 @@ export async function isConsentTyped(question: string, input: NodeJS.ReadableStr
     for await (const line of lines) return line.trim() === 'yes';
     return false;
   } finally {
-    // The loop leaves a terminal being read, and then the program never ends.
+    // The loop leaves the terminal in reading mode, which would keep the process alive.
     input.pause();
   }
 }

@@ -1,27 +1,24 @@
 /**
- * The way out of a program: its process ends when its work is done, whatever was forgotten on the way. A socket that
- * nobody closed would otherwise hold it for minutes, and with it the script or the cron job that waits for it.
+ * Exits the process when the command is done, even if a handle was left open. A forgotten socket could otherwise block
+ * a script or cron job for minutes.
  */
 
-/** How long what a command has left behind may take to end by itself, once the command is done. */
+/** How long remaining handles may take to close after the command is done. */
 const GRACE_MS = 1_000;
 
 /**
- * Waits for the work, and then ends the process with `process.exitCode`. Nothing is cut off: a command is done only when
- * all that it wants is done, and output that a slow reader has yet to take is waited for without end. A process that
- * nothing holds ends at once, since the timer does not hold it either.
- *
- * @param program the name that messages begin with
+ * Waits for the work, and then exits with `process.exitCode`. Output is always flushed first, however slow its reader.
+ * If nothing keeps the process alive, it exits immediately.
+ * @param program the prefix of error messages
  */
 export async function endAfter(program: string, work: Promise<void>): Promise<void> {
   process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-    // A reader that takes only the first lines has not made the command fail, unless the command says that all of it
-    // matters, and has set the exit code.
+    // A closed pipe, as with `head`, is not a failure, unless the command has already set an exit code.
     if (error.code === 'EPIPE') process.exit();
     process.stderr.write(`${program}: cannot write to standard output: ${error.message}\n`);
     process.exit(1);
   });
-  // Node ends a process in which nothing can happen any more, and would call that a success.
+  // Node exits with code 0 when the event loop is empty, even if the work is unfinished.
   const reportStandstill = (): never => {
     process.stderr.write(`${program}: the command stopped before it finished; this is a bug, please report it\n`);
     process.exit(1);
@@ -35,7 +32,7 @@ export async function endAfter(program: string, work: Promise<void>): Promise<vo
   setTimeout(() => process.exit(), GRACE_MS).unref();
 }
 
-/** Resolves when a reader has taken all that was written. */
+/** Resolves when all output has been flushed. */
 function isTaken(stream: NodeJS.WriteStream): Promise<void> {
   if (stream.writableLength === 0) return Promise.resolve();
   return new Promise((resolve) => stream.write('', () => resolve()));

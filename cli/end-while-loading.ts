@@ -1,16 +1,16 @@
 /**
- * Lets SIGTERM end a program that is still being loaded. In a container it is process 1, which the kernel spares every
- * signal that it does not handle: it would be waited for until its grace period is over.
+ * Lets SIGTERM end a program during startup. As PID 1 in a container, the process receives only signals that it
+ * handles, and would otherwise run until its grace period ends.
  */
 
-/** @param load gives what runs the program, which handles SIGTERM itself before it first waits for anything */
+/** @param load returns the main function, which must install its own SIGTERM handler before its first await */
 export async function endWhileLoading<T>(load: () => Promise<() => Promise<T>>): Promise<T> {
   const end = (): never => process.exit(0);
   process.once('SIGTERM', end);
   const run = await load();
   const running = run();
-  // The handler is removed only now: a signal that came while the last module was evaluated is lost when nobody is left
-  // to hear of it.
+  // Remove the handler only now. A signal that arrived while the last module was evaluated would be lost without a
+  // listener.
   process.off('SIGTERM', end);
   return running;
 }

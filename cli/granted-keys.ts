@@ -1,6 +1,6 @@
 /**
- * The keys that a permission is for: as they are named on the command line, and as the API has them, in base64. An end
- * of one zero byte means that there is none.
+ * Converts the key range of a permission between command-line arguments and the API's base64 form. A range end of one
+ * zero byte means no upper bound.
  */
 import { isUtf8 } from 'node:buffer';
 import { UserError } from './user-error.ts';
@@ -10,11 +10,11 @@ export type KeysOptions = { prefix?: true; fromKey?: true };
 
 const ZERO = Buffer.alloc(1);
 
-/** @param end the first key that does not belong to the range */
+/** @param end the exclusive end of the range */
 export function grantedKeys(key: string, end: string | undefined, { prefix, fromKey }: KeysOptions): GrantedKeys {
   if ([end, prefix, fromKey].filter((one) => one !== undefined).length > 1)
     throw new UserError('specify only one of END, --prefix and --from-key', 2);
-  // No key is empty, so that the first one there can be is that of a zero byte.
+  // Keys are never empty, so the lowest key is one zero byte.
   const first = key === '' && (prefix || fromKey) ? ZERO : Buffer.from(key);
   if (first.length === 0) throw new UserError("the key is empty; for all keys use '' --prefix", 2);
   if (end !== undefined && Buffer.from(end).compare(first) <= 0)
@@ -23,7 +23,7 @@ export function grantedKeys(key: string, end: string | undefined, { prefix, from
   return { key: first.toString('base64'), ...(last.length === 0 ? {} : { range_end: last.toString('base64') }) };
 }
 
-/** Names the keys as the command line takes them, so that they can be copied to `role revoke-permission`. */
+/** Formats the range as arguments that can be pasted into `role revoke-permission`. */
 export function describeKeys({ key, range_end }: GrantedKeys): string {
   const first = Buffer.from(key, 'base64');
   if (range_end === undefined) return textOf(first);
@@ -33,7 +33,7 @@ export function describeKeys({ key, range_end }: GrantedKeys): string {
   return first.length === 0 || first.equals(ZERO) ? "'' --prefix" : `${textOf(first)} --from-key`;
 }
 
-/** The first key after all that begin with this text: no byte of UTF-8 is the highest there is. */
+/** The first key after all keys with this prefix. UTF-8 never contains the byte 0xff. */
 function endOfPrefix(prefix: Buffer): Buffer {
   const end = Buffer.from(prefix);
   end[end.length - 1]! += 1;

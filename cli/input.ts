@@ -13,7 +13,7 @@ export async function readInput(file: string): Promise<Buffer> {
   }
 }
 
-/** The text of a document. Bytes that are no text are refused, and never repaired. */
+/** Reads a text file. Invalid UTF-8 is rejected, never repaired. */
 export async function readDocument(file: string): Promise<string> {
   try {
     return documentText(await readInput(file), file === '-' ? 'standard input' : file);

@@ -1,6 +1,6 @@
-/** Lets a command that runs until Ctrl-C end in good order. */
+/** Lets a long-running command shut down gracefully. */
 
-/** Is aborted by Ctrl-C, and by SIGTERM, which stops a pod. The same signal once more ends the process at once. */
+/** Aborts on Ctrl-C or SIGTERM. A second signal of the same kind ends the process immediately. */
 export function interruption(): AbortSignal {
   const interrupted = new AbortController();
   for (const signal of ['SIGINT', 'SIGTERM'] as const) process.once(signal, () => interrupted.abort());

@@ -1,4 +1,4 @@
-/** The program `quorate`. */
+/** The entry point of `quorate`. */
 import { enableCompileCache } from 'node:module';
 import { compileCacheDirectory } from './compile-cache.ts';
 import { becomeSmall } from './small-memory.ts';
@@ -6,7 +6,7 @@ import { becomeSmall } from './small-memory.ts';
 const args = process.argv.slice(2);
 becomeSmall(args[0]);
 
-// The cache halves the time that a member takes to start.
+// The compile cache halves a member's startup time.
 enableCompileCache(compileCacheDirectory);
 
 const [{ endAfter }, { runQuorate }] = await Promise.all([import('./end-process.ts'), import('./program.ts')]);

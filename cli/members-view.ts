@@ -1,4 +1,4 @@
-/** All members of a cluster as each sees itself, and the rows of a table of them. */
+/** Collects each member's own status, and formats it as table rows. */
 import type { Client, EndpointStatus } from '../client/client.ts';
 import type { ApiStatus } from '../client/types.ts';
 import { type Cell, formatBytes } from './table.ts';
@@ -6,11 +6,11 @@ import { type Cell, formatBytes } from './table.ts';
 export type MemberView = {
   readonly endpoint: string;
   readonly status: ApiStatus | null;
-  /** Why the member is not ready or does not answer; null when it is well. */
+  /** Why the member is not ready or does not respond; null if it is healthy. */
   readonly trouble: string | null;
 };
 
-/** Asks the endpoints, and the members that those know of in addition. */
+/** Queries the endpoints, and any other members that they know. */
 export async function viewMembers(client: Client): Promise<MemberView[]> {
   const asked = await client.statuses();
   const known = new Set(

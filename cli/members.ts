@@ -1,4 +1,4 @@
-/** Finds members by what people call them: an id or a name. */
+/** Finds members by ID or name. */
 import type { ApiCluster, ApiMember } from '../client/types.ts';
 import { UserError } from './user-error.ts';
 
@@ -15,7 +15,7 @@ export function nameOf(cluster: ApiCluster, id: number): string {
   return member === undefined || member.name === '' ? `member ${id}` : `${member.name} (${id})`;
 }
 
-/** A member that `etcdctl member add` has announced is known by its address alone until it has joined. */
+/** A member added with `etcdctl member add` has only an address until it joins. */
 function labelOf({ id, name, peer_address }: ApiMember): string {
   return `${id} (${name === '' ? `${peer_address}, has not joined yet` : name})`;
 }

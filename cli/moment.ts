@@ -1,4 +1,4 @@
-/** A moment to go back to, as options name it. */
+/** Parses options that name a point in the past. */
 import { InvalidArgumentError } from 'commander';
 import { parseTimeMs } from '../node/time-of-day.ts';
 import { parsePositive } from './values.ts';
@@ -6,7 +6,7 @@ import { parsePositive } from './values.ts';
 /** A revision, or a time. */
 export type Moment = number | Date;
 
-/** An hour alone is one of today, in the time zone of this machine. */
+/** A time without a date means today, in the local time zone. */
 export function parseMoment(text: string): Moment {
   if (/^\d+$/.test(text)) return parsePositive(text);
   if (/^([01]\d|2[0-3]):[0-5]\d(:[0-5]\d)?$/.test(text)) return new Date(`${today()}T${text}`);
@@ -15,7 +15,7 @@ export function parseMoment(text: string): Moment {
   throw new InvalidArgumentError('It must be a revision, or a time such as 14:05 or 2026-12-18T14:05:00Z.');
 }
 
-/** A time from which on something is wanted: also a day alone, which begins at midnight here. */
+/** Parses a start time. A date alone means local midnight. */
 export function parseSince(text: string): Date {
   const isDay = /^\d{4}-\d\d-\d\d$/.test(text) && parseTimeMs(`${text}T00:00:00Z`) !== null;
   if (isDay) return new Date(`${text}T00:00:00`);

@@ -1,14 +1,14 @@
 /**
- * Keeps what users have stored within its line of output. A value with a line end in it would otherwise look like the next
- * change or the next key to whoever reads lines.
+ * Keeps user data on one output line. A newline in a value would otherwise look like another key or change to a
+ * line-based reader.
  */
 
 const CONTROL_CHARACTERS = /[\p{Cc}\u2028\u2029]/gu;
 
-/** The text as it is; as a JSON string where it has line ends, tabs or other control characters. */
+/** Returns the text unchanged, or as a JSON string if it contains control characters. */
 export function inOneLine(text: string): string {
   if (text.search(CONTROL_CHARACTERS) < 0) return text;
-  // JSON leaves those from U+007F on as they are, of which some end a line, too.
+  // JSON does not escape characters from U+007F on, some of which also end a line.
   return JSON.stringify(text).replace(
     CONTROL_CHARACTERS,
     (character) => `\\u${character.charCodeAt(0).toString(16).padStart(4, '0')}`,

@@ -1,4 +1,4 @@
-/** Prints the output of commands on standard output: lines for people, or JSON with `--json`. */
+/** Prints command output as text, or as JSON with `--json`. */
 
 export function printLines(lines: readonly string[]): void {
   process.stdout.write(lines.map((line) => `${line}\n`).join(''));
@@ -8,19 +8,19 @@ export function printJson(value: unknown): void {
   process.stdout.write(`${JSON.stringify(value)}\n`);
 }
 
-/** Prints what a command has done. */
+/** Prints the result of a command. */
 export function printOutcome({ json }: { readonly json?: true }, value: object, line: string): void {
   if (json) printJson(value);
   else printLines([line]);
 }
 
-/** Prints a value. A program that reads it gets the bytes exactly as they are; a terminal also gets an end of line. */
+/** Prints a value byte for byte. On a terminal, it adds a missing final newline. */
 export function printValue(value: Uint8Array): void {
   process.stdout.write(value);
   if (process.stdout.isTTY && value.at(-1) !== 0x0a) process.stdout.write('\n');
 }
 
-/** Shows the progress of long work on standard error: one line that changes in a terminal, elsewhere only the last. */
+/** Shows progress on standard error: an updating line on a terminal, and otherwise only the final line. */
 export class Progress {
   readonly #isLive: boolean = process.stderr.isTTY;
   #lastMs = 0;

@@ -1,4 +1,4 @@
-/** Reads passwords: from a file, or from the terminal, which does not show what is typed. */
+/** Reads passwords from a file, or from the terminal without echo. */
 import { openSync, writeSync } from 'node:fs';
 import { createInterface } from 'node:readline/promises';
 import { Writable } from 'node:stream';
@@ -6,7 +6,7 @@ import { ReadStream } from 'node:tty';
 import { readDocument } from './input.ts';
 import { UserError } from './user-error.ts';
 
-/** @param file `-` is standard input. The end of its last line does not belong to the password. */
+/** @param file `-` for standard input. A trailing newline is not part of the password. */
 export async function readPassword(file: string): Promise<string> {
   const password = (await readDocument(file)).replace(/\r?\n$/, '');
   if (password === '') throw new UserError(`${file === '-' ? 'standard input' : file} contains no password`);
@@ -14,10 +14,8 @@ export async function readPassword(file: string): Promise<string> {
 }
 
 /**
- * Asks on the terminal that the program was started from, whatever standard input is: in a loop over lines of a file,
- * the next line would be taken for a password.
- *
- * @param otherwise how else the password can be given, for whoever has no terminal
+ * Prompts on the controlling terminal instead of standard input, which in a shell loop may hold unrelated lines.
+ * @param otherwise how to pass the password without a terminal
  */
 export async function askPassword(question: string, otherwise: string): Promise<string> {
   const terminal = openTerminal(otherwise);

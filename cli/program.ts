@@ -1,6 +1,5 @@
 /**
- * The commands of the program `quorate`. A command's module is loaded only when it is asked for: `quorate get` must not
- * wait for what `quorate node` needs.
+ * The commands of `quorate`. Each is loaded on demand, so that `quorate get` does not load what `quorate node` needs.
  */
 import { Command } from 'commander';
 import { VERSION } from '../node/process/version.ts';
@@ -144,10 +143,11 @@ Examples:
   quorate get greeting
   quorate COMMAND --help              show the options and examples of a command`;
 
-/** Runs one command line. What fails is told on standard error, and by the exit code that the process will have. */
+/** Runs one command line. Errors go to standard error and set the exit code. */
 export async function runQuorate(args: readonly string[]): Promise<void> {
   try {
-    // Node has put U+FFFD where an argument was not UTF-8: the store would keep other bytes than the shell gave.
+    // Node replaces invalid UTF-8 in arguments with U+FFFD, so the store would receive other bytes than the user
+    // passed.
     const mangled = args.find((arg) => arg.includes('\ufffd'));
     if (mangled !== undefined) {
       throw new UserError(
@@ -155,7 +155,7 @@ export async function runQuorate(args: readonly string[]): Promise<void> {
         2,
       );
     }
-    // An empty variable counts as unset: that is how Compose files and manifests leave one out.
+    // An empty variable counts as unset, because that is how Compose files and manifests omit one.
     for (const [name, value] of Object.entries(process.env)) {
       if (name.startsWith('QUORATE_') && value === '') delete process.env[name];
     }
@@ -167,7 +167,7 @@ export async function runQuorate(args: readonly string[]): Promise<void> {
   }
 }
 
-/** @param isWanted whether a command is to be loaded with its arguments and options; of others only the name is known */
+/** @param isWanted whether to load a command's arguments and options; other commands are only listed */
 export async function quorateProgram(isWanted: (name: string) => boolean): Promise<Command> {
   const program = new Command('quorate')
     .description('A replicated key-value store with the etcd v3 API.')
@@ -205,7 +205,7 @@ const words: ErrorWords = {
   ]),
   hintFor: ({ code, message }) => {
     if (code === 'unauthenticated') return 'check --user, --token-file, or --cert and --key';
-    // Where something answers or is silent, the mistake is another one.
+    // Suggest starting a cluster only if nothing listens. Other failures have other causes.
     const isNobodyThere = code === 'unreachable' && /^no member answered: .*: connection refused$/.test(message);
     return isNobodyThere ? 'is the cluster running? Start one with: quorate up' : null;
   },

@@ -1,20 +1,20 @@
-/** Tells the user of an error, in one line where it can be mended, and sets the exit code. */
+/** Prints an error, as one line if the user can fix it, and sets the exit code. */
 import { CommanderError } from 'commander';
 import { reasonOf } from '../node/file-error-reason.ts';
 
 export type ErrorWords = {
-  /** Names of errors whose message is meant for users, besides those that all programs know. */
+  /** Names of additional errors whose messages are meant for users. */
   readonly expected: ReadonlySet<string>;
-  /** What to do after an error of a member, in the words of this program; null where the error says enough. */
+  /** Program-specific advice for a member's error; null if the error needs none. */
   readonly hintFor: (error: Error & { readonly code?: unknown }) => string | null;
 };
 
 const EXPECTED_BY_ALL: ReadonlySet<string> = new Set(['UserError', 'QuorateError', 'SnapshotDamaged', 'NewerFormat']);
 
-/** @param program the name that the line begins with */
+/** @param program the prefix of the message */
 export function reportError(program: string, error: unknown, words: ErrorWords): void {
   if (error instanceof CommanderError) {
-    // Commander has printed the message already; help that was asked for is no error.
+    // Commander has already printed the message. Requested help is not an error.
     process.exitCode = error.exitCode === 0 || error.code === 'commander.help' ? error.exitCode : 2;
     return;
   }
@@ -23,7 +23,7 @@ export function reportError(program: string, error: unknown, words: ErrorWords):
     error instanceof Error && 'exitCode' in error && typeof error.exitCode === 'number' ? error.exitCode : 1;
 }
 
-/** Mistakes and conditions that the user can mend get one line; anything else is a fault of ours and shows where. */
+/** Errors that the user can fix get one line. Any other error is a bug and gets a stack trace. */
 function messageOf(error: unknown, { expected, hintFor }: ErrorWords): string {
   if (!(error instanceof Error)) return String(error);
   const hint = error.name === 'QuorateError' ? hintFor(error) : null;
@@ -33,7 +33,7 @@ function messageOf(error: unknown, { expected, hintFor }: ErrorWords): string {
   return hint === null ? message : `${message}; ${hint}`;
 }
 
-/** What the system refuses: a port in use, a folder that may not be written. */
+/** Formats a system error, such as a port in use or a missing permission. */
 function wordsOfSystem(error: NodeJS.ErrnoException): string {
   const { path, message } = error;
   const reason = reasonOf(error);

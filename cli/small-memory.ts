@@ -1,8 +1,7 @@
 /**
- * Starts a member's process so that it stays small. V8 sizes its young generation by the machine, and lets the old one
- * grow by it; glibc keeps a heap for each thread, and RocksDB has several. On a large machine that is half of a
- * member's memory, for nothing that it would notice. V8 keeps the threads that it collects on: with one alone, the work moves
- * to the main thread.
+ * Runtime flags that keep a member's memory small. V8 sizes its heap generations by the machine's memory, and glibc
+ * keeps an arena for each of RocksDB's threads. On a large machine that doubles a member's memory without benefit. V8's
+ * parallel GC threads are kept, because otherwise their work moves to the main thread.
  */
 import { containerMemoryBytes } from '../node/process/container-memory.ts';
 import { compileCacheDirectory } from './compile-cache.ts';
@@ -13,31 +12,27 @@ export const memberNodeFlags: readonly string[] = [
 ];
 export const memberEnvironment: Readonly<Record<string, string>> = {
   MALLOC_ARENA_MAX: '2',
-  // Unless these two are set, glibc raises both to the largest piece that was freed once: a segment of the log, which
-  // it then never gives back. The largest values of the default limit stay below them: otherwise each copy of one would get new pages from the kernel.
+  // Unless these two are set, glibc raises both to the largest block ever freed (a log segment) and never returns that
+  // memory. They stay above the default request limit, so that copying a value does not map new pages each time.
   MALLOC_MMAP_THRESHOLD_: String(2 * 2 ** 20),
   MALLOC_TRIM_THRESHOLD_: String(16 * 2 ** 20),
-  // The cache serves from the first file on: the code that strips types takes 15 MiB, and is not loaded for cached
-  // files.
+  // Enable the cache from the first file on. The type stripper takes 15 MiB and is not loaded for cached files.
   NODE_COMPILE_CACHE: compileCacheDirectory,
 };
 
-/**
- * Flags for the operator, which reads and writes small objects: a young generation that grows would only delay freeing
- * them.
- */
+/** Flags for the operator. It handles small objects, so a larger young generation would only delay collection. */
 const operatorNodeFlags: readonly string[] = ['--max-semi-space-size=2', '--max-old-space-size=512'];
 
 /**
- * Size of V8's young generation. 20 MiB more save a fifth of the processor time of a thousand clients' puts: that is
- * worth it where there is room.
+ * The size of V8's young generation. 20 MiB more saves a fifth of the CPU time of puts from a thousand clients, if
+ * memory allows.
  */
 function semiSpaceMiB(): number {
   return limitMiB() < 512 ? 4 : 16;
 }
 
 /**
- * Size of V8's old generation: half of what a container may have. The rest is for RocksDB and the log, and V8 must
+ * The size of V8's old generation: half of the container's limit. The rest is for RocksDB and the log, and V8 must
  * collect before the kernel kills the process.
  */
 function oldSpaceMiB(): number {
@@ -49,8 +44,8 @@ function limitMiB(): number {
 }
 
 /**
- * Begins the process of a member or an operator anew with its flags, under the same id, unless it has them or others in
- * their place. Whatever was loaded before is loaded twice.
+ * Re-executes a member or operator with its memory flags and the same PID, unless the flags are already set. Modules
+ * loaded before this call are loaded twice.
  */
 export function becomeSmall(command: string | undefined): void {
   const flags = command === 'node' ? memberNodeFlags : command === 'operator' ? operatorNodeFlags : [];
@@ -61,13 +56,12 @@ export function becomeSmall(command: string | undefined): void {
   process.execve(process.execPath, args, { ...process.env, ...memberEnvironment });
 }
 
-/** The largest share of a container's memory that a heap may have. */
+/** The largest share of the container's memory that the heap may use. */
 const MOST_HEAP = 0.75;
 
 /**
- * The flags that a process lacks. A heap that leaves no room beside it was meant for a larger container, as the
- * operator's is when a vertical autoscaler lowers the limit of the pod: the kernel would kill the member before V8
- * collects.
+ * The flags that the process lacks. An oversized heap flag counts as missing: it was meant for a larger container, as
+ * when a vertical autoscaler lowers the pod's limit, and the kernel would kill the member before V8 collects.
  */
 export function missingFlags(flags: readonly string[], given: readonly string[], limitMiB: number): readonly string[] {
   const isTooMuch = (flag: string): boolean =>

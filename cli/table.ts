@@ -1,9 +1,9 @@
-/** Tables for people: columns as wide as their widest cell, numbers to the right. */
+/** Text tables with fitted column widths and right-aligned numbers. */
 import { inOneLine } from './one-line.ts';
 
 export type Cell = string | number | null;
 
-/** The table's lines, without a line feed at the end. Null is shown as a dash. */
+/** The lines of the table, without newlines. Null is shown as a dash. */
 export function renderTable(headers: readonly string[], rows: readonly (readonly Cell[])[]): string[] {
   const texts = rows.map((row) => row.map(textOf));
   const widths = headers.map((header, column) => Math.max(header.length, ...texts.map((row) => row[column]!.length)));
@@ -20,7 +20,7 @@ function textOf(cell: Cell): string {
   return cell === null ? '-' : inOneLine(String(cell));
 }
 
-/** A size for people, such as `1.5 MiB`. */
+/** Formats a size, such as `1.5 MiB`. */
 export function formatBytes(bytes: number): string {
   const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
   let value = bytes;

@@ -1,8 +1,8 @@
-/** Thrown for a mistake or a condition that the user can mend: it is printed as one line, never with a stack. */
+/** An error that the user can fix. It is printed as one line, without a stack trace. */
 export class UserError extends Error {
   readonly exitCode: number;
 
-  /** @param exitCode 1, or 2 for a command line that makes no sense */
+  /** @param exitCode 1, or 2 for a usage error */
   constructor(message: string, exitCode: 1 | 2 = 1) {
     super(message);
     this.name = 'UserError';

@@ -1,4 +1,4 @@
-/** How commands reach the users and roles of a cluster, and read the rights of a role. */
+/** Connects to the auth API, and reads the permissions of roles. */
 import { AuthApi } from '../client/auth-api.ts';
 import { type ConnectionOptions, clientOptions } from './connection.ts';
 import type { GrantedKeys } from './granted-keys.ts';
@@ -11,11 +11,11 @@ export type Permission = GrantedKeys & { readonly right: 'read' | 'write' | 'rea
 
 type PermissionMessage = GrantedKeys & { readonly permType?: 'WRITE' | 'READWRITE' };
 
-/** Everything: a range from the first key there can be, without an end. */
+/** The range from the lowest key, without an upper bound. */
 const ALL_KEYS: GrantedKeys = { key: 'AA==', range_end: 'AA==' };
 
 export async function permissionsOf(users: AuthApi, role: string): Promise<Permission[]> {
-  // A user may have the role root before anybody has added a role of this name.
+  // The root role can be granted without being created.
   if (role === 'root') return [{ right: 'readwrite', ...ALL_KEYS }];
   const { perm = [] } = await users.read<{ perm?: PermissionMessage[] }>('role/get', { role });
   return perm.map(({ permType = 'READ', ...keys }) => ({

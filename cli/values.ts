@@ -1,4 +1,4 @@
-/** Reads values of options for commander. Errors say in one line what is wrong and what is allowed. */
+/** Option parsers for commander. Each error says in one line which values are allowed. */
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { InvalidArgumentError } from 'commander';
@@ -6,7 +6,7 @@ import { parseDuration } from '../node/config/duration.ts';
 import { unexpandedPathProblem } from '../node/config/unexpanded-path.ts';
 import { readSize } from '../node/config/values.ts';
 
-/** The milliseconds in `500ms`, `5s` or `2m`. */
+/** Parses a duration of up to one minute, such as `500ms` or `5s`, into milliseconds. */
 export function parseDurationMs(text: string): number {
   const durationMs = parseDuration(text);
   if (durationMs === null) throw new InvalidArgumentError('It must be a duration such as 500ms, 5s or 1m.');
@@ -26,7 +26,7 @@ export function parsePositive(text: string): number {
   return value;
 }
 
-/** The bytes in `512KiB`, `64MiB` or `1GB`. */
+/** Parses a size such as `512KiB`, `64MiB` or `1GB` into bytes. */
 export function parseSizeBytes(text: string): number {
   const bytes = readSize(text);
   if (bytes === null || !Number.isSafeInteger(bytes) || bytes === 0)
@@ -36,14 +36,14 @@ export function parseSizeBytes(text: string): number {
 
 export type User = { readonly name: string; readonly password: string | null };
 
-/** A user as etcdctl takes one: `NAME` or `NAME:PASSWORD`. */
+/** Parses a user in etcdctl's syntax: `NAME` or `NAME:PASSWORD`. */
 export function parseUser(text: string): User {
   const [, name = '', password = null] = /^([^:]*)(?::(.*))?$/s.exec(text) ?? [];
   if (name === '' || password === '') throw new InvalidArgumentError('It must be NAME or NAME:PASSWORD.');
   return { name, password };
 }
 
-/** A lease id: an int64 as the API writes it. */
+/** Parses a lease ID: a decimal int64, as in the API. */
 export function parseLease(text: string): string {
   if (!/^[1-9]\d{0,18}$/.test(text))
     throw new InvalidArgumentError('It must be a decimal lease ID, as printed by `lease grant`.');
@@ -51,8 +51,8 @@ export function parseLease(text: string): string {
 }
 
 /**
- * A folder for data. `~` or a variable that the shell has not filled in is a mistake, unless there is such a cluster
- * already.
+ * Parses a data directory. An unexpanded `~` or variable is rejected, unless a cluster already exists at that literal
+ * path.
  */
 export function parseDataDirectory(directory: string): string {
   const mistake = unexpandedPathProblem(directory);

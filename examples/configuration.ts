@@ -1,5 +1,5 @@
 /**
- * Configuration that every instance of a program follows as it changes.
+ * Dynamic configuration: every instance of a program sees each change.
  *
  *     node examples/configuration.ts                  in one terminal, and in another:
  *     npx quorate put config/color green

@@ -1,6 +1,5 @@
 /**
- * A counter that several terminals raise at once and that loses no step: when another was first, the new value is made
- * again of what that one has written.
+ * A shared counter that loses no increment. If another client writes first, the update is retried with the new value.
  *
  *     node examples/counter.ts 100        in three terminals
  */

@@ -1,4 +1,4 @@
-/** The addresses at which the examples find a cluster: QUORATE_ENDPOINTS, or those of `quorate up`. */
+/** The endpoints for the examples: QUORATE_ENDPOINTS, or those of `quorate up`. */
 
 const ofUp = 'http://127.0.0.1:2379,http://127.0.0.1:2381,http://127.0.0.1:2383';
 

@@ -1,7 +1,6 @@
 /**
- * A lock with a fencing revision. A lock alone cannot keep two writers apart: a holder that was paused for too long does
- * not know that its time is over. So what the lock protects checks the fence with each write, and an old holder's
- * write is refused.
+ * A lock with a fencing token. A lock alone cannot exclude other writers, because a paused holder does not know that
+ * its lease has expired. So every protected write checks the token, and a former holder's write is rejected.
  *
  *     node examples/lock.ts Alice & node examples/lock.ts Bob
  */
@@ -10,7 +9,7 @@ import { endpoints } from './endpoints.ts';
 
 const ACCOUNT = 'account';
 
-/** Writes a value. True when it was written: the lock was still ours at that very revision. */
+/** Writes a value only if this client still holds the lock. Returns whether it was written. */
 async function writeUnderLock(client: Client, lock: Lock, value: string): Promise<boolean> {
   const { succeeded } = await client.txn({
     if: [compare.createRevision(lock.key, '=', lock.fence)],

@@ -1,6 +1,6 @@
 /**
- * Three generals agree on one time of attack. Each would like another; whoever is first decides, all the others learn
- * what was decided, and nobody ever sees two answers, whichever member each one asks and whichever of them is down.
+ * Three generals agree on a time to attack. Each proposes a different time, the first proposal wins, and all generals
+ * see the same decision, whichever member they ask and even if a member is down.
  *
  *     node examples/three-generals.ts
  */
@@ -23,7 +23,7 @@ async function agree(client: Client, wish: string): Promise<string> {
 
 const wishes = { Alice: 'dawn', Bob: 'noon', Carol: 'dusk' };
 const generals = Object.entries(wishes).map(async ([name, wish], index) => {
-  // Each general talks to another member first.
+  // Each general starts with a different member.
   const client = createClient({ endpoints: [...endpoints.slice(index), ...endpoints.slice(0, index)] });
   return `${name} proposes ${wish} and attacks at ${await agree(client, wish)}`;
 });

@@ -1,6 +1,7 @@
 /**
- * How an object is stored: a frame that `zstd` skips, with what is needed to read the rest, and then the content,
- * compressed, and encrypted if there is a key. Without one, `zstd -d` opens it, too. docs/guides/backup-restore.md has the format.
+ * The format of a stored object: a skippable zstd frame with the header, followed by the compressed content, which is
+ * encrypted if there is a key. `zstd -d` can open an unencrypted object. docs/guides/backup-restore.md describes the
+ * format.
  */
 import { Readable, type Transform } from 'node:stream';
 import { pipeline } from 'node:stream/promises';
@@ -10,9 +11,9 @@ import { BackupError } from '../error.ts';
 import { splitAfter } from '../streams/split-after.ts';
 import { type ArchiveKeys, decrypt, encrypt, encryptionSchema, keyFor, newEncryption } from './encryption.ts';
 
-/** The newest format of objects; this build reads all up to it. */
+/** The newest object format. This build reads it and all earlier ones. */
 const FORMAT = 1;
-/** Any of 16 numbers begins a frame that is skipped; this is ours. */
+/** zstd reserves 16 magic numbers for skippable frames; Quorate uses this one. */
 const SKIPPED_FRAME = 0x184d2a51;
 const FRAME_HEAD_BYTES = 8;
 const MAX_HEADER_BYTES = 4096;
@@ -23,7 +24,7 @@ const headerSchema = z.object({
 });
 type Header = z.infer<typeof headerSchema>;
 
-/** The object that holds the content. With keys it is encrypted, with the first. */
+/** Compresses the content into an object. If there are keys, the first one encrypts it. */
 export async function* pack(content: AsyncIterable<Uint8Array>, keys: ArchiveKeys): AsyncGenerator<Uint8Array, void> {
   const compressed = through(createZstdCompress({ params: { [constants.ZSTD_c_checksumFlag]: 1 } }), content);
   const key = keys[0];
@@ -38,14 +39,14 @@ export async function* pack(content: AsyncIterable<Uint8Array>, keys: ArchiveKey
   }
 }
 
-/** @throws BackupError when the object is damaged, of a newer format or none of ours, or its key is missing */
+/** @throws BackupError if the object is corrupt, foreign or of a newer format, or if its key is missing */
 export async function* unpack(object: AsyncIterable<Uint8Array>, keys: ArchiveKeys): AsyncGenerator<Uint8Array, void> {
   const pieces = object[Symbol.asyncIterator]();
   let compressed: AsyncIterable<Uint8Array>;
   try {
     compressed = await readHeader(pieces, keys);
   } catch (error) {
-    // Nobody reads the rest, and the connection that it comes from would keep the process alive.
+    // Close the source: an unread connection would keep the process alive.
     await pieces.return?.();
     throw error;
   }
@@ -57,7 +58,7 @@ export async function* unpack(object: AsyncIterable<Uint8Array>, keys: ArchiveKe
   }
 }
 
-/** Resolves with the content, which is still compressed. */
+/** Parses the header and returns the content, which is still compressed. */
 async function readHeader(
   pieces: AsyncIterator<Uint8Array>,
   keys: ArchiveKeys,
@@ -95,16 +96,16 @@ function parseHeader(text: Buffer): Header {
   );
 }
 
-/** What comes out of `transform` when `content` goes in, at the pace of whoever reads it. */
+/** Pipes `content` through `transform`, with backpressure. */
 async function* through(transform: Transform, content: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array, void> {
   const done = pipeline(Readable.from(content, { objectMode: false }), transform);
-  // An error reaches the reader through the transform.
+  // The reader receives errors through the transform.
   done.catch(() => undefined);
   yield* transform as AsyncIterable<Uint8Array>;
   await done;
 }
 
-/** Whether zstd has refused the bytes: other errors are those of where they come from. */
+/** Whether zstd rejected the data. Other errors come from the source stream. */
 function isDamage(error: unknown): error is Error {
   return error instanceof Error && 'code' in error && /^(?:ZSTD_error|Z_BUF_ERROR)/.test(String(error.code));
 }

@@ -1,17 +1,17 @@
 /**
- * Encrypts the content of objects: AES-256-GCM, in pieces, so that what is read was verified however large the object
- * is. Each object has a key of its own, derived from that of the user; a piece's number, and whether it is the last, are
- * its nonce. So pieces that are missing, changed or in another order are noticed.
+ * Encrypts objects with AES-256-GCM in chunks, so that data is authenticated before it is used, however large the
+ * object. Each object has its own key, derived from the user's. The nonce holds the chunk number and a last-chunk flag,
+ * so missing, modified and reordered chunks are detected.
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import { z } from 'zod';
 import { BackupError, LastingError } from '../error.ts';
 import { inParts } from '../streams/in-parts.ts';
 
-/** Keys of 32 bytes. The first one encrypts; all of them read, so that old backups outlive a change of the key. */
+/** 32-byte keys. The first one encrypts, and all of them decrypt, so old backups survive a key rotation. */
 export type ArchiveKeys = readonly Buffer[];
 
-/** What an object says about its encryption. */
+/** The encryption parameters in an object's header. */
 export const encryptionSchema = z.object({
   cipher: z.literal('AES-256-GCM'),
   key_id: z.string(),
@@ -23,7 +23,7 @@ const PIECE_BYTES = 64 << 10;
 const TAG_BYTES = 16;
 const NONCE_BYTES = 12;
 
-/** @throws BackupError when the text is not one key a line, each of 64 hexadecimal digits */
+/** @throws BackupError unless every line is a key of 64 hexadecimal digits */
 export function parseKeys(file: string, text: string): ArchiveKeys {
   const lines = text.split('\n').map((line) => line.trim());
   const keys = lines.filter((line) => line !== '');
@@ -36,7 +36,7 @@ export function parseKeys(file: string, text: string): ArchiveKeys {
 
 export class KeyMissing extends LastingError {}
 
-/** @throws KeyMissing when the key is not among these */
+/** @throws KeyMissing if `keys` does not contain the object's key */
 export function keyFor({ key_id }: Encryption, keys: ArchiveKeys): Buffer {
   const found = keys.find((key) => keyId(key) === key_id);
   if (found !== undefined) return found;
@@ -50,7 +50,7 @@ export function newEncryption(key: Buffer): Encryption {
   return { cipher: 'AES-256-GCM', key_id: keyId(key), salt: randomBytes(32).toString('hex') };
 }
 
-/** @param header is not encrypted, and vouched for like the content */
+/** @param header authenticated, but not encrypted */
 export async function* encrypt(
   content: AsyncIterable<Uint8Array>,
   key: Buffer,
@@ -64,7 +64,7 @@ export async function* encrypt(
   }
 }
 
-/** @throws BackupError when any of it is not as it was made */
+/** @throws BackupError if any part was modified */
 export async function* decrypt(
   content: AsyncIterable<Uint8Array>,
   key: Buffer,
@@ -86,7 +86,7 @@ export async function* decrypt(
   }
 }
 
-/** Tells keys apart, and nothing about them. */
+/** Identifies a key without revealing it. */
 function keyId(key: Buffer): string {
   return derived(key, Buffer.alloc(0), 'key id', 8).toString('hex');
 }

@@ -1,10 +1,10 @@
-/** A backup's id: the revision that it holds, and when it was taken, such as `4711-20261223T170500Z`. */
+/** A backup ID consists of the revision and the time, such as `4711-20261223T170500Z`. */
 
 export function backupId(revision: number, takenAt: Date): string {
   return `${revision}-${takenAt.toISOString().replace(/\.\d+|[-:]/g, '')}`;
 }
 
-/** When the backup was taken; null for what is no such id. */
+/** The time in a backup ID; null if the text is not a backup ID. */
 export function takenAtOf(id: string): Date | null {
   const match = /^\d+-(\d{4})(\d\d)(\d\d)T(\d\d)(\d\d)(\d\d)Z$/.exec(id);
   if (match === null) return null;

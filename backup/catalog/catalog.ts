@@ -1,10 +1,8 @@
 /**
  * The backups of one cluster at a destination:
- *
- *   CLUSTER_ID/snapshots/ID.snapshot   a snapshot, packed (archive/)
- *   CLUSTER_ID/snapshots/ID.json       its record, made once the snapshot was proved
- *
- * What has no record is no backup: it is being made, or its making broke off.
+ * - `CLUSTER_ID/snapshots/ID.snapshot`: the packed snapshot (see archive/)
+ * - `CLUSTER_ID/snapshots/ID.json`: its record, written after verification
+ * A snapshot without a record is not a backup: it is in progress or was interrupted.
  */
 import { Readable } from 'node:stream';
 import { text } from 'node:stream/consumers';
@@ -17,7 +15,7 @@ const RECORD = '.json';
 const SNAPSHOT = '.snapshot';
 const RECORDS_AT_ONCE = 16;
 
-/** The ids of the clusters that have a folder there. */
+/** The IDs of the clusters that have a directory at the destination. */
 export async function clustersAt(destination: Destination): Promise<readonly string[]> {
   return (await destination.list('')).flatMap((name) => /^([0-9a-f]+)\/$/.exec(name)?.[1] ?? []);
 }
@@ -25,7 +23,7 @@ export async function clustersAt(destination: Destination): Promise<readonly str
 export class Catalog {
   readonly destination: Destination;
   readonly clusterId: string;
-  /** What its objects are encrypted with; none when they are not. */
+  /** The encryption keys; empty if objects are not encrypted. */
   readonly keys: ArchiveKeys;
 
   constructor(destination: Destination, clusterId: string, keys: ArchiveKeys = []) {
@@ -34,15 +32,14 @@ export class Catalog {
     this.keys = keys;
   }
 
-  /** Where the snapshot with this id lies. */
+  /** The object name of the snapshot with this ID. */
   snapshotName(id: string): string {
     return `${this.#directory}/${id}${SNAPSHOT}`;
   }
 
   /**
-   * All backups, in order of revision and time.
-   *
-   * @param onUnreadable is told of each record that cannot be read; the other backups are as good as without it
+   * All backups, ordered by revision and time.
+   * @param onUnreadable called for each unreadable record; the other backups remain usable
    */
   async records(onUnreadable: (error: RecordUnreadable) => void = () => {}): Promise<readonly BackupRecord[]> {
     const names = (await this.destination.list(this.#directory)).filter((name) => name.endsWith(RECORD));
@@ -62,26 +59,26 @@ export class Catalog {
     try {
       await this.destination.create(this.#recordName(record.id), Readable.from([content]));
     } catch (error) {
-      // Only who has stored the snapshot makes its record. So it is this one: its first request got no answer, and was
-      // sent again.
+      // Only the process that stored the snapshot writes its record, so this is our own request, retried after a lost
+      // response.
       if (!(error instanceof ObjectExists)) throw error;
     }
   }
 
-  /** When the newest backup was taken, by its name alone; null when there is none. */
+  /** The time of the newest backup, taken from its name; null if there is no backup. */
   async lastTakenAt(): Promise<Date | null> {
     const names = await this.destination.list(this.#directory);
     const times = names.flatMap((name) => withoutEnd(name, RECORD)).map((id) => takenAtOf(id)?.getTime() ?? 0);
     return times.length === 0 ? null : new Date(times.reduce((last, time) => Math.max(last, time)));
   }
 
-  /** Removes a backup: first its record, so that nothing is ever taken for a backup that is not there. */
+  /** Removes a backup. The record goes first, so that no record refers to a missing snapshot. */
   async remove(id: string): Promise<void> {
     await this.destination.remove(this.#recordName(id));
     await this.destination.remove(this.snapshotName(id));
   }
 
-  /** The ids of snapshots without a record that were taken before this time. */
+  /** The IDs of snapshots that have no record and were taken before this time. */
   async unprovedBefore(time: Date): Promise<readonly string[]> {
     const names = await this.destination.list(this.#directory);
     const recorded = new Set(names.flatMap((name) => withoutEnd(name, RECORD)));
@@ -98,7 +95,7 @@ export class Catalog {
     return `${this.#directory}/${id}${RECORD}`;
   }
 
-  /** Null when it is gone: somebody may prune meanwhile. */
+  /** Returns null if the record is gone, as after a concurrent prune. */
   async #read(name: string): Promise<BackupRecord | RecordUnreadable | null> {
     try {
       const record = parseRecord(name, await text(this.destination.read(name)));

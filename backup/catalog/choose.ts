@@ -1,8 +1,8 @@
-/** Chooses among the backups of a cluster, which are given in order of revision and time. Pure. */
+/** Pure functions that select among a cluster's backups, which must be ordered by revision and time. */
 import { BackupError } from '../error.ts';
 import type { BackupRecord } from './record.ts';
 
-/** @param to a revision; absent means the newest there is */
+/** @param to a revision; by default the newest backup is selected */
 export function newestUpTo(records: readonly BackupRecord[], to = Number.POSITIVE_INFINITY): BackupRecord {
   const found = records.findLast(({ revision }) => revision <= to);
   if (found !== undefined) return found;
@@ -14,7 +14,7 @@ export function newestUpTo(records: readonly BackupRecord[], to = Number.POSITIV
   );
 }
 
-/** Those that were taken before a time, the newest first. */
+/** The backups taken before a time, newest first. */
 export function takenBefore(records: readonly BackupRecord[], time: Date): readonly BackupRecord[] {
   return records.filter(({ taken_at }) => new Date(taken_at) < time).toReversed();
 }
@@ -26,7 +26,9 @@ export function withId(records: readonly BackupRecord[], id: string): BackupReco
   return found;
 }
 
-/** All but the newest `keep`, of which there is at least one, and the newest that was compared with members. */
+/**
+ * The backups to prune: all except the newest `keep` (at least one) and the newest that was compared with the members.
+ */
 export function outdated(records: readonly BackupRecord[], keep: number): readonly BackupRecord[] {
   const compared = records.findLast(({ proof }) => proof.kind === 'compared');
   return records.slice(0, -Math.max(1, keep)).filter((record) => record !== compared);

@@ -1,14 +1,16 @@
-/** What is known of a backup that was proved. It is stored as JSON beside the backup, and printed as it is stored. */
+/** The metadata of a verified backup. It is stored as JSON next to the snapshot, and printed unchanged. */
 import { z } from 'zod';
 import { BackupError } from '../error.ts';
 
-/** The newest format of records; this build reads all up to it. */
+/** The newest record format. This build reads it and all earlier ones. */
 export const RECORD_FORMAT = 1;
 
 const proofSchema = z.discriminatedUnion('kind', [
-  /** Its keys are those that a quorum of the members had at its revision. It took them this long to tell. */
+  /**
+   * The keys match those of a quorum at the backup's revision. `took_ms` is how long the members needed for their hash.
+   */
   z.object({ kind: z.literal('compared'), took_ms: z.number().nonnegative() }),
-  /** It was read back whole and opened. Why members were not asked, or could not tell. */
+  /** The backup was read back and opened, but not compared with the members, for this reason. */
   z.object({ kind: z.literal('read back'), reason: z.string() }),
 ]);
 
@@ -16,14 +18,13 @@ const recordSchema = z.object({
   format: z.number().int().min(1),
   id: z.string(),
   cluster_id: z.string(),
-  /** The revision and the index of the log whose state the backup holds. */
+  /** The revision and the log index of the backup's state. */
   revision: z.number().int().nonnegative(),
   index: z.number().int().nonnegative(),
-  /** When the snapshot was taken. */
   taken_at: z.iso.datetime(),
-  /** Of the snapshot. */
+  /** The size of the uncompressed snapshot. */
   size_bytes: z.number().int().positive(),
-  /** Of the object that holds it, whose SHA-256 tells whether it is still the one that was proved. */
+  /** The size and SHA-256 of the stored object. The hash detects replacement after verification. */
   stored_bytes: z.number().int().positive(),
   stored_sha256: z.string().regex(/^[0-9a-f]{64}$/),
   proof: proofSchema,
@@ -34,7 +35,7 @@ export type BackupRecord = z.infer<typeof recordSchema>;
 
 export class RecordUnreadable extends BackupError {}
 
-/** @throws RecordUnreadable when it is damaged, or of a newer format */
+/** @throws RecordUnreadable if the record is corrupt or has a newer format */
 export function parseRecord(name: string, text: string): BackupRecord {
   try {
     const value: unknown = JSON.parse(text);

@@ -1,4 +1,4 @@
-/** A folder of this machine, or a volume that is mounted there, as a destination. */
+/** A backup destination in a local directory or a mounted volume. */
 import { randomBytes } from 'node:crypto';
 import { createReadStream, existsSync } from 'node:fs';
 import { link, mkdir, open, readdir, rename, rm, stat } from 'node:fs/promises';
@@ -9,20 +9,20 @@ import { BackupError } from '../error.ts';
 import { ifDiskIsFull } from '../full-disk.ts';
 import { type Destination, ObjectExists, ObjectMissing } from './types.ts';
 
-/** What begins like this is being written, or was left behind by a process that was killed. */
+/** The name prefix of files that are being written, or that a killed process left behind. */
 const UNFINISHED = '.unfinished-';
-/** How volumes refuse what they do not know, such as links on Azure Files over SMB, or on buckets that are mounted. */
+/** Error codes for unsupported operations, such as hard links on Azure Files over SMB or on mounted buckets. */
 const UNSUPPORTED = ['ENOTSUP', 'EPERM', 'ENOSYS'] as const;
-/** What is being written changes more often than this. */
+/** An unfinished file that has not changed for this long is abandoned. */
 const LEFT_BEHIND_MS = 3_600_000;
 
 export class DirectoryDestination implements Destination {
   readonly #root: string;
-  /** When what others have left behind was last looked for, by folder: that of a log has very many names. */
+  /** When each directory was last scanned for abandoned files. Scanning a log directory is expensive. */
   readonly #tidiedAtMs = new Map<string, number>();
   /**
-   * The folders that were there. A volume that is unmounted for a while takes them along: were they made anew, what is
-   * stored meanwhile would lie below the mount point, and be missing once the volume is back.
+   * The directories seen so far. They disappear while their volume is unmounted. Recreating them would store data below
+   * the mount point, where it is hidden once the volume returns.
    */
   readonly #found = new Set<string>();
 
@@ -85,7 +85,7 @@ export class DirectoryDestination implements Destination {
     await rm(join(this.#root, name), { force: true });
   }
 
-  /** @param directory one that is missing */
+  /** @param directory a directory that does not exist */
   #refuseIfGone(directory: string): void {
     if (!this.#found.has(directory)) return;
     throw new BackupError(`${directory} has disappeared: restore it, or mount its volume again`);
@@ -99,7 +99,7 @@ export class DirectoryDestination implements Destination {
   }
 }
 
-/** Makes a folder and those above it, each durable in the one that holds it. */
+/** Creates a directory and its parents, and syncs each new entry. */
 async function makeDirectory(directory: string): Promise<void> {
   const first = await mkdir(directory, { recursive: true, mode: 0o700 });
   if (first === undefined) return;
@@ -110,7 +110,7 @@ async function removeLeftBehind(directory: string): Promise<void> {
   for (const name of await readdir(directory)) {
     if (!name.startsWith(UNFINISHED)) continue;
     const path = join(directory, name);
-    // Another process may finish or remove it in this moment.
+    // Another process may finish or remove the file concurrently.
     const found = await stat(path).catch(() => null);
     if (found !== null && Date.now() - found.mtimeMs > LEFT_BEHIND_MS) await rm(path, { force: true });
   }
@@ -129,17 +129,17 @@ async function writeDurably(path: string, content: AsyncIterable<Uint8Array>): P
 /** @throws ObjectExists */
 async function giveName(file: string, path: string): Promise<void> {
   try {
-    // A link is refused where a file is, a rename would replace it.
+    // A link fails if the target exists, whereas a rename would replace it.
     return await link(file, path);
   } catch (error) {
     if (isError(error, 'EEXIST')) {
-      // A server of NFS that has made the link, and was restarted before it could say so, is asked once more.
+      // An NFS client repeats the request if the server created the link and restarted before it responded.
       if (await isSameFile(file, path)) return;
       throw new ObjectExists(path, { cause: error });
     }
     if (!isError(error, ...UNSUPPORTED)) throw error;
   }
-  // Names are unique, so nobody else takes this one between the look and the renaming.
+  // Names are unique, so no other process takes this one between the check and the rename.
   if (existsSync(path)) throw new ObjectExists(path);
   await rename(file, path);
 }
@@ -151,7 +151,7 @@ async function isSameFile(one: string, other: string): Promise<boolean> {
 
 async function syncDirectory(directory: string): Promise<void> {
   await systemDisk.syncDirectory(directory).catch((error: unknown) => {
-    // What does not know this keeps its names on a server.
+    // File systems that cannot sync a directory keep their metadata on a server.
     if (!isError(error, ...UNSUPPORTED, 'EINVAL')) throw error;
   });
 }

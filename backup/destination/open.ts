@@ -3,12 +3,12 @@ import { DirectoryDestination } from './directory.ts';
 import type { Destination, Patience } from './types.ts';
 
 export type StoreOptions = {
-  /** The URL of a store that speaks S3's protocol and is not AWS. */
+  /** The endpoint of an S3-compatible store other than AWS. */
   readonly s3Endpoint?: string | undefined;
   readonly patience: Patience;
 };
 
-/** @param address a folder's path, `s3://BUCKET/PREFIX` or `azure://CONTAINER/PREFIX` */
+/** @param address a directory path, `s3://BUCKET/PREFIX` or `azure://CONTAINER/PREFIX` */
 export async function openDestination(address: string, { s3Endpoint, patience }: StoreOptions): Promise<Destination> {
   if (!/^[a-z][a-z\d+.-]*:\/\//i.test(address)) return new DirectoryDestination(address);
   const [, scheme, name, path] = /^(s3|azure):\/\/([a-z\d][a-z\d.-]+)(?:\/+(.*?))?\/*$/i.exec(address) ?? [];
@@ -18,7 +18,7 @@ export async function openDestination(address: string, { s3Endpoint, patience }:
     );
   }
   const prefix = path ? `${path}/` : '';
-  // The SDKs are large, and only who uses one waits for it.
+  // The SDKs are large, so each is loaded only when needed.
   if (scheme.toLowerCase() === 's3') {
     const { S3Destination } = await import('./s3/s3.ts');
     return new S3Destination({ bucket: name, prefix, endpoint: s3Endpoint ?? null, patience });

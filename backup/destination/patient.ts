@@ -1,7 +1,7 @@
 import { Persistence } from '../persistence.ts';
 import { type Patience, StoreUnavailable } from './types.ts';
 
-/** What one object goes on with when its store was away for a while. */
+/** Retries the requests of one object while the store is unavailable. */
 export function patient({ patienceMs, onRetry }: Patience): Persistence {
   return new Persistence({
     mayPass: (error) => error instanceof StoreUnavailable,

@@ -1,9 +1,8 @@
 import type { Persistence } from '../persistence.ts';
 
 /**
- * Reads an object, and goes on where a connection has broken off: after 99 of 100 GB it is not begun anew.
- *
- * @param openAt opens it from a byte on
+ * Reads an object, and resumes at the same offset after a broken connection.
+ * @param openAt opens the object at a byte offset
  */
 export async function* readOn(
   openAt: (at: number) => Promise<AsyncIterable<Uint8Array>>,

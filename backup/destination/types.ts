@@ -1,36 +1,34 @@
-/** Where backups are kept: objects that are made once, whole, and never changed. */
+/** A storage location for backups. Objects are created atomically and are immutable. */
 import { BackupError } from '../error.ts';
 
 export interface Destination {
   /**
-   * The names of what lies directly in a folder, sorted; those of folders end with a slash. The folder `''` is the
-   * destination itself. One that does not exist is empty.
+   * The sorted names of a directory's direct children. Subdirectories end with a slash. `''` is the root. A missing
+   * directory is empty.
    */
   list(directory: string): Promise<readonly string[]>;
   /**
-   * Makes an object, whole or not at all. It holds one piece of the content at a time, and takes the next when that one
-   * is written.
-   *
-   * @param name with slashes between folders, which come into being by themselves
-   * @param sizeBytes about how large the content is; needed for one of more than 100 GB
+   * Creates an object atomically. The content is streamed, one part at a time.
+   * @param name a path with slashes; directories are created as needed
+   * @param sizeBytes the approximate size, which determines the part size of large objects
    * @throws ObjectExists
    */
   create(name: string, content: AsyncIterable<Uint8Array>, sizeBytes?: number): Promise<void>;
-  /** @throws ObjectMissing once it is read */
+  /** @throws ObjectMissing during iteration */
   read(name: string): AsyncIterable<Uint8Array>;
-  /** It is no error when there is no such object. */
+  /** Succeeds if the object does not exist. */
   remove(name: string): Promise<void>;
 }
 
-/** What a store does that cannot be reached in the middle of an object: begun anew, a large one would cost hours. */
+/** How to handle an outage in the middle of an object. Restarting a large transfer could cost hours. */
 export type Patience = {
-  /** How long it tries again; 0 leaves that to whoever calls it. */
+  /** How long to keep retrying; 0 leaves retries to the caller. */
   readonly patienceMs: number;
-  /** Told of each failure after which it tries again. */
+  /** Called for each failure that is retried. */
   readonly onRetry: (error: Error) => void;
 };
 
-/** Thrown when an object would take the place of another. */
+/** Thrown instead of overwriting an object. */
 export class ObjectExists extends BackupError {
   constructor(name: string, options?: ErrorOptions) {
     super(`${name} already exists, and backups are never overwritten`, options);
@@ -43,7 +41,7 @@ export class ObjectMissing extends BackupError {
   }
 }
 
-/** Thrown when a store, or the way to it, does not work at present. */
+/** Thrown for a temporary failure of the store or the network. */
 export class StoreUnavailable extends BackupError {}
 
 /** How long a request to an object store may make no progress. Longer than a store needs to assemble a large multipart upload. */

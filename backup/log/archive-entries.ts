@@ -1,22 +1,22 @@
-/** Gathers entries as they come from a member, and archives them every few seconds. */
+/** Buffers log entries from a member and archives them every few seconds. */
 import type { Entry } from '../../node/raft/types.ts';
 
-/** Pieces come at least every 5 s, also empty ones: so no entry waits longer than 10 s for its object. */
+/** A member sends a batch, possibly empty, at least every 5 s. So every entry is archived within 10 s. */
 const GATHER_MS = 4000;
 const GATHER_BYTES = 16 * 1024 * 1024;
-/** A member that is silent for so long is gone, whatever the network says. */
+/** A member that sends nothing for this long is considered unavailable, even if the connection is open. */
 const SILENCE_MS = 20_000;
 
 export type Archiving = {
-  /** Archives consecutive entries, of which there is at least one. Until it resolves, nothing more is read. */
+  /** Archives one or more consecutive entries. Reading pauses until it resolves. */
   readonly add: (entries: readonly Entry[]) => Promise<void>;
-  /** Has to end the pieces. */
+  /** Must end the stream of batches. */
   readonly onSilence: (silentMs: number) => void;
-  /** Called every few seconds while pieces come, once all that has come is archived. */
+  /** Called every few seconds while batches arrive, once everything received is archived. */
   readonly onProgress: () => void;
 };
 
-/** @throws errors of `pieces` and `add`. The pieces are closed however it ends. */
+/** @throws errors of `pieces` and `add`. The stream is always closed. */
 export async function archiveEntries(
   pieces: AsyncIterator<readonly Entry[]>,
   { add, onSilence, onProgress }: Archiving,
@@ -46,7 +46,7 @@ export async function archiveEntries(
     }
   } finally {
     try {
-      // What has come before the member went is archived too.
+      // Also archive the entries that arrived before the stream ended.
       if (gathered.length > 0) await addGathered();
     } finally {
       await pieces.return?.();

@@ -1,9 +1,7 @@
 /**
- * The archived log of one cluster at a destination:
- *
- *   CLUSTER_ID/log/FIRST-LAST.entries   the entries with these indexes, packed (archive/)
- *
- * An entry is the same whoever has read it, so it does not matter when two archive at once and their objects overlap.
+ * The archived log of one cluster at a destination. The object `CLUSTER_ID/log/FIRST-LAST.entries` holds the packed
+ * entries with these indexes (see archive/).
+ * Committed entries are the same on every member, so concurrent archivers may write overlapping objects.
  */
 import type { Entry } from '../../node/raft/types.ts';
 import { encodePiece, readPieces } from '../../node/storage/log/piece-codec.ts';
@@ -14,9 +12,9 @@ import { type Destination, ObjectExists } from '../destination/types.ts';
 import { BackupError } from '../error.ts';
 import { chainAfter, firstBefore, lastAfter, lastOf, type Span } from './spans.ts';
 
-/** Entries are packed and read back in pieces of about this size. */
+/** Entries are packed and read in batches of about this size. */
 const PIECE_BYTES = 256 * 1024;
-/** A busy day has made 17,000 objects: one after the other they would keep a bucket busy for ten minutes. */
+/** A busy day produces 17,000 objects. Deleting them one by one would take ten minutes. */
 const REMOVALS_AT_ONCE = 32;
 const NAME = /^(\d{16})-(\d{16})\.entries$/;
 
@@ -31,7 +29,7 @@ export class ArchivedLog {
     this.#directory = `${clusterId}/log`;
   }
 
-  /** What each object holds, in no order. An archive of weeks takes long to list. */
+  /** The index range of each object, unordered. Listing weeks of archive is slow. */
   async spans(): Promise<readonly Span[]> {
     const names = await this.#destination.list(this.#directory);
     return names.flatMap((name) => {
@@ -40,32 +38,32 @@ export class ArchivedLog {
     });
   }
 
-  /** The index of the last entry of all; 0 when there is none. */
+  /** The highest archived index; 0 if the archive is empty. */
   async last(): Promise<number> {
     return lastOf(await this.spans());
   }
 
-  /** The index of the last entry that follows an index without a gap; the index itself when there is none. */
+  /** The end of the contiguous run of entries after an index; the index itself if there is none. */
   async lastAfter(index: number): Promise<number> {
     return lastAfter(await this.spans(), index);
   }
 
   /**
-   * The index after which there is every entry up to another one. Entries that are not there yet, as the archive is always a
-   * little behind, are no gap.
+   * The index after which the archive is contiguous up to `index`. The archive always lags a little, so missing entries
+   * at its end are not a gap.
    */
   async wholeAfter(index: number): Promise<number> {
     const spans = await this.spans();
     return spans.length === 0 ? index : firstBefore(spans, Math.min(index, lastOf(spans))) - 1;
   }
 
-  /** Whether there are later entries than those that follow an index without a gap. */
+  /** Whether the archive has a gap somewhere after this index. */
   async hasGapAfter(index: number): Promise<boolean> {
     const spans = await this.spans();
     return lastAfter(spans, index) < lastOf(spans);
   }
 
-  /** Adds consecutive entries, of which there is at least one. */
+  /** Adds one or more consecutive entries. */
   async add(entries: readonly Entry[]): Promise<void> {
     const name = this.#nameOf({ first: entries[0]!.index, last: entries.at(-1)!.index });
     try {
@@ -75,7 +73,7 @@ export class ArchivedLog {
     }
   }
 
-  /** The entries that follow an index, up to the first gap. @throws BackupError */
+  /** The entries after an index, up to the first gap. @throws BackupError */
   async *entriesAfter(index: number): AsyncGenerator<readonly Entry[], void> {
     let last = index;
     for (const span of chainAfter(await this.spans(), index)) {
@@ -96,7 +94,7 @@ export class ArchivedLog {
     }
   }
 
-  /** Removes what no backup needs: objects whose entries are all before the oldest one. */
+  /** Removes the objects whose entries are all at or before this index. */
   async removeThrough(index: number): Promise<void> {
     const unneeded = (await this.spans()).filter(({ last }) => last <= index);
     for (let from = 0; from < unneeded.length; from += REMOVALS_AT_ONCE) {

@@ -1,6 +1,6 @@
 /**
- * Tells what was done to some keys, by whom and when, as far back as the log was archived: plays it into the backup before that, offline,
- * and reads the history that comes of it, of which nothing is compacted.
+ * Finds who changed some keys and when, from the archived log. It replays the log offline onto the preceding backup and
+ * reads the resulting history, which is never compacted.
  */
 import { join } from 'node:path';
 import type { KeyChange } from '../../client/history.ts';
@@ -23,15 +23,15 @@ const PAGE_BYTES = 4 << 20;
 
 export type ChangesOptions = {
   readonly catalog: Catalog;
-  /** All that there are. */
+  /** All backups of the cluster. */
   readonly records: readonly BackupRecord[];
   readonly isWanted: (key: Buffer) => boolean;
   readonly since: Date;
-  /** An empty folder of this machine, with room for the whole store and all that was written since. */
+  /** An empty local directory with space for the whole store and all later writes. */
   readonly scratchDirectory: string;
-  /** Is given the changes in their order, some at a time. */
+  /** Receives the changes in order, in batches. */
   readonly visit: (changes: readonly KeyChange[]) => void;
-  /** Is told of each backup with which the history goes on after a gap: nothing is known of the time before it. */
+  /** Called with each backup at which the history resumes after a gap. */
   readonly unknownBefore: (record: BackupRecord) => void;
 };
 

@@ -1,7 +1,7 @@
 /**
- * Archives the log of a cluster as it grows, so that it can be restored to any revision since the first backup. It goes
- * on where the archive ends, at any member that still has the next entry. Where none has, it goes on with what is
- * written now, and a new backup begins at once: what lies in the gap cannot be restored.
+ * Continuously archives a cluster's log for point-in-time recovery. It resumes at the end of the archive, from any
+ * member that still has the next entry. If none has it, archiving continues with the current entries and a new base
+ * backup starts at once. Revisions within the gap cannot be restored.
  */
 import { setTimeout } from 'node:timers/promises';
 import type { Client } from '../../client/client.ts';
@@ -21,16 +21,16 @@ import { ArchivedLog } from './archived-log.ts';
 import { LeadingBackup } from './leading-backup.ts';
 import { firstBefore, lastAfter, lastOf } from './spans.ts';
 
-/** After a member has ended its log in good order, as when it stops. */
+/** The pause after a member ends its log stream gracefully, as on shutdown. */
 const NEXT_MEMBER_MS = 1000;
-/** How long one member is asked for its log: while one is away, the others go on cutting theirs. */
+/** The timeout for opening one member's log. It is short because the other members keep truncating theirs. */
 const ASK_MS = 5000;
 
 export type FollowedCluster = Pick<Client, 'endpoints' | 'cluster'> & {
   at(endpoint: string): Pick<Client, 'log' | 'status'>;
 };
 
-/** What has to succeed: the log comes in and is stored, and where a backup has to lead to it, one is taken. */
+/** The two tasks that must succeed: archiving the log, and taking a base backup when one is needed. */
 export type FollowTask = 'log' | 'backup';
 
 export type FollowOptions = {
@@ -39,24 +39,23 @@ export type FollowOptions = {
   readonly keys: ArchiveKeys;
   readonly takeBackup: () => Promise<BackupRecord>;
   readonly onNews: (news: string) => void;
-  /** Called every few seconds while a member sends its log, and what it sent is stored. */
+  /** Called every few seconds while a member sends its log and the entries are stored. */
   readonly onProgress?: () => void;
-  /** Told why something fails, each time that it does; null once it succeeds. It is tried again by itself. */
+  /** Called with the reason for each failure, and with null after recovery. Failures are retried automatically. */
   readonly onTrouble?: (task: FollowTask, trouble: string | null) => void;
   readonly signal: AbortSignal;
 };
 
 /**
  * Resolves when the signal is aborted.
- *
- * @throws errors that time does not mend, of the cluster, the destination or the key
+ * @throws permanent errors of the cluster, the destination or the key
  */
 export async function followLog(options: FollowOptions): Promise<void> {
   const { takeBackup, signal } = options;
   const failing = new AbortController();
   const either = AbortSignal.any([signal, failing.signal]);
   let lastNews = '';
-  // Where a member ends its log again and again, each time would say the same.
+  // Suppress repeats, as when a member ends its log stream again and again.
   const onNews = (news: string): void => {
     if (news !== lastNews) options.onNews(news);
     lastNews = news;
@@ -82,14 +81,14 @@ export async function followLog(options: FollowOptions): Promise<void> {
   const archiving = persistently('log', 'log archiving has been failing', 'log archiving has resumed');
   const leadingBackup = new LeadingBackup({
     take: () => {
-      // It may take an hour, and whoever ends what is not ready for long must not end each try.
+      // A backup can take an hour. Report readiness meanwhile, so that a supervisor does not kill every attempt.
       options.onTrouble?.('backup', null);
       return takeBackup();
     },
     persistence: persistently('backup', 'base backups have been failing', 'base backups work again'),
     onNews,
   });
-  // The log goes on being read meanwhile. Were it read only then, under load the next entry would be gone once more.
+  // Keep reading the log during the backup. Otherwise, under load, the next entry would be truncated again.
   const beginBackup = (after: number): void => {
     leadingBackup.leadTo(after).catch((error: unknown) => {
       if (!signal.aborted) failing.abort(error);
@@ -107,13 +106,16 @@ export async function followLog(options: FollowOptions): Promise<void> {
   failing.signal.throwIfAborted();
 }
 
-/** An error of the cluster may say that it is for good; one of the store, as of its rights, is mended there. */
+/**
+ * Cluster errors say whether they are permanent. Store errors, such as missing permissions, can be fixed while this
+ * process runs.
+ */
 function mayPass(error: unknown): boolean {
   if (error instanceof QuorateError) return isPassing(error);
   return !(error instanceof LastingError || error instanceof NewerFormat);
 }
 
-/** Archives what one member sends, until it stops. */
+/** Archives one member's log until its stream ends. */
 async function followMember(
   { client, destination, keys, onNews, onProgress, signal }: FollowOptions,
   archiving: Persistence,
@@ -123,24 +125,24 @@ async function followMember(
   const catalog = new Catalog(destination, clusterId, keys);
   const archive = new ArchivedLog(catalog);
   const newest = (await catalog.records()).at(-1)?.index ?? 0;
-  // It is listed once, because members go on cutting the log until it is read.
+  // List the archive only once, because members keep truncating the log until it is read.
   const spans = await archive.spans();
   const last = lastOf(spans);
   const ending = new AbortController();
   const places = last < newest ? [last, newest] : [last];
   const log = await openLog(client, places, AbortSignal.any([signal, ending.signal]));
-  // Behind the same addresses may be another cluster by now.
+  // The same endpoints may now belong to another cluster.
   if (log.clusterId !== clusterId) return ending.abort();
   onNews(`archiving the log of cluster ${clusterId} after entry ${log.after}`);
   const restorable = lastAfter(spans, newest);
   if (restorable < log.after) {
     onNews(`taking a base backup, because no backup covers the writes after entry ${restorable}`);
-    // Any backup since the gap will do. Were it to hold all that is archived by now, each member that ends its log
-    // meanwhile would have one more taken.
+    // Any backup after the gap is enough. Requiring the latest archived entry would trigger another backup whenever a
+    // stream ends meanwhile.
     beginBackup(firstBefore(spans, log.after) - 1);
   }
   await archiveEntries(readPieces(log.chunks), {
-    // What has come is held until the store takes it, and the member keeps the rest: it may soon cut what has come.
+    // Hold received entries until the store accepts them, because the member may truncate them soon.
     add: (entries) => archiving.until(() => archive.add(entries)),
     onSilence: (silentMs) =>
       ending.abort(new QuorateError('unreachable', `the member has sent no data for ${silentMs / 1000} s`)),
@@ -152,8 +154,8 @@ async function followMember(
 }
 
 /**
- * The log after the first of these entries from which a member can go on; where none can, after the last entry that one
- * has applied.
+ * Opens the log after the first of these indexes that any member can serve, or else after a member's last applied
+ * entry.
  */
 async function openLog(
   client: FollowedCluster,

@@ -1,7 +1,4 @@
-/**
- * Takes the backup that leads to the archived log: where the archive begins, and after each gap, nothing of the log can be
- * restored without one.
- */
+/** Takes the base backup that the archived log needs at its start and after each gap. */
 import type { BackupRecord } from '../catalog/record.ts';
 import type { Persistence } from '../persistence.ts';
 
@@ -13,7 +10,7 @@ export type LeadingBackupOptions = {
 
 export class LeadingBackup {
   readonly #options: LeadingBackupOptions;
-  /** The entry that the log goes on after; null when a backup leads there. */
+  /** The index after which the archive continues; null if a base backup covers it. */
   #wantedIndex: number | null = null;
 
   constructor(options: LeadingBackupOptions) {
@@ -21,9 +18,8 @@ export class LeadingBackup {
   }
 
   /**
-   * Resolves once there is a backup that holds this entry, or at once where another call waits for one.
-   *
-   * @throws what time does not mend
+   * Resolves once a backup contains this entry, or immediately if another call is already waiting for one.
+   * @throws permanent errors
    */
   async leadTo(index: number): Promise<void> {
     const isBeingTaken = this.#wantedIndex !== null;
@@ -36,10 +32,10 @@ export class LeadingBackup {
         const backup = await take();
         persistence.succeeded();
         onNews(`base backup ${backup.id} is complete`);
-        // It may come from a member that was behind the one that sends the log.
+        // The backup may come from a member that lags behind the one that sends the log.
         if (backup.index >= this.#wantedIndex) this.#wantedIndex = null;
       } catch (error) {
-        // A member has sent all that it holds in vain: it gets as long a rest.
+        // A member has sent its whole store for nothing, so wait at least as long as that took.
         await persistence.failed(error, performance.now() - beganMs);
       }
     }

@@ -1,33 +1,33 @@
 /**
- * Finds the place in the log that belongs to a time of day. Entries carry leader time, which stands still while nobody
- * leads, and each `NoteTime` pairs it with what its leader's wall clock shows. So entries are dated by the next note of
- * their leader, and those after its last one by that. Pure.
+ * Pure functions that map a time of day to a log position. Entries carry leader time, which pauses while there is no
+ * leader, and each `NoteTime` entry pairs it with the leader's wall clock. Entries are dated by their leader's next
+ * note, or by its last note if none follows.
  */
 import type { CommittedEntry } from '../../node/store/types.ts';
 
-/** What the wall clock showed at a moment of leader time. */
+/** The wall clock at one moment of leader time. */
 export type Note = { readonly timeMs: number; readonly wallMs: number };
 
-/** It lies after the entries through this index, and then after those that carry an earlier leader time than this. */
+/** The position after all entries through `index`, and after any further entries with a leader time before `timeMs`. */
 export type Place = { readonly index: number; readonly timeMs: number };
 
 export type PlacesOfTime = {
-  /** One, or several where the clock was set back and showed the time more than once. */
+  /** Several if the clock was set back and passed the time more than once. */
   readonly places: readonly Place[];
-  /** Whether an entry is of this time or a later one. */
+  /** Whether the log has an entry at or after this time. */
   readonly isReached: boolean;
 };
 
-/** Consecutive entries that one note dates. */
+/** Consecutive entries that are dated by the same note. */
 type Run = { readonly after: number; readonly through: number; readonly firstMs: number; readonly lastMs: number };
 
-/** The clocks of two leaders differ a little, and are corrected smoothly: that is no step back. */
+/** Smaller steps backward are ordinary clock skew between leaders. */
 const SMALLEST_STEP_MS = 1000;
 
 /**
- * @param entries that follow a state from before the time
- * @param before the last note of that state
- * @param through once the time is found, the search for a second one ends after this index
+ * @param entries the log after a state that precedes the time
+ * @param before the last note in that state
+ * @param through once the time is found, the search for a second occurrence ends after this index
  */
 export async function findPlaces(
   entries: AsyncIterable<readonly CommittedEntry[]>,
@@ -52,18 +52,18 @@ export async function findPlaces(
       if (isReached && last >= through) break;
     }
   } catch (error) {
-    // Damage after the time must not keep what is before it from being restored.
+    // Corruption after the requested time must not prevent the restore.
     if (!isReached) throw error;
   }
   return { places: isReached ? places : [...places, { index: last, timeMs: 0 }], isReached };
 }
 
-/** What comes after the place. */
+/** Whether the entry comes after the position. */
 export function isAfter({ index, proposal }: CommittedEntry, place: Place): boolean {
   return index > place.index && proposal !== null && proposal.timeMs >= place.timeMs;
 }
 
-/** Leaves out the last entries where the log has no note at all: members of format 3 and before make none. */
+/** Omits the last entries if the log has no note at all, as in format 3 and earlier. */
 async function* dated(
   entries: AsyncIterable<readonly CommittedEntry[]>,
   before: Note | null,
@@ -83,7 +83,7 @@ async function* dated(
       run = { after, firstMs, through: index, lastMs: timeMs };
       runTerm = term;
       if (command.kind !== 'NoteTime') continue;
-      // The clock went on from the moment when it was read until the entry was appended.
+      // Account for the time between reading the clock and appending the entry.
       note = { timeMs, wallMs: command.wallMs + Math.max(0, timeMs - command.timeMs) };
       yield [run, note];
       run = null;

@@ -1,6 +1,6 @@
 /**
- * Plays archived entries into a store, offline, and so comes to the very states that members had. Time stands still
- * meanwhile: a lease ends only where an entry says so.
+ * Replays archived entries into an offline store, which reproduces the members' states exactly. No clock runs, so a
+ * lease expires only through an entry.
  */
 import { type Entry, EntryKind } from '../../node/raft/types.ts';
 import { NewerFormat } from '../../node/storage/errors.ts';
@@ -14,12 +14,11 @@ import { isAfter, type Place } from './places-of-time.ts';
 
 const BATCH_ENTRIES = 1000;
 
-/** Where to stop; what is left out is no bound. */
+/** Where to stop. Omitted fields set no bound. */
 export type Until = { readonly revision?: number; readonly place?: Place };
 
 /**
- * Resolves with the revision that the store has then, which is an earlier one where the archive does not lead so far.
- *
+ * Returns the store's revision afterwards, which is lower than requested if the archive ends earlier.
  * @throws BackupError, NewerFormat
  */
 export async function replay(
@@ -28,8 +27,8 @@ export async function replay(
   until: Until,
 ): Promise<number> {
   const { revision: last = Number.POSITIVE_INFINITY, place } = until;
-  const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // nobody watches this store
-  // What is not needed is not read: damaged entries must not keep the backup before them from being restored.
+  const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // no watches
+  // Read entries only if needed, so that a corrupt log does not prevent restoring the backup itself.
   const following = store.revision < last ? committedEntriesAfter(store.appliedIndex, archive) : [];
   for await (const entries of following) {
     const end = entries.findIndex(
@@ -37,7 +36,7 @@ export async function replay(
     );
     const wanted = end === -1 ? entries : entries.slice(0, end);
     for (let from = 0; from < wanted.length && store.revision < last; ) {
-      // Other entries make at most one revision: so many never lead beyond the last that is wanted.
+      // Other entries add at most one revision each, so this many cannot pass the target.
       const next = wanted.slice(from, from + Math.min(BATCH_ENTRIES, last - store.revision));
       const leap = next.findIndex(mayLeap);
       from += (await store.apply(leap === -1 ? next : next.slice(0, leap + 1))).length;
@@ -45,19 +44,19 @@ export async function replay(
     }
     if (end !== -1 || store.revision >= last) break;
   }
-  // Whoever copies the rows afterwards must not find keys among them that a large delete has left.
+  // Finish large deletes, so that the copied rows contain no deleted keys.
   await store.settle();
   await store.writeBack();
   store.close();
   return store.revision;
 }
 
-/** Whether the entry skips the last revision that is wanted: those of a store that is followed have gaps where it was compacted. */
+/** Whether the entry skips the target revision. A standby has gaps where its source was compacted. */
 function leadsBeyond({ proposal }: CommittedEntry, last: number): boolean {
   return proposal?.command.kind === 'Replay' && proposal.command.revision > last;
 }
 
-/** Whether the entry may raise revisions by a gap. How many are left to play is known only after it. */
+/** Whether the entry may advance the revision by more than one. The remaining distance is known only after it. */
 function mayLeap({ proposal }: CommittedEntry): boolean {
   const command = proposal?.command;
   if (command?.kind === 'Replicate') return command.change.kind === 'FailOver';

@@ -1,4 +1,4 @@
-/** Restores any state that the archive leads to: plays the log into the backup before it. */
+/** Point-in-time recovery: replays the archived log onto the preceding backup. */
 import { join } from 'node:path';
 import { EngineSnapshotSource } from '../../node/storage/snapshot-source.ts';
 import type { Engine } from '../../node/store/engine.ts';
@@ -18,33 +18,33 @@ import { committedEntriesAfter, replay } from './replay.ts';
 
 export type RestoreOptions = {
   readonly catalog: Catalog;
-  /** All that there are. */
+  /** All backups of the cluster. */
   readonly records: readonly BackupRecord[];
-  /** A time, or the last revision to restore: infinite for all that there is. */
+  /** A time, or the last revision to restore; infinity for the latest state. */
   readonly to: number | Date;
-  /** An empty folder of this machine, with room for the whole store. */
+  /** An empty local directory with space for the whole store. */
   readonly scratchDirectory: string;
-  /** Does not exist. It is no good unless the restore succeeds. */
+  /** Must not exist. Its content is valid only if the restore succeeds. */
   readonly file: string;
 };
 
 export type Restored = Reached & {
-  /** The backup that the log was played into. */
+  /** The base backup. */
   readonly record: BackupRecord;
-  /** When the last of it was written, by the clock of the leader; null where that is not known. */
+  /** The time of the last restored entry by the leader's clock; null if unknown. */
   readonly writtenAt: Date | null;
 };
 
 type Reached = {
-  /** The last revision whose keys there are. */
+  /** The restored revision. */
   readonly revision: number;
-  /** False where the archive ends before what was asked for, or has a gap there. */
+  /** False if the archive ends or has a gap before the target. */
   readonly isTarget: boolean;
 };
 
 /**
- * Writes the state at a time or a revision as a snapshot file, or the last one before it that the archive leads to.
- *
+ * Writes the state at a time or revision to a snapshot file. If the archive does not reach it, writes the closest
+ * earlier state.
  * @throws BackupError, NewerFormat
  */
 export async function restore({ catalog, records, to, scratchDirectory, file }: RestoreOptions): Promise<Restored> {
@@ -66,7 +66,7 @@ export async function restore({ catalog, records, to, scratchDirectory, file }: 
         : await replayToRevision(engine, archive, to);
       if (reached === null) return null;
       if (isOfTime || Number.isFinite(to)) {
-        // Clients have seen later revisions, which must not be given again. An entry makes at most one.
+        // Clients have seen later revisions, which must not be reused. Each entry adds at most one.
         await engine.write(await raisedRevision(engine, newest.revision + Math.max(0, last - newest.index)));
       }
       await writeSnapshot(engine, file, record.size_bytes);
@@ -86,9 +86,8 @@ async function replayToRevision(engine: Engine, archive: ArchivedLog, to: number
 }
 
 /**
- * Null where the backup holds later entries: whoever took it went by another clock than the leaders, who date them.
- *
- * @throws BackupError where the leaders' clock showed the time more than once
+ * Returns null if the backup is newer than the time. Backups are dated by another clock than log entries.
+ * @throws BackupError if the leaders' clock passed the time more than once
  */
 async function replayToTime(
   engine: Engine,
@@ -111,11 +110,11 @@ async function replayToTime(
       `${why}; it occurred first at revision ${first} and last at ${last}: specify a revision instead`,
     );
   }
-  // Where nothing was written until the next backup, there is no later entry, either.
+  // If nothing was written before the next backup, no later entry exists, and the state is still the target.
   return { revision: first, isTarget: isReached || (await archive.lastAfter(applied.index)) >= next };
 }
 
-/** What the leader's clock showed when the newest entry was written; null where no time was noted before. */
+/** The leader's wall clock at the newest entry; null if no time was recorded. */
 async function newestWallMs(engine: Engine): Promise<number | null> {
   const noted = await newestNotedTime(engine);
   return noted === null ? null : noted.wallMs + (await readMeta(engine)).applied.timeMs - noted.timeMs;

@@ -1,9 +1,9 @@
-/** Finds what follows what among spans of the log, which may overlap. Pure. */
+/** Pure functions on index ranges of the log, which may overlap. */
 
-/** Entries with consecutive indexes, the first and the last included. */
+/** An inclusive range of log indexes. */
 export type Span = { readonly first: number; readonly last: number };
 
-/** The fewest spans that lead on from an index without a gap, as far as there are any. */
+/** The fewest spans that cover the contiguous entries after an index. */
 export function chainAfter(spans: readonly Span[], index: number): readonly Span[] {
   const sorted = [...spans].sort((a, b) => a.first - b.first);
   const chain: Span[] = [];
@@ -11,7 +11,7 @@ export function chainAfter(spans: readonly Span[], index: number): readonly Span
   let furthest: Span | null = null;
   for (const span of sorted) {
     if (span.first > last + 1) {
-      // Nothing else can begin in reach of `last`, so the span that leads furthest is taken.
+      // No further span starts within reach of `last`, so take the one that reaches furthest.
       if (furthest === null || span.first > furthest.last + 1) break;
       chain.push(furthest);
       last = furthest.last;
@@ -22,7 +22,7 @@ export function chainAfter(spans: readonly Span[], index: number): readonly Span
   return chain;
 }
 
-/** The first of the entries that lead to an index without a gap; the index after it when there is none. */
+/** The start of the contiguous run of entries that ends at an index; `index + 1` if there is none. */
 export function firstBefore(spans: readonly Span[], index: number): number {
   let first = index + 1;
   for (const span of [...spans].sort((a, b) => b.last - a.last)) {
@@ -32,12 +32,12 @@ export function firstBefore(spans: readonly Span[], index: number): number {
   return first;
 }
 
-/** The index of the last entry of all; 0 when there is none. */
+/** The highest index; 0 if there are no spans. */
 export function lastOf(spans: readonly Span[]): number {
   return spans.reduce((last, span) => Math.max(last, span.last), 0);
 }
 
-/** The index of the last entry that follows an index without a gap; the index itself when there is none. */
+/** The end of the contiguous run of entries after an index; the index itself if there is none. */
 export function lastAfter(spans: readonly Span[], index: number): number {
   return chainAfter(spans, index).at(-1)?.last ?? index;
 }

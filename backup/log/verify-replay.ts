@@ -1,4 +1,4 @@
-/** Checks the archived log: played into a backup, it has to come to the keys of the next one. */
+/** Verifies the archived log: replayed onto one backup, it must produce the keys of the next. */
 import type { Catalog } from '../catalog/catalog.ts';
 import type { BackupRecord } from '../catalog/record.ts';
 import { BackupError } from '../error.ts';
@@ -9,10 +9,9 @@ import { ArchivedLog } from './archived-log.ts';
 import { replay } from './replay.ts';
 
 /**
- * Resolves with the backup that the log was played into.
- *
- * @param keysHash of the keys that `record` holds
- * @param scratchDirectory does not exist; its disk has room for the whole store
+ * Returns the backup that the log was replayed onto.
+ * @param keysHash the hash of the keys in `record`
+ * @param scratchDirectory must not exist; needs space for the whole store
  * @throws BackupError
  */
 export async function verifyReplay(

@@ -1,14 +1,17 @@
-/** Asks members for the hash of their keys, which a backup is compared with. */
+/** Compares a backup with the hash of the members' keys. */
 import type { Client } from '../../client/client.ts';
 import type { BackupRecord, Proof } from '../catalog/record.ts';
 import { BackupError } from '../error.ts';
 
-/** What a quorum of the members has at a revision, or why nobody could tell. */
+/** The hash that a quorum reports for a revision, or why it is unknown. */
 export type MembersHash = { readonly hash: string; readonly tookMs: number } | { readonly unknownBecause: string };
 
-/** Each member reads its whole store for a hash, so after each comparison comes a rest of this many times what it took. */
+/**
+ * Each member reads its whole store to compute a hash. The cooldown after a comparison is this multiple of its
+ * duration.
+ */
 const REST_PER_WORK = 10;
-/** What takes no longer than this is nothing that members need a rest from. */
+/** A comparison this fast needs no cooldown. */
 const SHORT_MS = 10_000;
 
 export async function askMembers(
@@ -25,11 +28,11 @@ export async function askMembers(
   }
 }
 
-/** Until when members are left alone after the comparisons of these backups; null when they may be asked. */
+/** The end of the cooldown after these backups' comparisons; null if a comparison is allowed now. */
 export function restsUntil(records: readonly BackupRecord[], now: Date): Date | null {
   const ends = records.flatMap(({ proof, taken_at }) => {
     const takenMs = Date.parse(taken_at);
-    // One from the future was dated by a clock that was wrong: until then nothing would ever be compared.
+    // A backup dated in the future had a wrong clock, and would block all comparisons until then.
     const isFollowedByRest = proof.kind === 'compared' && proof.took_ms > SHORT_MS && takenMs <= now.getTime();
     return isFollowedByRest ? [takenMs + (1 + REST_PER_WORK) * proof.took_ms] : [];
   });
@@ -37,7 +40,7 @@ export function restsUntil(records: readonly BackupRecord[], now: Date): Date | 
   return end > now.getTime() ? new Date(end) : null;
 }
 
-/** @throws BackupError when the members have other keys than the backup */
+/** @throws BackupError if the members' keys differ from the backup's */
 export function proofOf(keysHash: string, members: MembersHash): Proof {
   if ('unknownBecause' in members) return { kind: 'read back', reason: members.unknownBecause };
   if (members.hash === keysHash) return { kind: 'compared', took_ms: members.tookMs };

@@ -1,7 +1,7 @@
 /**
- * Hands a snapshot to the founders of a new cluster, over HTTP. It holds all that the cluster will hold. So it travels
- * encrypted, with a key made of the token that only they have: whoever else fetches it cannot read it, nor give the
- * founders another one. Certificates would do the same only where the cluster has some.
+ * Serves a snapshot over HTTP to the initial members of a new cluster. The transfer is encrypted with a key derived
+ * from a shared token, so a third party can neither read nor replace the snapshot. Unlike TLS, this also works for
+ * clusters without certificates.
  */
 import { scryptSync } from 'node:crypto';
 import { once } from 'node:events';
@@ -12,7 +12,7 @@ import { pack, unpack } from '../archive/archive.ts';
 import { type ArchiveKeys, KeyMissing } from '../archive/encryption.ts';
 import { BackupError } from '../error.ts';
 
-/** The header in which the answer says what the file was restored from: nobody reads the log of a pod that is gone. */
+/** The response header that describes the restore, because the serving pod and its log are deleted afterwards. */
 const ABOUT = 'quorate-restored';
 
 /**
@@ -25,7 +25,7 @@ export async function handOutSnapshot(file: string, token: string, port: number,
   const server = createServer((request, response) => {
     if (request.url === '/readyz') return void response.end();
     response.setHeader(ABOUT, about);
-    // Whoever does not get all of it comes again: the end of an encrypted object cannot be missed.
+    // The client detects a truncated object and retries.
     pipeline(pack(createReadStream(file), keys), response).catch(() => response.destroy());
   });
   server.listen(port);
@@ -34,9 +34,8 @@ export async function handOutSnapshot(file: string, token: string, port: number,
 }
 
 /**
- * Writes what `handOutSnapshot` serves to a new file. The file is no good unless this resolves.
- *
- * @returns what it was restored from, as JSON
+ * Downloads a served snapshot into a new file, which is valid only if this resolves.
+ * @returns the description of the restore, as JSON
  * @throws BackupError
  */
 export async function fetchHandedOut(url: string, token: string, file: string): Promise<string> {
@@ -60,7 +59,7 @@ export async function fetchHandedOut(url: string, token: string, file: string): 
   }
 }
 
-/** The token may be a user's own, and so of any length. */
+/** Derives a key from the token, which can have any length. */
 function keysOf(token: string): ArchiveKeys {
   return [scryptSync(token, 'quorate snapshot', 32)];
 }

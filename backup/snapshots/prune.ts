@@ -2,16 +2,16 @@ import type { Catalog } from '../catalog/catalog.ts';
 import { outdated } from '../catalog/choose.ts';
 import { ArchivedLog } from '../log/archived-log.ts';
 
-/** A snapshot without a record may still be on its way to one; after so long it is what a broken run has left. */
+/** A snapshot without a record may still be in verification. After this long it counts as abandoned. */
 const MAKING_TAKES_AT_MOST_MS = 7 * 24 * 3_600_000;
 
 /**
- * Removes all but the newest backups, what broken runs have left, and the log before the oldest that stays. Returns the
- * ids of the backups that are gone.
+ * Removes old backups, abandoned snapshots, and the log before the oldest remaining backup. Returns the IDs of the
+ * removed backups.
  */
 export async function pruneBackups(catalog: Catalog, keep: number): Promise<readonly string[]> {
   const records = await catalog.records((error) => {
-    // It may be of a later version, which needs the log from there on.
+    // The record may come from a newer version, and its backup may need the log.
     throw error;
   });
   const ids = outdated(records, keep).map(({ id }) => id);

@@ -1,6 +1,6 @@
 /**
- * Reads a snapshot back into a store of its own, offline. That is the proof that it can be restored, and what tells the
- * hash of its keys.
+ * Loads a snapshot into a temporary offline store. This verifies that it can be restored, and yields the hash of its
+ * keys.
  */
 import type { VerifiedChunk } from '../../node/storage/verified-chunks.ts';
 import type { Engine } from '../../node/store/engine.ts';
@@ -10,12 +10,12 @@ import type { StoredSnapshot } from './read-snapshot.ts';
 import { withStore } from './scratch-store.ts';
 
 export type ReadBack = StoredSnapshot & {
-  /** The hash of all keys, which a quorum of the members can be asked for, too. */
+  /** The hash of all keys, comparable with the hash that a quorum reports. */
   readonly keysHash: string;
 };
 
 /**
- * @param scratchDirectory does not exist; its disk has room for all that the snapshot holds
+ * @param scratchDirectory must not exist; needs space for the whole snapshot
  * @throws BackupError, and the errors of `chunks`
  */
 export function readBack(
@@ -33,7 +33,7 @@ export function readBack(
 }
 
 export async function stateOf(engine: Engine): Promise<{ revision: number; index: number; keysHash: string }> {
-  const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // nobody watches this store
+  const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // no watches
   const { revision, hash: keysHash } = await store.hash(0);
   store.close();
   return { revision, index: store.appliedIndex, keysHash };

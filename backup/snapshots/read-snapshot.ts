@@ -1,4 +1,4 @@
-/** Reads a stored snapshot, chunk by chunk, and tells in the end what was read. */
+/** Reads a stored snapshot chunk by chunk, and returns a summary at the end. */
 import { createHash } from 'node:crypto';
 import { SnapshotDamaged } from '../../node/storage/errors.ts';
 import type { SnapshotSummary } from '../../node/storage/snapshot-chain.ts';
@@ -10,12 +10,12 @@ import { BackupError } from '../error.ts';
 
 export type StoredSnapshot = {
   readonly snapshot: SnapshotSummary;
-  /** Size and SHA-256 of the object as it is stored. */
+  /** The size and SHA-256 of the stored object. */
   readonly storedBytes: number;
   readonly storedSha256: string;
 };
 
-/** @throws BackupError when anything in it is not as it was made */
+/** @throws BackupError if any part is corrupt */
 export async function* readSnapshot(
   catalog: Catalog,
   id: string,
@@ -41,8 +41,7 @@ export async function* readSnapshot(
 
 /**
  * Reads a backup like `readSnapshot`.
- *
- * @throws BackupError also when it is whole, but not the one that was proved
+ * @throws BackupError also if the object is intact but is not the one that was verified
  */
 export async function* readBackup(
   catalog: Catalog,

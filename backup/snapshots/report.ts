@@ -1,6 +1,6 @@
 /**
- * What a program that had a backup taken is told. A report is short: whoever reads it may get no more than 4 KiB, as of a
- * container's termination message.
+ * The result of a backup for the program that requested it. It must fit into a container's termination message, which
+ * holds 4 KiB.
  */
 import type { Catalog } from '../catalog/catalog.ts';
 import type { BackupRecord } from '../catalog/record.ts';
@@ -8,17 +8,17 @@ import { ArchivedLog } from '../log/archived-log.ts';
 
 export type BackupReport = {
   readonly backup: BackupRecord;
-  /** When the oldest backup was taken that there still is. */
+  /** The time of the oldest remaining backup. */
   readonly oldest_taken_at: string;
-  /** When the oldest backup was taken from which the archived log leads on without a gap. */
+  /** The start of the point-in-time recovery window: the oldest backup after which the archived log has no gap. */
   readonly every_revision_since: string;
-  /** Why old backups are still there that should be gone. */
+  /** Why old backups could not be removed. */
   readonly prune_problem?: string;
 };
 
 const MAX_PROBLEM_LENGTH = 500;
 
-/** @param pruneProblem why old backups could not be removed; null when they were */
+/** @param pruneProblem why pruning failed; null if it succeeded */
 export async function reportOf(
   catalog: Catalog,
   backup: BackupRecord,

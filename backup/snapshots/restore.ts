@@ -7,9 +7,8 @@ import { ifDiskIsFull } from '../full-disk.ts';
 import { readBackup } from './read-snapshot.ts';
 
 /**
- * Writes a backup's snapshot to a new file, durably. The file is no good unless this resolves.
- *
- * @throws BackupError when the backup is no longer what was proved
+ * Writes a backup's snapshot durably to a new file, which is valid only if this resolves.
+ * @throws BackupError if the backup has changed since it was verified
  */
 export async function restoreSnapshotFile(catalog: Catalog, record: BackupRecord, file: string): Promise<void> {
   const bytes = async function* (): AsyncGenerator<Uint8Array, void> {
@@ -19,7 +18,7 @@ export async function restoreSnapshotFile(catalog: Catalog, record: BackupRecord
   await writeSnapshotFile(bytes(), file, record.size_bytes);
 }
 
-/** @param sizeBytes about how large the snapshot is */
+/** @param sizeBytes the approximate size of the snapshot */
 export async function writeSnapshotFile(
   bytes: AsyncIterable<Uint8Array>,
   file: string,

@@ -1,4 +1,4 @@
-/** Stores that are made of a backup, offline, and gone when they have been looked at. */
+/** Temporary offline stores that are loaded from a backup. */
 import { rm } from 'node:fs/promises';
 import { openRocksDbEngine } from '../../node/storage/rocksdb-engine.ts';
 import type { VerifiedChunk } from '../../node/storage/verified-chunks.ts';
@@ -7,9 +7,8 @@ import { ifDiskIsFull } from '../full-disk.ts';
 import type { StoredSnapshot } from './read-snapshot.ts';
 
 /**
- * Loads a snapshot, calls `use` with it, and removes it.
- *
- * @param directory does not exist; its disk has room for all that the snapshot holds
+ * Loads a snapshot into a store, calls `use`, and removes the store.
+ * @param directory must not exist; needs space for the whole snapshot
  * @throws BackupError, and the errors of `chunks` and `use`
  */
 export async function withStore<T>(
@@ -32,7 +31,7 @@ export function noRoomIn(directory: string): string {
   return `${directory}: not enough disk space to unpack the snapshot; set TMPDIR to a larger volume`;
 }
 
-/** Resolves with what `chunks` returns. */
+/** Returns the return value of `chunks`. */
 export async function loadSnapshot<T>(chunks: AsyncGenerator<VerifiedChunk, T, undefined>, engine: Engine): Promise<T> {
   try {
     for (;;) {
@@ -44,7 +43,7 @@ export async function loadSnapshot<T>(chunks: AsyncGenerator<VerifiedChunk, T, u
       }
     }
   } catch (error) {
-    // Where the disk is full, the connection that the chunks come from would keep the process alive.
+    // Close the source. After a full disk, its connection would keep the process alive.
     await chunks.return(undefined as T).catch(() => undefined);
     throw error;
   }

@@ -1,6 +1,6 @@
 /**
- * Takes a backup. It counts only once it was read back from where it lies, and its keys were compared with what a quorum
- * of the members has.
+ * Takes a backup. A backup is recorded only after it has been read back from the destination and, when possible,
+ * compared with a quorum of the members.
  */
 import { createReadStream, createWriteStream } from 'node:fs';
 import { rm, stat } from 'node:fs/promises';
@@ -25,12 +25,12 @@ export type TakeOptions = {
   readonly client: Pick<Client, 'snapshot' | 'keysHash'>;
   readonly destination: Destination;
   readonly keys: ArchiveKeys;
-  /** An empty folder of this machine, with room for the packed snapshot and then for all that it holds. */
+  /** An empty local directory with space for the packed snapshot, and later for the unpacked store. */
   readonly scratchDirectory: string;
   readonly onStep: (step: string) => void;
 };
 
-/** A snapshot that has been received, and lies packed in a file of this machine. */
+/** A snapshot that has been downloaded and packed into a local file. */
 type Received = {
   readonly header: SnapshotHeader;
   readonly takenAt: Date;
@@ -38,10 +38,10 @@ type Received = {
   readonly membersHash: Promise<MembersHash>;
 };
 
-/** @throws BackupError, and errors of the client and the disk; nothing is then listed as a backup */
+/** @throws BackupError, and client and disk errors; no backup is recorded then */
 export async function takeBackup(options: TakeOptions): Promise<BackupRecord> {
   const { destination, keys, scratchDirectory, onStep } = options;
-  // However it ends, no member goes on with a snapshot or a hash that nobody waits for.
+  // Cancel any snapshot or hash that is still running on a member when this ends.
   const end = new AbortController();
   try {
     onStep('receiving a snapshot');
@@ -59,7 +59,7 @@ export async function takeBackup(options: TakeOptions): Promise<BackupRecord> {
       await catalog.add(record);
       return record;
     } catch (error) {
-      // Without a record it is no backup anyway, and goes with a later `prune` where it cannot be removed now.
+      // A snapshot without a record is not a backup. If it cannot be removed now, a later `prune` removes it.
       await catalog.remove(id).catch(() => undefined);
       throw error;
     }
@@ -76,14 +76,14 @@ async function receive(
   const { header, bytes } = await withHeader(verifiedChunks((await client.snapshot({ signal })).chunks));
   const earlier = await new Catalog(destination, header.clusterId).records();
   const restEnd = restsUntil(earlier, takenAt);
-  // Members are asked while the snapshot is on its way: later they may have compacted its revision.
+  // Request the hash during the download, because the revision may be compacted later.
   const membersHash =
     restEnd === null
       ? askMembers(client, header.revision, signal)
       : Promise.resolve({
           unknownBecause: `a comparison makes members read all their data, so the next one is not due before ${restEnd.toISOString()}`,
         });
-  // The member keeps what it sends until all of it is taken, so it is not made to wait for the destination.
+  // Buffer locally, so that a slow destination does not make the member hold its snapshot open.
   const packedFile = join(scratchDirectory, 'packed');
   try {
     await pipeline(pack(bytes, keys), createWriteStream(packedFile, { mode: 0o600 }));
@@ -93,7 +93,7 @@ async function receive(
   return { header, takenAt, packedFile, membersHash };
 }
 
-/** Reads a stored snapshot back, and compares its keys with those of the members. The record tells what was read. */
+/** Reads the stored snapshot back, compares its keys with the members', and returns its record. */
 async function prove(
   catalog: Catalog,
   id: string,
@@ -116,7 +116,7 @@ async function prove(
   };
 }
 
-/** Takes the header from the first chunk; `bytes` are those of all chunks. */
+/** Reads the header from the first chunk. `bytes` includes that chunk. */
 async function withHeader(
   chunks: AsyncGenerator<VerifiedChunk, unknown, undefined>,
 ): Promise<{ readonly header: SnapshotHeader; readonly bytes: AsyncIterable<Uint8Array> }> {

@@ -1,4 +1,4 @@
-/** Gathers a stream's pieces to parts of this size; only the last one is smaller. Empty content has no part. */
+/** Regroups a stream into parts of this size. Only the last part is smaller. Empty content has no parts. */
 export async function* inParts(content: AsyncIterable<Uint8Array>, partBytes: number): AsyncGenerator<Buffer, void> {
   let pieces: Uint8Array[] = [];
   let bytes = 0;

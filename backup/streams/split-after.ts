@@ -1,6 +1,6 @@
 /**
- * Takes the first bytes of a stream, fewer only where it ends before, and the rest as a stream. Who ends `rest` early
- * closes `pieces`, but not where it never began to read it.
+ * Splits a stream into its first bytes (fewer if it ends earlier) and the rest. Ending `rest` early closes `pieces`,
+ * but only after iteration has started.
  */
 export async function splitAfter(
   sizeBytes: number,

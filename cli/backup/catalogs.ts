@@ -1,4 +1,4 @@
-/** Opens the catalogs of what is stored at a destination. */
+/** Opens the catalogs of the clusters at a destination. */
 import { Catalog, clustersAt } from '../../backup/catalog/catalog.ts';
 import { openDestination } from '../../backup/destination/open.ts';
 import { UserError } from '../user-error.ts';
@@ -13,7 +13,7 @@ export async function catalogs(options: StoredOptions): Promise<readonly Catalog
   return ids.map((id) => new Catalog(destination, id, keys));
 }
 
-/** The catalog of the cluster that is meant: the only one there is, or the one that was named. */
+/** The catalog of the selected cluster, or of the only cluster at the destination. */
 export async function onlyCatalog(options: StoredOptions): Promise<Catalog> {
   const [catalog, ...others] = await catalogs(options);
   if (catalog === undefined) {
@@ -27,7 +27,7 @@ export async function onlyCatalog(options: StoredOptions): Promise<Catalog> {
   );
 }
 
-/** Each cluster with the time of its last backup, the newest first: after a restore, that tells which one is meant. */
+/** Lists each cluster with the time of its last backup, newest first, to help the user choose after a restore. */
 async function describe(clusters: readonly Catalog[]): Promise<string> {
   const found = await Promise.all(
     clusters.map(async (catalog) => ({ id: catalog.clusterId, lastMs: (await catalog.lastTakenAt())?.getTime() ?? 0 })),
@@ -38,7 +38,7 @@ async function describe(clusters: readonly Catalog[]): Promise<string> {
     .join(', ');
 }
 
-/** Tells of a record that cannot be read: on standard error, because what is printed may be for a program. */
+/** Reports an unreadable record on standard error, because a program may be reading standard output. */
 export function warn({ message }: Error): void {
   process.stderr.write(`${message}\n`);
 }

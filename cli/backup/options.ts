@@ -1,4 +1,4 @@
-/** Options that several commands of `quorate backup` have. */
+/** Options shared by the subcommands of `quorate backup`. */
 import type { Command } from 'commander';
 import type { ArchiveKeys } from '../../backup/archive/encryption.ts';
 import type { StoreOptions } from '../../backup/destination/open.ts';
@@ -6,13 +6,13 @@ import { addConnectionOptions, type ConnectionOptions } from '../connection.ts';
 import { readDocument } from '../input.ts';
 import { parseDataDirectory } from '../values.ts';
 
-/** What `addTakingOptions` and `addStoredOptions` take for a store; `openDestination` is given all of it. */
+/** The object store options, which are passed to `openDestination`. */
 type DestinationOptions = Omit<StoreOptions, 'patience'>;
 type KeyOptions = { encryptionKeyFile?: string };
 
-/** Of those that take something from members. */
+/** Options of the commands that write backups. */
 export type TakingOptions = ConnectionOptions & DestinationOptions & KeyOptions & { to: string };
-/** Of those that look at what is stored. */
+/** Options of the commands that read backups. */
 export type StoredOptions = DestinationOptions & KeyOptions & { from: string; clusterId?: string; json?: true };
 
 const ADDRESS = 'backup location: a directory, s3://BUCKET/PREFIX or azure://CONTAINER/PREFIX';
@@ -44,7 +44,7 @@ export async function readKeys({ encryptionKeyFile: file }: KeyOptions): Promise
   return parseKeys(file, await readDocument(file));
 }
 
-/** Leaves an address with a scheme as it is: whoever opens it knows which there are. */
+/** Leaves URLs unchanged: `openDestination` validates them. */
 function parseAddress(text: string): string {
   return text.includes('://') ? text : parseDataDirectory(text);
 }

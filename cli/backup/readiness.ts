@@ -1,10 +1,10 @@
-/** `/readyz` of `quorate backup follow`: whether the log is being archived, and otherwise why not. */
+/** The `/readyz` endpoint of `quorate backup follow`: whether the log is being archived, and if not, why. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
 import type { FollowTask } from '../../backup/log/follow.ts';
 import type { ApiReadiness } from '../../client/types.ts';
 
-/** Members send something every 5 s; after a longer silence another one is asked. */
+/** Members send data every 5 s, and the archiver switches members after a longer silence. */
 const PROGRESS_WITHIN_MS = 30_000;
 
 export class FollowReadiness {
@@ -22,7 +22,7 @@ export class FollowReadiness {
     this.#troubles.set(task, trouble);
   }
 
-  /** In the form in which a member tells the same. */
+  /** The readiness, in the same format as a member's. */
   at(nowMs: number): ApiReadiness {
     const isArchiving = nowMs - this.#progressAtMs < PROGRESS_WITHIN_MS;
     const checks = [...this.#troubles].map(([name, trouble]) => {

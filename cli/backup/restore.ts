@@ -21,13 +21,13 @@ export type RestoreOptions = StoredOptions & {
   tokenFile?: string;
 };
 
-/** What a file was restored from, for whoever fetches it. */
+/** Describes the restore to the client that fetches the snapshot. */
 type Restored = {
   readonly cluster_id: string;
   readonly backup: string;
   readonly revision: number;
   readonly as_of: string;
-  /** False where the backups do not lead to what was asked for. */
+  /** False if the backups do not reach the requested target. */
   readonly is_target: boolean;
 };
 
@@ -41,7 +41,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
     const restored = await inScratchDirectory((scratchDirectory) =>
       restoreTo({ catalog, records, to, scratchDirectory, file }),
     );
-    // Founders begin with what they are handed, and nobody reads what is printed here.
+    // With --serve, no user reads the output, and a cluster would silently bootstrap from the wrong revision.
     if (options.serve !== undefined && typeof options.to === 'number' && !restored.isTarget) {
       throw new UserError(
         `the backups cannot restore revision ${options.to}: the closest earlier revision is ${restored.revision}`,
@@ -67,7 +67,8 @@ export async function restoreAndServe(options: RestoreOptions, port: number): Pr
   if (tokenFile === undefined)
     throw new UserError("--serve requires --token-file, because the snapshot contains all of the cluster's data", 2);
   const token = await readToken(tokenFile);
-  // After a restart the same file is handed out again: another restore could come to a later state than some have.
+  // After a restart, serve the same file. A new restore could reach a later state than some members have already
+  // fetched.
   const about = `${out}.json`;
   if (!existsSync(out)) await writeFile(about, JSON.stringify(await restore(options)));
   const server = await handOutSnapshot(out, token, port, await readFile(about, 'utf8').catch(() => undefined));

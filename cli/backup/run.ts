@@ -28,8 +28,8 @@ export async function run(options: RunOptions): Promise<void> {
 }
 
 /**
- * Removes all but the newest backups. Returns why that was not possible: the new backup is there all the same, and a place
- * where nothing can be deleted may be what its owner wants.
+ * Prunes old backups and returns the error message if that fails. The new backup is still valid, and the destination
+ * may forbid deletes on purpose.
  */
 async function removeOld(catalog: Catalog, keep: number | undefined): Promise<string | null> {
   if (keep === undefined) return null;

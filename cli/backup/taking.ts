@@ -9,7 +9,7 @@ import { readKeys, type TakingOptions } from './options.ts';
 import { sittingOut } from './patience.ts';
 import { inScratchDirectory } from './scratch-directory.ts';
 
-/** What a backup is taken with, and how. */
+/** Everything that is needed to take a backup. */
 export type Taking = {
   readonly client: Client;
   readonly destination: Destination;

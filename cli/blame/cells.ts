@@ -1,11 +1,11 @@
-/** The parts of a change that people read: when it was made, by whom, and what it left. */
+/** Formats the time, author and value of a change for display. */
 import type { KeyChange } from '../../client/history.ts';
 import { formatBytes } from '../table.ts';
 
-/** Longer values are told by their size. */
+/** Longer values are shown as their size. */
 const LONGEST_SHOWN = 60;
 
-/** In the time zone of this machine, as a time is typed: `2026-12-24 14:05:07`. */
+/** The time in the local time zone, such as `2026-12-24 14:05:07`. */
 export function timeOf({ time, before }: KeyChange): string | null {
   if (time !== undefined) return localTime(new Date(time));
   return before === undefined ? null : `before ${localTime(new Date(before))}`;
@@ -22,6 +22,6 @@ export function shownValue({ type, item }: KeyChange): string {
 }
 
 function localTime(time: Date): string {
-  // Sweden writes dates as ISO 8601 does.
+  // The Swedish locale formats dates as ISO 8601.
   return time.toLocaleString('sv-SE');
 }

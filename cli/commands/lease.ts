@@ -85,7 +85,7 @@ async function keepAlive(id: string, options: ConnectionOptions & { once?: true 
     for (const end of [interruption(), lease.lost]) end.addEventListener('abort', () => resolve(), { once: true });
   });
   if (lease.lost.aborted) throw new UserError((lease.lost.reason as Error).message);
-  // The lease runs on for its time; whoever wants to end it at once calls `lease revoke`.
+  // The lease stays until its TTL ends. `lease revoke` ends it immediately.
   await lease.release();
 }
 

@@ -69,7 +69,7 @@ function rowOf({ prefix, prefix_base64, keys, bytes, writes_per_second, usage }:
   ];
 }
 
-/** What there is of what there may be; a question mark until it is counted. */
+/** Formats usage and limit. Usage is a question mark until the keys are counted. */
 function share(used: number | undefined, limit: number | undefined, show: (value: number) => string): string {
   const there = used === undefined ? '?' : show(used);
   return limit === undefined ? there : `${there} of ${show(limit)}`;

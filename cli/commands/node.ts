@@ -22,15 +22,15 @@ async function run(_: unknown, command: Command): Promise<void> {
   stopWithParent();
   process.exitCode = await endWhileLoading(async () => {
     const { runMember } = await import('../../node/main.ts');
-    // Node writes its cache when a process ends by itself. After a kill, the next start would compile everything again.
+    // Node writes its compile cache only on a normal exit. After a kill, the next start would compile everything again.
     flushCompileCache();
     return () => runMember(settingsGiven(command), process.env);
   });
 }
 
 /**
- * Ends this member with its parent: members of `quorate up` must not outlive it, however it ends, because they would
- * hold its ports and folders.
+ * Stops this member when its parent exits. Members that outlived `quorate up` would keep its ports and directories in
+ * use.
  */
 function stopWithParent(): void {
   if (process.send === undefined) return;

@@ -53,7 +53,7 @@ async function recover(url: string, options: RecoverOptions): Promise<void> {
   ]);
 }
 
-/** @throws UserError when there is nothing to recover, or nothing to recover from */
+/** @throws UserError if the cluster needs no recovery, or this member has no data to recover from */
 function othersOf({ name, state, message, leader, member_id, members }: ApiStatus): string[] {
   if (state !== 'Member') throw new UserError(`cannot recover from ${name}: ${message ?? `its state is ${state}`}`);
   if (leader !== undefined && leader !== 0)

@@ -67,7 +67,8 @@ async function rewind(key: string | undefined, options: Options): Promise<void> 
   const leases = new LivingLeases(client);
   const revision = await revisionOf(client, options.to);
   const shownRevision = await newestRevision(client, range);
-  // Both states stay readable, so the changes are found a second time when they are made, and never all in memory.
+  // Both revisions stay readable, so the changes are computed again when they are applied instead of being held in
+  // memory.
   const changes = () =>
     changesBetween(client.range({ ...range, revision }), client.range({ ...range, revision: shownRevision }), leases);
   const writeRate = await writeRateOf(client, key ?? '', options.prefix === true);
@@ -107,7 +108,7 @@ async function show(steps: AsyncIterable<Step>, revision: number, { prefix }: Op
   return { changeCount, stepCount };
 }
 
-/** Names what is easily forgotten: whoever comes to undo a mistake must not take it for lost. */
+/** Suggests the common mistakes, so that the user does not conclude that the data is lost. */
 function nothingToChange(revision: number, prefix: true | undefined): string {
   const hints = [
     ...(prefix ? [] : ['use --prefix to include all keys that start with this key']),

@@ -1,4 +1,4 @@
-/** `quorate snapshot fetch`: fetches a backup from where it was put, for members of a cluster that begins with it. */
+/** `quorate snapshot fetch`: downloads the snapshot from which a new cluster bootstraps. */
 import { existsSync } from 'node:fs';
 import { chmod, copyFile } from 'node:fs/promises';
 import http from 'node:http';
@@ -7,13 +7,13 @@ import { downloadSnapshot } from '../../node/bootstrap/download-snapshot.ts';
 import { makeWhole } from '../all-or-nothing.ts';
 import { UserError } from '../user-error.ts';
 
-/** Fetches from a URL into a file that does not exist. */
+/** Downloads a URL into a file that does not exist yet. */
 export type Fetch = (url: string, file: string) => Promise<void>;
 
 /**
- * @param assertWhole throws when the fetched file is no backup
- * @returns false when the file is there already: whoever starts again after a crash needs it only once
- * @throws UserError when it cannot be fetched; nothing is left under the name of the file then
+ * @param verify throws if the downloaded file is not a valid snapshot
+ * @returns false if the file already exists, as after a restart
+ * @throws UserError if the download fails; the file does not exist then
  */
 export async function fetchSnapshot(
   url: string,
@@ -30,13 +30,12 @@ export async function fetchSnapshot(
 }
 
 /**
- * Takes http, https and, for a volume that is mounted here, file. Goes through the proxy that HTTPS_PROXY, HTTP_PROXY and NO_PROXY name:
- * this server, unlike members, may be anywhere.
+ * Supports http, https and file URLs. Unlike requests to members, downloads honor HTTPS_PROXY, HTTP_PROXY and NO_PROXY.
  */
 async function download(url: string, file: string): Promise<void> {
   if (url.startsWith('file:')) {
     await copyFile(fileURLToPath(url), file);
-    // The copy has the rights of its source.
+    // The copy inherits the permissions of its source.
     return chmod(file, 0o600);
   }
   const { signal } = new AbortController();
@@ -50,10 +49,10 @@ async function download(url: string, file: string): Promise<void> {
   }
 }
 
-/** @returns what ends it */
+/** @returns a function that restores the previous setting */
 function useProxy(): () => void {
   try {
-    // Node.js before 24.14 does not have it.
+    // Not available before Node.js 24.14.
     return http.setGlobalProxyFromEnv?.() ?? (() => undefined);
   } catch (error) {
     const { message } = error as Error;

@@ -1,4 +1,4 @@
-/** Takes snapshots of etcd where `quorate snapshot` takes a file: they are made Quorate's own first. */
+/** Lets `quorate snapshot` read etcd snapshots and compressed files, by converting them first. */
 import { rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { ifDiskIsFull } from '../../backup/full-disk.ts';
@@ -41,10 +41,9 @@ export async function withDecompressed<T>(
 }
 
 /**
- * Calls `use` with the file, or with what it was converted to.
- *
- * @param directory for what is made meanwhile, which is about as large as the file
- * @param goesOn whether revisions go on, as --go-on says
+ * Calls `use` with the file, after converting it if it is an etcd snapshot.
+ * @param directory for temporary files, which are about as large as the snapshot
+ * @param goesOn whether revisions continue, as set by --go-on
  */
 export async function withOwnSnapshot<T>(
   file: string,
@@ -56,7 +55,7 @@ export async function withOwnSnapshot<T>(
     if (!goesOn) return use(file);
     throw new UserError(`--go-on applies only to etcd snapshots, and ${file} is not one: remove the flag`, 2);
   }
-  // RocksDB's binding is loaded only here: no other file needs it before it is restored.
+  // Load the RocksDB binding only when a conversion needs it.
   const { convertEtcdSnapshot } = await import('../../node/etcd/snapshot-file/from-etcd.ts');
   return withTemporary(join(directory, 'of-etcd'), (converted) =>
     withTemporary(`${converted}-scratch`, async (scratchDirectory) => {
@@ -70,20 +69,20 @@ export async function withOwnSnapshot<T>(
   );
 }
 
-/** Reads the whole file and says what is in it; null where it is not of etcd. @throws SnapshotDamaged */
+/** Verifies and summarizes an etcd snapshot; null for any other file. @throws SnapshotDamaged */
 export async function summaryOfEtcd(file: string): Promise<SnapshotSummary | null> {
   if (!(await isOfEtcd(file))) return null;
-  // What reads users and roles takes a while to load, and other commands do without it.
+  // This module is slow to load, and other commands do not need it.
   const { summarizeEtcdSnapshot } = await import('../../node/etcd/snapshot-file/etcd-summary.ts');
   return summarizeEtcdSnapshot(file);
 }
 
-/** @throws SnapshotDamaged when the file is no whole snapshot of etcd */
+/** @throws SnapshotDamaged unless the file is an intact etcd snapshot */
 export async function verifyEtcdSnapshot(file: string): Promise<void> {
   await withEtcdSnapshot(file, async () => undefined);
 }
 
-/** Converts the file where it lies; one of Quorate stays as it is. */
+/** Converts the file in place to an uncompressed Quorate snapshot. */
 export function makeOwn(file: string, goesOn: boolean): Promise<void> {
   return withDecompressed(file, dirname(file), (plain) =>
     withOwnSnapshot(plain, dirname(file), goesOn, async (own) => {

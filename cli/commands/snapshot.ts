@@ -119,7 +119,7 @@ async function fetched(
   const isNew = await fetchSnapshot(url, file, checkNew, fetch);
   if (!isNew) {
     await check(file).catch(async (error: unknown) => {
-      // A file that is no good is removed: the next try would take it for a good one.
+      // Remove an invalid file, or the next attempt would skip the download.
       await rm(file, { force: true });
       throw error;
     });
@@ -131,7 +131,7 @@ async function fetched(
   printLines([isNew ? `fetched ${file}` : `${file} already exists`]);
 }
 
-/** @param told is called with what the file was restored from, as JSON */
+/** @param onDescription receives the description of the restore, as JSON */
 async function fetchWithToken(tokenFile: string, told: (about: string) => void): Promise<Fetch> {
   const { fetchHandedOut } = await import('../../backup/snapshots/handing-out.ts');
   const token = await readToken(tokenFile);
@@ -181,7 +181,7 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
 async function status(file: string, options: { json?: true }): Promise<void> {
   const { header, rowCount, sizeBytes, hash, clusterId } = await withSnapshotFile(file, tmpdir(), async (given) => {
     const ofEtcd = await summaryOfEtcd(given);
-    // A file in etcd's format does not say which cluster it is of.
+    // An etcd snapshot has no cluster ID.
     if (ofEtcd !== null) return { ...ofEtcd, clusterId: null };
     const own = await verified(given);
     return { ...own, clusterId: own.header.clusterId };
@@ -217,8 +217,8 @@ async function verified(file: string): Promise<SnapshotSummary> {
 }
 
 /**
- * Runs `use` with the backup's file. A backup on standard input is first written to a file in this folder, because it
- * is read more than once.
+ * Calls `use` with the path of the decompressed snapshot. Standard input is first copied to `directory`, because it is
+ * read more than once.
  */
 async function withSnapshotFile<T>(file: string, directory: string, use: (file: string) => Promise<T>): Promise<T> {
   if (file !== '-') {
@@ -234,7 +234,7 @@ async function withSnapshotFile<T>(file: string, directory: string, use: (file: 
   });
 }
 
-/** Reads a list of members, such as `m1=10.0.0.1:2380,m2=10.0.0.2:2380`. */
+/** Parses a list of members, such as `m1=10.0.0.1:2380,m2=10.0.0.2:2380`. */
 export function parseInitialCluster(text: string): { name: string; peerAddress: string }[] {
   const members = text.split(',').map((one) => {
     const match = /^([\w.-]+)=(\S+:\d+)$/.exec(one.trim());
@@ -259,7 +259,7 @@ async function save(file: string, options: SaveOptions): Promise<void> {
     const output = await open(unfinished, 'wx', 0o600);
     let savedBytes = 0;
     try {
-      // Asked for once there is a file: a backup that nobody reads would keep its connection, and with it this process.
+      // Request the snapshot only once the file is open. An unread response would keep the process alive.
       const { chunks } = await client.snapshot(wantedOf(options));
       for await (const chunk of chunks) {
         await output.write(chunk);
@@ -282,15 +282,14 @@ function wantedOf({ serializable, format }: SaveOptions): SnapshotOptions {
   return { consistency: serializable ? 'serializable' : 'linearizable', format };
 }
 
-/** Writes the backup to standard output. Whoever reads it learns by the exit code alone whether it was all. */
+/** Writes the snapshot to standard output. Only the exit code tells the reader whether it is complete. */
 async function print(options: SaveOptions): Promise<void> {
   if (options.json)
     throw new UserError('--json cannot be used with -, because the snapshot is written to standard output', 2);
   if (process.stdout.isTTY)
     throw new UserError('cannot write a binary snapshot to a terminal: redirect it to a file or a pipe', 2);
   const client = await connect(options);
-  // The exit code says "failed" until everything is written, even where the reader leaves before the end, which is no
-  // failure of other commands.
+  // Keep a failing exit code until everything is written. For other commands, a closed pipe is not a failure.
   process.exitCode = 1;
   const { chunks } = await client.snapshot(wantedOf(options));
   for await (const chunk of chunks) if (!process.stdout.write(chunk)) await once(process.stdout, 'drain');

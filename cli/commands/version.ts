@@ -5,7 +5,7 @@ import { VERSION } from '../../node/process/version.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { printJson, printLines } from '../output.ts';
 
-/** How long to wait for a cluster's version: there may be no cluster, and the program's own is told in any case. */
+/** The timeout for the cluster's version. It is short because there may be no cluster. */
 const TIMEOUT = '1s';
 
 export function define(command: Command): void {

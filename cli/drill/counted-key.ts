@@ -1,19 +1,18 @@
 /**
- * The book-keeping of one key that a drill writes to. Its writer counts up, and begins a write only once the one before is
- * acknowledged. So the value of the key is how many writes it has had, and the store counts the same as the key's version:
- * whatever is lost or done twice shows in two numbers, and no list of writes grows with the drill.
+ * Tracks one key of a drill. Its writer counts up, and starts a write only after the previous one is acknowledged. So
+ * the value must equal the key's version, and a lost or duplicated write shows up in two numbers, in constant memory.
  */
 
 export type Found = { readonly value: string; readonly version: number };
 
-/** Says in a sentence what is wrong with what a read has found; null when nothing is. */
+/** Describes what is wrong with the result of a read; null if it is correct. */
 export type Judge = (found: Found | null) => string | null;
 
 export class CountedKey {
   readonly name: string;
   #sent = 0;
   #acknowledged = 0;
-  /** The highest value that a read has found. */
+  /** The highest value that a read has returned. */
   #seen = 0;
 
   constructor(name: string) {
@@ -30,7 +29,7 @@ export class CountedKey {
     this.#acknowledged = this.#sent;
   }
 
-  /** Call it before a read is sent: what was acknowledged or seen by then must be found. */
+  /** Call this before sending a read. The read must reflect everything acknowledged or seen so far. */
   beginRead(): Judge {
     const acknowledged = this.#acknowledged;
     const seen = this.#seen;
@@ -41,7 +40,7 @@ export class CountedKey {
       if (value < acknowledged)
         return `${name}: write ${acknowledged} was acknowledged, but a later read returned ${value}`;
       if (value < seen) return `${name}: a read returned ${value} after an earlier read had returned ${seen}`;
-      // A value that is no number is somebody else's.
+      // A value that is not a number was written by another client.
       if (!(value <= this.#sent)) return `${name}: a read returned ${found?.value}, which was never written`;
       if (version > value) return `${name}: ${value} writes were applied ${version} times`;
       if (version < value) return `${name}: only ${version} of ${value} writes were applied`;

@@ -1,6 +1,6 @@
 /**
- * A drill: writes and reads while somebody breaks things, and proves at the end that the cluster has kept its word. All that it
- * writes hangs on one lease, so nothing stays, not even when it is killed.
+ * A drill writes and reads while the user injects faults, and then verifies the cluster's guarantees. All its keys are
+ * attached to one lease, so they disappear even if the drill is killed.
  */
 import { hostname } from 'node:os';
 import { type Client, createClient } from '../../client/client.ts';
@@ -18,29 +18,31 @@ import { takeLock, wellCluster } from './well-cluster.ts';
 import { checkedRead, Violation, writeAndRead } from './writers.ts';
 
 const PREFIX = 'quorate-drill/';
-/** It is renewed after a third of this, and no call takes longer than a minute: the lease outlives what the drill bears with. */
+/**
+ * The lease is renewed after a third of this, and a request takes at most a minute, so the lease survives any outage
+ * that the drill tolerates.
+ */
 const LEASE_SECONDS = 180;
 const LEASE_GONE =
   "the drill's lease ended and its keys were deleted: this machine was suspended for minutes, the lease was " +
   'revoked, or the cluster lost it';
 /**
- * How long one member is tried. A writer that gives a frozen one the usual five seconds would make a gap that is not the
- * cluster's.
+ * The timeout for one member. With the usual five seconds, one frozen member would look like an outage of the cluster.
  */
 const ATTEMPT_TIMEOUT_MS = 1_000;
 const PROGRESS_EVERY_MS = 1_000;
-/** How long the members may take to be well, unless the client's options say otherwise. */
+/** How long to wait for healthy members, unless the client options set a timeout. */
 const WELL_WITHIN_MS = 60_000;
-/** For the end of the lease: it runs out by itself, too. */
+/** The timeout for revoking the lease, which expires anyway. */
 const RELEASE_MS = 5_000;
 
 export type DrillOptions = {
   readonly clientOptions: ClientOptions;
   readonly writers: number;
-  /** How long to write; null until `interrupted`. The proof comes after that. */
+  /** How long to write; null means until `interrupted`. Verification follows. */
   readonly forMs: number | null;
   readonly interrupted: AbortSignal;
-  /** How often leadership is handed over; null for never. */
+  /** The interval between leadership transfers; null for none. */
   readonly transferEveryMs: number | null;
   readonly onNews: (news: News) => void;
 };
@@ -52,13 +54,13 @@ type Begun = {
   readonly gaps: Gaps;
 };
 
-/** @throws UserError when the cluster does not become well enough to begin */
+/** @throws UserError if the cluster does not become healthy in time */
 export async function drill(given: DrillOptions): Promise<Report> {
   const gaps = new Gaps();
   const onRetry = ({ message }: QuorateError): void => gaps.noteError(message);
   const clientOptions = { ...given.clientOptions, attemptTimeoutMs: ATTEMPT_TIMEOUT_MS, onRetry };
   const client = createClient(clientOptions);
-  // Nothing is measured yet: members get the usual time to answer.
+  // Nothing is measured yet, so members get the usual timeout.
   const cluster = await wellCluster(createClient({ ...given.clientOptions, onRetry: undefined }), {
     forMs: given.clientOptions.timeoutMs ?? WELL_WITHIN_MS,
     interrupted: given.interrupted,
@@ -105,7 +107,7 @@ async function run(options: DrillOptions, begun: Begun): Promise<Report> {
     try {
       await writeAndRead({ clientOptions, keys, lease, until, onWrite, onRead });
     } catch (error) {
-      // The write that was given up has been waited for, too.
+      // Count the time spent on the failed write as a gap too.
       endGap();
       throw error;
     } finally {
@@ -128,7 +130,7 @@ async function run(options: DrillOptions, begun: Begun): Promise<Report> {
   return report;
 }
 
-/** Hands leadership over again and again, until the signal. A transfer that fails is told, and does no harm. */
+/** Transfers leadership repeatedly until the signal aborts. A failed transfer is only reported. */
 async function transferLeader(
   { client, cluster }: Begun,
   everyMs: number,
@@ -147,7 +149,7 @@ async function transferLeader(
   }
 }
 
-/** Reads each key once more, and has the members compare all that they hold. @throws Violation, QuorateError */
+/** Reads each key one last time, and has the members compare their hashes. @throws Violation, QuorateError */
 async function provedKeys(
   client: Client,
   keys: readonly CountedKey[],

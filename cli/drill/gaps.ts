@@ -1,45 +1,45 @@
 /**
- * The times in which no write was acknowledged, whoever sent it. A machine that is busy makes such times as well, so how long
- * this process itself did not run is told with each.
+ * Measures gaps: intervals in which no write was acknowledged. A busy client machine also causes gaps, so each gap
+ * records how long this process was stalled.
  */
 
-/** A time without an acknowledged write, as reports have it. */
+/** An interval without an acknowledged write, as it appears in reports. */
 export type Gap = {
-  /** When it ended. */
+  /** The end of the gap. */
   readonly time_ms: number;
   readonly gap_ms: number;
-  /** For how much of it this process did not run. */
+  /** How long this process was stalled during the gap. */
   readonly stalled_ms: number;
-  /** What members, or the way to them, answered meanwhile; each once. */
+  /** The distinct member and network errors during the gap. */
   readonly errors: readonly string[];
 };
 
-/** Shorter ones are the ordinary pace of a small machine. */
+/** Shorter gaps are normal on a small machine. */
 const REPORTED_GAP_MS = 50;
-/** A shorter one in which nobody met an error is that of a busy machine: a leader that is lost makes errors. */
+/** A shorter gap without errors is attributed to a busy machine, because losing a leader causes errors. */
 const NOTABLE_GAP_MS = 250;
-/** A gap that lasts is told after this time, and again each time that it has doubled. */
+/** An ongoing gap is reported after this long, and again whenever its length doubles. */
 const LASTING_GAP_MS = 1_000;
-/** How often `look` is to be called. */
+/** How often to call `look`. */
 export const LOOK_EVERY_MS = 20;
 const REPORTED_STALL_MS = 50;
-/** The longest are kept: on a slow disk an hour has thousands. */
+/** Only the longest gaps are kept, because a slow disk causes thousands per hour. */
 const KEPT_GAPS = 20;
 const KEPT_ERRORS = 3;
 
-/** How long a gap was, for people. @param gap null when none was worth telling */
+/** Formats the length of a gap. @param gap null if no gap was long enough to report */
 export function gapLength(gap: Pick<Gap, 'gap_ms'> | null): string {
   return gap === null ? `below ${REPORTED_GAP_MS} ms` : `${gap.gap_ms} ms`;
 }
 
-/** Whether a gap says something of the cluster. */
+/** Whether the cluster, rather than the client machine, caused the gap. */
 export function isNotable({ gap_ms, stalled_ms, errors }: Gap): boolean {
   return errors.length > 0 || gap_ms - stalled_ms >= NOTABLE_GAP_MS;
 }
 
 export class Gaps {
   #kept: Gap[] = [];
-  /** NaN before the first write: how long that takes is no gap. */
+  /** NaN before the first write, whose latency is not a gap. */
   #endedMs = Number.NaN;
   #lookedMs = Number.NaN;
   #stalledMs = 0;
@@ -47,12 +47,12 @@ export class Gaps {
   #toldErrors = 0;
   readonly #errors = new Set<string>();
 
-  /** The longest one, and those that say something of the cluster, the longest first. */
+  /** The longest gap and the notable ones, longest first. */
   get longest(): readonly Gap[] {
     return this.#kept;
   }
 
-  /** Shows that this process runs. @param nowMs of a clock that does not jump, here and below */
+  /** Records that this process is running. @param nowMs from a monotonic clock, here and below */
   look(nowMs: number): void {
     const lateMs = nowMs - this.#lookedMs - LOOK_EVERY_MS;
     if (lateMs >= REPORTED_STALL_MS) this.#stalledMs += Math.min(lateMs, nowMs - this.#endedMs);
@@ -64,9 +64,8 @@ export class Gaps {
   }
 
   /**
-   * The gap that goes on, when it is time to tell it, with the errors that were not told yet.
-   *
-   * @param timeMs the same moment for people
+   * The ongoing gap if a report is due, with the errors that were not reported yet.
+   * @param timeMs the same moment as wall clock time
    */
   lasting(nowMs: number, timeMs: number): Gap | null {
     const gap = this.#until(nowMs, timeMs);
@@ -78,13 +77,12 @@ export class Gaps {
   }
 
   /**
-   * Call it when a write is acknowledged, and when writers give up.
-   *
-   * @param timeMs the same moment for people
-   * @returns the gap that ends now, if it is worth telling
+   * Call this when a write is acknowledged, and when the writers give up.
+   * @param timeMs the same moment as wall clock time
+   * @returns the gap that ends now, if it is long enough to report
    */
   end(nowMs: number, timeMs: number): Gap | null {
-    // After a stall the answers may be read before the timer has its turn.
+    // After a stall, responses may be processed before the timer fires.
     this.look(nowMs);
     const gap = this.#until(nowMs, timeMs);
     this.#endedMs = nowMs;

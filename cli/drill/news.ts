@@ -1,36 +1,36 @@
-/** What a drill tells while it runs, and its report: for programs as they are here, for people as lines. */
+/** The events and the final report of a drill, as JSON and as text. */
 import { type Gap, gapLength, isNotable } from './gaps.ts';
 
 export type News =
-  /** Comes while the members are not well enough to begin. */
+  /** Sent while the drill waits for healthy members. */
   | { readonly time_ms: number; readonly kind: 'Waiting'; readonly why: string }
   | { readonly time_ms: number; readonly kind: 'Began'; readonly writers: number; readonly members: readonly string[] }
-  /** No write is acknowledged, and it goes on. Each error comes once. */
+  /** An ongoing gap. Each error is reported once. */
   | ({ readonly kind: 'NoWrite' } & Gap)
   | ({ readonly kind: 'Gap' } & Gap)
   | { readonly time_ms: number; readonly kind: 'LeaderAsked'; readonly outcome: string }
-  /** Comes each second. */
+  /** Sent every second. */
   | { readonly time_ms: number; readonly kind: 'Progress'; readonly writes: number; readonly reads: number }
   | ({ readonly time_ms: number; readonly kind: 'Ended' } & Report);
 
 export type Report = {
   readonly verdict: 'PASSED' | 'FAILED';
-  /** What was found first; absent after a drill that has passed. */
+  /** The first violation; absent if the drill passed. */
   readonly why?: string;
   readonly cluster_id: string;
   readonly members: readonly string[];
   readonly began: string;
   readonly ended: string;
-  /** How many writes were acknowledged, and reads answered. */
+  /** The numbers of acknowledged writes and of completed reads. */
   readonly writes: number;
   readonly reads: number;
-  /** The longest time without an acknowledged write, and others that say something of the cluster, the longest first. */
+  /** The longest gap and the notable ones, longest first. */
   readonly gaps: readonly Gap[];
-  /** The hash of all keys that a quorum of the members has; absent unless the drill came to its end. */
+  /** The quorum's hash of all keys; absent if the drill ended early. */
   readonly keys?: { readonly revision: number; readonly hash: string };
 };
 
-/** The lines for people; none for what only programs want. */
+/** Formats an event as text. Events that are only for programs have no lines. */
 export function linesOf(news: News): readonly string[] {
   switch (news.kind) {
     case 'Waiting':

@@ -1,16 +1,16 @@
-/** The file that a drill leaves for whoever asks how it went. */
+/** The report file of a drill. */
 import { writeFile } from 'node:fs/promises';
 import type { Report } from './news.ts';
 
-/** The name of the file where the user gives none. */
+/** The default file name. */
 export function fileNameOf(drill: string, ended: Date): string {
   return `${drill}-${ended.toISOString().replace(/[-:]|\.\d+/g, '')}.json`;
 }
 
 /**
- * Writes the report, and tells the verdict. It tells that where the file cannot be written, too: the drill may have taken hours.
- *
- * @throws Error of the system
+ * Writes the report and prints the verdict. The verdict is printed even if the write fails, because the drill may have
+ * taken hours.
+ * @throws the system's error
  */
 export async function handIn(
   report: Pick<Report, 'verdict'>,

@@ -1,4 +1,4 @@
-/** Waits until a drill may begin: what it finds in a cluster that is not well says nothing about the cluster. */
+/** Waits until a drill can start. Results from an unhealthy cluster would be meaningless. */
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { isPassing } from '../../client/retry.ts';
@@ -9,20 +9,19 @@ import { UserError } from '../user-error.ts';
 
 export type Patience = {
   readonly forMs: number;
-  /** Ends the wait, as the end of its time does. */
+  /** Ends the wait like a timeout. */
   readonly interrupted: AbortSignal;
-  /** Told what is wrong, and again when that changes. */
+  /** Called with the current problem, and again when it changes. */
   readonly onWait: (why: string) => void;
 };
 
-/** How long the members may take to tell who they are. */
+/** The timeout for reading the membership. */
 const ANSWER_MS = 5_000;
 const LOOK_AGAIN_MS = 500;
 
 /**
- * A member that restarts, or a machine that is busy, is well a little later.
- *
- * @throws UserError, QuorateError: what is still wrong when patience is over, or what no wait mends
+ * Waits until all members are healthy, because a restart or a busy machine is temporary.
+ * @throws UserError, QuorateError: the problem that remains at the timeout, or a permanent error
  */
 export async function wellCluster(client: Client, { forMs, interrupted, onWait }: Patience): Promise<ApiCluster> {
   const endMs = performance.now() + forMs;
@@ -53,7 +52,7 @@ async function clusterIfWell(client: Client, timeoutMs: number): Promise<ApiClus
   return cluster;
 }
 
-/** Keeps a second drill away for as long as the lease lives. @throws UserError */
+/** Excludes other drills for as long as the lease lives. @throws UserError */
 export async function takeLock(client: Client, key: string, owner: string, lease: string): Promise<void> {
   try {
     await client.put(key, owner, { lease, ifAbsent: true });

@@ -1,4 +1,4 @@
-/** The writers and readers of a drill: a pair for each key, which begins at another member than the pair before. */
+/** The writers and readers of a drill: one pair per key, each starting at a different member. */
 import { type Client, createClient } from '../../client/client.ts';
 import type { HeldLease } from '../../client/lease.ts';
 import type { ClientOptions } from '../../client/options.ts';
@@ -6,37 +6,36 @@ import { waitMs } from '../../client/wait.ts';
 import type { CountedKey } from './counted-key.ts';
 
 /**
- * Pauses between writes, and between reads: long enough that the load does not slow down what is watched, short enough
- * that no gap is overlooked.
+ * Pauses between writes and between reads: long enough to keep the load light, and short enough to detect every gap.
  */
 const WRITE_PAUSE_MS = 15;
 const READ_PAUSE_MS = 40;
 
-/** Thrown when members have broken their word. */
+/** Thrown when the cluster violates a consistency guarantee. */
 export class Violation extends Error {}
 
 export type Load = {
   readonly clientOptions: ClientOptions;
   readonly keys: readonly CountedKey[];
-  /** What the keys are bound to: without it there would be nothing to find. */
+  /** The lease of all keys. Without it, they are gone. */
   readonly lease: HeldLease;
-  /** Ends the load; what was begun is waited for. */
+  /** Ends the load. Requests in flight are awaited. */
   readonly until: AbortSignal;
   readonly onWrite: () => void;
   readonly onRead: () => void;
 };
 
-/** Resolves when the load was ended. @throws Violation; QuorateError of a call that no member has answered in time */
+/** Resolves when the load has ended. @throws Violation; QuorateError if no member responded to a request in time */
 export async function writeAndRead({ clientOptions, keys, lease, until, onWrite, onRead }: Load): Promise<void> {
   const failure = new AbortController();
   const signal = AbortSignal.any([failure.signal, lease.lost]);
   const repeat = async (step: () => Promise<void>): Promise<void> => {
     try {
-      // Even the shortest drill has something to prove.
+      // Run at least once, so that even the shortest drill verifies something.
       do await step();
       while (!until.aborted);
     } catch (error) {
-      // The first one counts: it ends all others.
+      // The first failure aborts all other requests.
       failure.abort(error);
     }
   };
@@ -61,9 +60,8 @@ export async function writeAndRead({ clientOptions, keys, lease, until, onWrite,
 }
 
 /**
- * Reads a key and judges what is found.
- *
- * @throws Violation; QuorateError `lease_not_found` when the key may have gone with its lease
+ * Reads a key and checks the result.
+ * @throws Violation; QuorateError `lease_not_found` if the key may have expired with its lease
  */
 export async function checkedRead(
   client: Pick<Client, 'get' | 'lease'>,
@@ -76,7 +74,7 @@ export async function checkedRead(
   const wrong = judge(found);
   signal.throwIfAborted();
   if (wrong === null) return;
-  // The lease may have run out unnoticed here: while a machine sleeps, the clock by which it is renewed stands still.
+  // The lease may have expired unnoticed, because renewal timers pause while the machine is suspended.
   if (found === null) await client.lease(lease, { signal });
   throw new Violation(wrong);
 }

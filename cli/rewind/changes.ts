@@ -1,13 +1,16 @@
-/** What has to change so that keys are again as they were: both states are read side by side, in the order of keys. */
+/** Computes the changes that return keys to a past state, by merging both states in key order. */
 import type { KeyValue } from '../../client/key-value.ts';
 
 export type Change = {
-  /** `Restore`: it was deleted since. `Revert`: it was put since. `Delete`: it is new. `Expired`: it stays as it is. */
+  /**
+   * `Restore`: deleted since then. `Revert`: modified since. `Delete`: created since. `Expired`: its lease has ended,
+   * so it is left alone.
+   */
   readonly kind: 'Restore' | 'Revert' | 'Delete' | 'Expired';
   readonly key: Uint8Array;
   /** The revision of the key's last put, 0 when it does not exist. */
   readonly modRevision: number;
-  /** The key as it was; null when it did not exist. */
+  /** The key in the past state; null if it did not exist. */
   readonly past: KeyValue | null;
   /** Whether the change adds a key or makes a value larger. */
   readonly grows: boolean;
@@ -15,7 +18,7 @@ export type Change = {
 
 type Leases = { has(id: string): Promise<boolean> };
 
-/** @param leases tell of a lease whether it lives: where it has ended, it would have deleted the key */
+/** @param leases reports whether a lease still exists; an ended lease would have deleted its keys */
 export async function* changesBetween(
   past: AsyncIterable<KeyValue>,
   present: AsyncIterable<KeyValue>,

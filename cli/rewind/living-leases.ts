@@ -1,4 +1,6 @@
-/** Tells which leases live. Each is asked for once, by its id: a list of all is only for who may read all keys. */
+/**
+ * Caches which leases still exist. Each is looked up by ID, because listing leases needs permission to read all keys.
+ */
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 

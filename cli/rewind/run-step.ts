@@ -7,8 +7,8 @@ import type { Change } from './changes.ts';
 import { fitsTransaction, type Step, transactionOf } from './steps.ts';
 
 /**
- * @returns the revision that the step has made
- * @throws UserError naming the keys that have changed; nothing of the step was done then
+ * @returns the revision of the step
+ * @throws UserError naming the keys that have changed; the step is not applied then
  */
 export function runStep(client: Client, step: Step): Promise<number> {
   return fitsTransaction(step) ? runTogether(client, step) : putAlone(client, step[0]!);
@@ -24,7 +24,7 @@ async function runTogether(client: Client, step: Step): Promise<number> {
   throw changedSince(changed);
 }
 
-/** A value may be as large as a whole transaction, and then fits only a request of its own, which carries it as it is. */
+/** A value of the maximum size does not fit into a JSON transaction, so it needs a plain put. */
 async function putAlone(client: Client, change: Change): Promise<number> {
   const { key, modRevision, past } = change;
   const condition = modRevision === 0 ? { ifAbsent: true } : { ifRevision: modRevision };

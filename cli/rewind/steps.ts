@@ -41,12 +41,12 @@ export function putsIn(step: Step): number {
   return step.filter(({ past }) => past !== null).length;
 }
 
-/** Whether members take the step as a transaction. One that they do not has a single change. */
+/** Whether the step fits into a transaction. A step that does not has exactly one change. */
 export function fitsTransaction(step: Step): boolean {
   return transactionBytes(step) <= MOST_BYTES;
 }
 
-/** Carries the step out if no key has changed since; otherwise answers with what there is. */
+/** Applies the step if no key has changed, and otherwise returns the current keys. */
 export function transactionOf(step: Step): ApiTxn {
   return {
     if: step.map(({ key, modRevision }) => compare.modRevision(key, '=', modRevision)),
@@ -59,7 +59,7 @@ export function transactionOf(step: Step): ApiTxn {
   };
 }
 
-/** The transaction's size as JSON, which is never less than the keys and values that members count. */
+/** The size of the transaction as JSON, an upper bound for the bytes that members count. */
 function transactionBytes(step: Step): number {
   return Buffer.byteLength(JSON.stringify(transactionOf(step)));
 }

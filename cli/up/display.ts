@@ -1,16 +1,13 @@
-/**
- * Shows what `quorate up` does: in a terminal a table that stays and changes, elsewhere a line for each thing that
- * happens.
- */
+/** The output of `quorate up`: a live table on a terminal, and otherwise one line per event. */
 import { type MemberView, roleOf } from '../members-view.ts';
 import { renderTable } from '../table.ts';
 import type { PlannedMember } from './plan.ts';
 
 export interface Display {
-  /** Shows a line about something that has happened. */
+  /** Prints an event. */
   note(line: string): void;
   members(members: readonly LocalMember[]): void;
-  /** Removes the table of members, because it is no longer true. */
+  /** Removes the member table when it is outdated. */
   clear(): void;
 }
 
@@ -25,13 +22,13 @@ export function localTable(members: readonly LocalMember[]): string[] {
   return renderTable(['MEMBER', 'ENDPOINT', 'ROLE', 'TERM', 'COMMIT'], rows);
 }
 
-/** Draws the table below everything that was noted, and draws over it when it changes. */
+/** Draws the table below the events, and redraws it when it changes. */
 export class LiveDisplay implements Display {
   readonly #write: (text: string) => void;
   readonly #columns: () => number;
   #drawn: readonly string[] = [];
 
-  /** @param columns the present width of the terminal: a line that wraps could not be drawn over */
+  /** @param columns the current terminal width; a wrapped line could not be redrawn */
   constructor(write: (text: string) => void, columns: () => number) {
     this.#write = write;
     this.#columns = columns;
@@ -57,7 +54,7 @@ export class LiveDisplay implements Display {
   }
 }
 
-/** Writes to a file or a pipe: the table once all is well, then a line for each change of role or term. */
+/** For files and pipes: prints the table once all members are healthy, then one line per change of role or term. */
 export class LineDisplay implements Display {
   readonly #write: (text: string) => void;
   readonly #last = new Map<string, string>();

@@ -1,6 +1,6 @@
 import { closeSync, fstatSync, openSync, readSync } from 'node:fs';
 
-/** The last bytes of a file as text: the log of a member that ran for months may be larger than a text can be. */
+/** Reads the end of a file as text. The whole log of a long-running member may exceed the maximum string length. */
 export function endOfFile(path: string, bytes: number): string {
   const file = openSync(path, 'r');
   try {

@@ -1,13 +1,13 @@
-/** Why a member's process has ended, as the end of its log tells it. Pure. */
+/** Finds the reason for a member's exit at the end of its log. */
 
-/** How much of a log is looked at. */
+/** How many lines are searched. */
 const LAST_LINES = 50;
 
-/** @returns one line; null when the log does not say */
+/** @returns one line; null if the log gives no reason */
 export function lastWordsIn(log: string): string | null {
   const lines = log.trimEnd().split('\n').slice(-LAST_LINES).reverse();
   for (const line of lines) {
-    // A mistake of the user ends a member with a line of its own, anything else with a line of its log.
+    // A user error ends a member with a plain line, and any other failure with a log record.
     if (line.startsWith('quorate: ')) return line.slice('quorate: '.length);
     const error = fatalErrorIn(line) ?? /^(?:Uncaught )?\w*Error(?: \[\w+\])?: (.*)/.exec(line)?.[1];
     if (error !== undefined) return error.split('\n')[0]!;

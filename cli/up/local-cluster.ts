@@ -1,4 +1,4 @@
-/** The members of `quorate up` together: starts them, forms the cluster once, watches and stops them. */
+/** The cluster of `quorate up`: starts the members, bootstraps once, monitors them and stops them. */
 
 import { formCluster } from '../../client/bootstrap.ts';
 import { type Client, createClient } from '../../client/client.ts';
@@ -60,10 +60,7 @@ export class LocalCluster {
     for (const member of this.#processes) member.kill();
   }
 
-  /**
-   * Forms the cluster. If not all members can take part, the user is told; members that belong to a cluster go on
-   * without the rest.
-   */
+  /** Bootstraps the cluster. If some members cannot join, it reports that, and the others continue. */
   async #form(): Promise<void> {
     const founders = this.#members.map(({ name, endpoint }) => ({ name, endpoint }));
     try {

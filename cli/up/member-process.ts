@@ -1,4 +1,4 @@
-/** One member as an operating system process: starts it, starts it again when it dies, and stops it. */
+/** Supervises the process of one member: starts it, restarts it after a crash, and stops it. */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, renameSync } from 'node:fs';
 import { extname, join } from 'node:path';
@@ -9,19 +9,18 @@ import { HOST, type PlannedMember } from './plan.ts';
 
 export type MemberProcessEvents = {
   /**
-   * The process has ended though nobody asked it to. It starts again after the delay; null: it does not, because its
-   * folder is gone.
+   * Called when the process exits unexpectedly. The delay is null if it will not restart because its directory is gone.
    */
   readonly onDeath: (name: string, how: string, restartDelayMs: number | null) => void;
 };
 
-/** The program: TypeScript in a checkout, JavaScript in an image or package. */
+/** The entry point: TypeScript in a checkout, JavaScript in an image or package. */
 const MAIN = join(import.meta.dirname, `../main${extname(import.meta.filename)}`);
 const FIRST_RESTART_DELAY_MS = 500;
 const LONGEST_RESTART_DELAY_MS = 10_000;
-/** A process that lived this long is not failing at its start. */
+/** A process that ran this long is not in a crash loop. */
 const STEADY_MS = 30_000;
-/** More than the lines that are looked at take. */
+/** Enough for the lines that are searched. */
 const LAST_WORDS_BYTES = 64 * 1024;
 
 export class MemberProcess {
@@ -40,7 +39,7 @@ export class MemberProcess {
     this.logFile = join(dataDir, `${plan.name}.log`);
     this.#dataDir = dataDir;
     this.#events = events;
-    // One older log is kept, for what happened before this start.
+    // Keep the log of the previous run.
     if (existsSync(this.logFile)) renameSync(this.logFile, `${this.logFile}.1`);
   }
 
@@ -57,10 +56,9 @@ export class MemberProcess {
     const args = Object.entries(settings).map(([flag, value]) => `--${flag}=${value}`);
     const child = spawn(process.execPath, [...memberNodeFlags, MAIN, 'node', ...args], {
       env: { ...process.env, ...memberEnvironment },
-      // The process gets a group of its own, or a Ctrl-C in the terminal would reach it too, at the same time as all
-      // others.
+      // Use a separate process group, so that Ctrl-C in the terminal does not reach all members at once.
       detached: true,
-      // By this channel the process learns when its parent is gone.
+      // The IPC channel tells the member when its parent has exited.
       stdio: ['ignore', log, log, 'ipc'],
     });
     closeSync(log);
@@ -94,12 +92,11 @@ export class MemberProcess {
     this.#child?.kill('SIGKILL');
   }
 
-  /** @param isExplained whether `how` says all that there is to say */
+  /** @param isExplained whether `how` needs no details from the log */
   #died(how: string, startedMs: number, isExplained: boolean): void {
     this.#child = null;
     if (this.#isStopping) return;
-    // Somebody has removed the folder while its member ran: in an empty folder the member would only wait to be told
-    // what to do.
+    // The directory was removed while the member ran. After a restart, the member would be empty and idle.
     if (!existsSync(this.logFile)) {
       this.#events.onDeath(this.plan.name, how, null);
       return;
@@ -113,7 +110,7 @@ export class MemberProcess {
     this.#restart = setTimeout(() => this.start(), delayMs);
   }
 
-  /** What the log says of the end, and where to read on. */
+  /** The exit reason from the log, and the path of the log. */
   #reason(): string {
     const words = lastWordsIn(endOfFile(this.logFile, LAST_WORDS_BYTES));
     return words === null ? ` (see ${this.logFile})` : `: ${words} (more in ${this.logFile})`;

@@ -1,6 +1,5 @@
 /**
- * Decides which members a local cluster has, and where. It is decided once and kept in the data folder, so it is the
- * same at every start.
+ * Decides the members and ports of a local cluster. The plan is stored in the data directory and reused at every start.
  */
 import { z } from 'zod';
 import { UserError } from '../user-error.ts';
@@ -9,7 +8,7 @@ export type PlannedMember = {
   readonly name: string;
   readonly clientPort: number;
   readonly peerPort: number;
-  /** The member's own folder, below the data folder of the cluster. */
+  /** The member's subdirectory of the cluster's data directory. */
   readonly directory: string;
   readonly endpoint: string;
 };
@@ -17,7 +16,7 @@ export type PlannedMember = {
 export type Plan = { readonly memberCount: number; readonly firstPort: number };
 
 export const HOST = '127.0.0.1';
-/** Whoever has restored a snapshot and is only told to choose another folder gets an empty cluster there, and misses the keys. */
+/** Mentions restoring again, because after a restore another directory would only give the user an empty cluster. */
 export const OTHER_PORTS_REMEDY =
   'To use other ports, start an empty cluster with another --data-dir, or restore the snapshot again with --port';
 const MOST_MEMBERS = 7;
@@ -27,8 +26,8 @@ const FORMAT = 1;
 const record = z.object({ format: z.number(), members: z.int().min(1).max(MOST_MEMBERS), port: z.int() });
 
 /**
- * @param recorded content of the folder's `cluster.json`; null where there is none
- * @throws {UserError} when the wishes cannot be met, or are not those of the folder
+ * @param recorded the content of `cluster.json`; null if it does not exist
+ * @throws {UserError} if the options are invalid or conflict with the existing cluster
  */
 export function decidePlan(
   wishes: { members?: number; port?: number },

@@ -1,11 +1,11 @@
-/** Tries the ports before anything starts: an error at the third member would leave two to be stopped again. */
+/** Checks all ports before any member starts, so that a failure leaves nothing running. */
 import { createServer } from 'node:net';
 import { UserError } from '../user-error.ts';
 import { HOST, OTHER_PORTS_REMEDY, type PlannedMember } from './plan.ts';
 
 /**
- * @param isNew whether the cluster begins now, and so can still take other ports
- * @throws {UserError} naming the first port that cannot be listened on
+ * @param isNew whether the cluster is new and can still use other ports
+ * @throws {UserError} naming the first unavailable port
  */
 export async function assertPortsFree(members: readonly PlannedMember[], isNew: boolean): Promise<void> {
   for (const { name, clientPort, peerPort } of members) {

@@ -12,7 +12,7 @@ export type UpOptions = { readonly members?: number; readonly port?: number; rea
 
 /**
  * @returns the exit code
- * @throws {UserError} before anything was started, when the folder or the ports cannot be used
+ * @throws {UserError} before anything starts, if the directory or the ports cannot be used
  */
 export async function up(options: UpOptions): Promise<number> {
   const { dataDir } = options;
@@ -22,7 +22,7 @@ export async function up(options: UpOptions): Promise<number> {
   if (etcdProblem !== null) throw new UserError(etcdProblem);
   const plan = decidePlan(options, recorded, dataDir);
   const members = plannedMembers(plan);
-  // A restore by an earlier version was broken off here: its members would start, some of them empty.
+  // An earlier version was interrupted during a restore here, so some members would start empty.
   if (recorded === null && members.some(({ directory }) => existsSync(join(dataDir, directory, 'identity')))) {
     throw new UserError(
       `${dataDir} has members and no cluster.json, as a restore leaves it that was broken off: remove it and restore again, or choose another --data-dir`,
@@ -41,10 +41,7 @@ export async function up(options: UpOptions): Promise<number> {
   }
 }
 
-/**
- * Writes a file all at once: half a record, after a crash or on a full disk, would keep the cluster from ever starting
- * again.
- */
+/** Writes a file atomically. A partial record, after a crash or on a full disk, would prevent every later start. */
 function writeWhole(file: string, text: string): void {
   writeFileSync(`${file}.new`, text, { flush: true });
   renameSync(`${file}.new`, file);
@@ -65,8 +62,8 @@ async function lockDirectory(dataDir: string): Promise<DirectoryLock> {
 const LOOK_FOR_PARENT_MS = 500;
 
 /**
- * Stops the cluster when its parent is gone. npm that is killed passes no signal on, and a shell between npm and this process keeps
- * the one that it gets. Whoever else starts a cluster in the background wants it to outlive the shell.
+ * Stops the cluster when its parent exits. Only used under npm, which forwards no signal when it is killed, and whose
+ * shell swallows signals. Other background clusters should outlive their shell.
  */
 function stopWithParent(cluster: LocalCluster): void {
   const parent = process.ppid;
@@ -78,10 +75,12 @@ function stopWithParent(cluster: LocalCluster): void {
   looking.unref();
 }
 
-/** Within this time, signals are copies of one Ctrl-C: the terminal sends it to all processes, and npm passes its own on. */
+/**
+ * Signals within this interval are copies of one Ctrl-C: the terminal signals all processes, and npm forwards its own.
+ */
 const COPIES_COME_WITHIN_MS = 1000;
 
-/** The first Ctrl-C asks the cluster to stop, the second ends it at once. */
+/** The first Ctrl-C stops the cluster gracefully, and the second kills it. */
 function stopOnSignal(cluster: LocalCluster): void {
   let stoppedAtMs: number | null = null;
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {

@@ -1,4 +1,4 @@
-# How Argo CD reads the health of a RaftCluster:
+# An Argo CD health check for RaftClusters:
 #   kubectl --namespace argocd patch configmap argocd-cm --patch-file examples/argocd/health.yaml
 data:
   resource.customizations.health.quorate.dev_RaftCluster: |

@@ -1,5 +1,5 @@
-# Certificates of the client port by cert-manager, which renews them; members take the new ones without a restart. Between members
-# the operator's own stay. Names have the namespace in them: here it is "default".
+# cert-manager issues and renews the client port certificate, and members reload it without a restart. Peer traffic keeps
+# the operator's certificates. The DNS names contain the namespace, which is "default" here.
 apiVersion: cert-manager.io/v1
 kind: Issuer
 metadata:
@@ -7,8 +7,8 @@ metadata:
 spec:
   selfSigned: {}
 ---
-# An authority for this store alone. One of yours does as well, if it writes ca.crt into the Secret: a public one (ACME) does not, and
-# knows no names inside of Kubernetes.
+# A dedicated CA for this cluster. You can use your own issuer if it writes ca.crt into the Secret. A public (ACME) issuer does not,
+# and cannot sign cluster-internal names.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:
@@ -41,12 +41,12 @@ spec:
   privateKey:
     algorithm: ECDSA
     size: 256
-  # The operator shows the same certificate to members.
+  # The operator also uses this certificate as its client certificate.
   usages: [digital signature, server auth, client auth]
   dnsNames:
-    # Each member, as the operator, backups and kubectl quorate ask for it.
+    # The member names, used by the operator, backups and kubectl quorate.
     - "*.orders-peers.default.svc"
-    # The Services, as clients ask for them.
+    # The Service names, used by clients.
     - orders
     - orders.default
     - orders.default.svc

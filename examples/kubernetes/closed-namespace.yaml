@@ -1,18 +1,18 @@
-# A store in a namespace that closes all calls, in and out, but for those that are named.
+# A cluster in a namespace with default-deny network policies for ingress and egress.
 apiVersion: quorate.dev/v1
 kind: RaftCluster
 metadata:
   name: ledger
 spec:
   replicas: 3
-  # What the cluster needs is let in, and these clients.
+  # Allows the cluster's own traffic, and these clients.
   networkPolicy:
     clientsFrom:
       - podSelector:
           matchLabels:
             app: shop
 ---
-# What its pods call: each other, and DNS. Add where backups lie, and where a snapshot to begin with comes from.
+# Egress to the other members and to DNS. Add your backup destination and the source of any bootstrap snapshot.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

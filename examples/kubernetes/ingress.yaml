@@ -1,8 +1,8 @@
-# One name for clients from outside, gRPC and HTTP alike, through Traefik:
+# Exposes gRPC and HTTP to external clients under one host name, through Traefik:
 #
 #   etcdctl --endpoints=https://store.example.com:443 put greeting hello
 #
-# Traefik ends each request after a minute, and a watch is one: it needs
+# By default Traefik ends every request after a minute, including watches. Disable that with
 # --entryPoints.websecure.transport.respondingTimeouts.readTimeout=0
 apiVersion: networking.k8s.io/v1
 kind: Ingress
@@ -39,7 +39,7 @@ spec:
       annotations:
         # HTTP/2 without TLS, which gRPC needs.
         traefik.ingress.kubernetes.io/service.serversscheme: h2c
-  # Whoever reaches the client port may read and write where the cluster has no users: Traefik, and programs beside the store.
+  # Without authentication, any client that reaches this port can read and write. Allow only Traefik and pods in this namespace.
   networkPolicy:
     clientsFrom:
       - podSelector: {}

@@ -1,19 +1,19 @@
-# What to say of a cluster that must last. Everything else has a default: kubectl explain raftcluster.spec
+# Recommended settings for production. For all other fields and their defaults: kubectl explain raftcluster.spec
 apiVersion: quorate.dev/v1
 kind: RaftCluster
 metadata:
   name: settings
 spec:
   replicas: 3
-  # Pin it: without, the cluster follows the operator's own image when the operator is upgraded.
+  # Pin the image. Otherwise the cluster is upgraded whenever the operator is.
   # image: REGISTRY/quorate:0.2.0
-  # A deletion by mistake waits until this is false, and then still leaves the volumes.
+  # An accidental delete waits until this is false, and even then the volumes are kept.
   deletionProtection: true
   storage:
-    size: 20Gi # It can grow later, never shrink.
-    # Up to this size it grows by itself, where the class lets volumes grow.
+    size: 20Gi # Volumes can be expanded later, but not shrunk.
+    # Expand volumes automatically up to this size, if the storage class allows expansion.
     # growTo: 100Gi
-    # A class whose volumes outlive a node, or healing waits for the node.
+    # Use a class whose volumes survive the loss of a node. Otherwise recovery waits for the node.
     # storageClassName: fast
     reclaimPolicy: Retain
     scaleDownPolicy: Delete
@@ -22,22 +22,22 @@ spec:
       cpu: 500m
       memory: 1Gi
     limits:
-      memory: 1Gi # No limit of CPU: a throttled leader loses its followers.
+      memory: 1Gi # No CPU limit: a throttled leader misses heartbeats.
   scheduling:
-    # A node of its own for each member, or it stays pending.
+    # Each member needs its own node, or its pod stays pending.
     defaults: Required
   config:
     autoCompactionRetentionMinutes: 1440
   tls:
-    # Between members it is the default. Clients find the CA in the Secret settings-client-tls.
+    # Peer TLS is on by default. Clients find the CA in the Secret settings-client-tls.
     client:
       mode: OperatorManaged
   monitoring:
-    # Degraded where the API server has no PodMonitor or PrometheusRule. dashboards: Enabled is the same for Grafana.
+    # The cluster is Degraded if the PodMonitor or PrometheusRule CRD is missing. For Grafana, add dashboards: Enabled.
     podMonitor: Enabled
     prometheusRule: Enabled
-    # What Prometheus selects by: of the chart kube-prometheus-stack the name of its release.
+    # The labels that Prometheus selects. For kube-prometheus-stack, use the name of its Helm release.
     # labels: {release: kube-prometheus-stack}
   healing:
-    # Longer than a node takes to reboot: a replacement copies all data.
+    # Longer than a node reboot, because a replacement copies all data.
     notReadyAfterSeconds: 600

@@ -1,9 +1,9 @@
-# Three members on one machine, each in a container: docker compose --file examples/machines/compose.yaml up
-# For three machines, take one service to each, and put the machines' addresses where m1, m2 and m3 are.
+# Three members in containers on one machine: docker compose --file examples/machines/compose.yaml up
+# For three machines, run one service on each, and replace m1, m2 and m3 with the machines' addresses.
 x-member: &member
   image: quorate:dev
   restart: unless-stopped
-  # Longer than --stop-timeout.
+  # Must be longer than --stop-timeout.
   stop_grace_period: 20s
   healthcheck:
     test: ["CMD", "node", "/app/cli/main.js", "health"]

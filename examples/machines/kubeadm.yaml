@@ -1,4 +1,8 @@
-# /etc/kubernetes/manifests/quorate.yaml, in place of etcd.yaml: docs/migration/from-etcd.md. NAME and ADDRESS are those of the node, as in --initial-cluster.
+# Install as /etc/kubernetes/manifests/quorate.yaml, replacing etcd.yaml: see docs/migration/from-etcd.md.
+# NAME and ADDRESS are the node's name and address, as in --initial-cluster.
+#
+# You must also change kubeadm's ClusterConfiguration from etcd.local to etcd.external. Otherwise `kubeadm upgrade` and
+# `kubeadm join --control-plane` fail. Do not add the label component=etcd: kubeadm would then manage an etcd on these ports.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -7,7 +11,7 @@ metadata:
 spec:
   hostNetwork: true
   priorityClassName: system-node-critical
-  # The keys of kubeadm's certificates are root's.
+  # Only root can read the keys of kubeadm's certificates.
   securityContext: { runAsUser: 0, runAsGroup: 0, seccompProfile: { type: RuntimeDefault } }
   containers:
     - name: quorate
@@ -16,7 +20,7 @@ spec:
         - node
         - --name=NAME
         - --data-dir=/data
-        # The API server of the node asks 127.0.0.1.
+        # The node's API server connects to 127.0.0.1.
         - --listen-client=0.0.0.0:2379
         - --advertise-client-url=https://ADDRESS:2379
         - --listen-peer=ADDRESS:2380

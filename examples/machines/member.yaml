@@ -1,8 +1,8 @@
-# /etc/quorate/member.yaml, the same on each machine: a member is called by its host name, which is m1, m2 or m3 here.
+# /etc/quorate/member.yaml, identical on every machine. Each member is named after its host: m1, m2 or m3 here.
 data-dir: /var/lib/quorate
 listen-client: "{{private}}:2379"
 listen-peer: "{{private}}:2380"
-# Plain HTTP, for monitoring: it tells how the member is, and changes nothing.
+# Health checks and metrics, over plain HTTP.
 listen-health: "{{private}}:2381"
 initial-cluster: m1=https://10.0.0.1:2379,m2=https://10.0.0.2:2379,m3=https://10.0.0.3:2379
 

@@ -1,5 +1,5 @@
-# Prometheus beside members on machines of one's own. Alerts and dashboards know a member by these three labels, which on
-# Kubernetes come by themselves: namespace and quorate_dev_cluster name the cluster, pod the member.
+# Prometheus configuration for members outside Kubernetes. Alerts and dashboards need three labels that Kubernetes
+# would add automatically: namespace and quorate_dev_cluster identify the cluster, and pod identifies the member.
 rule_files: ["alerts/*.yaml"]
 scrape_configs:
   - job_name: quorate

@@ -1,4 +1,4 @@
-/** Records of backups that were never taken. */
+/** Backup records for tests. */
 import { backupId } from '../backup-id.ts';
 import type { BackupRecord } from '../record.ts';
 

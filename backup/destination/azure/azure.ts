@@ -1,4 +1,4 @@
-/** A container of Azure Blob Storage as a destination. */
+/** A backup destination in an Azure Blob Storage container. */
 import { createHash, randomUUID } from 'node:crypto';
 import { Readable } from 'node:stream';
 import type { BlobDownloadResponseParsed, BlockBlobClient, ContainerClient } from '@azure/storage-blob';
@@ -13,15 +13,15 @@ import { IdleTimeout } from './idle-timeout.ts';
 
 export type AzureOptions = {
   readonly container: ContainerClient;
-  /** What the names of all blobs begin with: empty, or ending with a slash. */
+  /** The prefix of all blob names: empty, or ending with a slash. */
   readonly prefix: string;
   readonly patience: Patience;
   readonly idleTimeoutMs?: number;
 };
 
-/** The metadata that tells one's own blob from that of another. */
+/** The metadata key that identifies which upload created a blob. */
 const MAKER = 'quorate_maker';
-/** Makes a request fail where there is a blob already. */
+/** Makes a request fail if the blob already exists. */
 const asNew = { conditions: { ifNoneMatch: '*' } };
 
 export class AzureDestination implements Destination {
@@ -64,7 +64,7 @@ export class AzureDestination implements Destination {
           blob.upload(timeout.upload(body), body.length, { ...asNew, metadata, abortSignal: timeout.abortSignal }),
         );
       }
-      // Nobody sees the blocks before their list is there, and what is in none goes after a week.
+      // Staged blocks are invisible until their list is committed, and Azure deletes uncommitted ones after a week.
       const blocks = [await this.#stage(blob, body, 0)];
       for await (const part of parts) blocks.push(await this.#stage(blob, part, blocks.length));
       await this.#makeNew(blob, metadata, ({ abortSignal }) =>
@@ -82,7 +82,7 @@ export class AzureDestination implements Destination {
     const openAt = async (at: number): Promise<AsyncIterable<Uint8Array>> => {
       if (at > 0 && at === whole?.contentLength) return Readable.from([]);
       try {
-        // Another blob may have taken the place of this one.
+        // The blob may have been replaced since the first request.
         const conditions = whole?.etag === undefined ? {} : { conditions: { ifMatch: whole.etag } };
         const timeout = new IdleTimeout(address, this.#idleTimeoutMs);
         const answer = await timeout.wait(
@@ -104,7 +104,8 @@ export class AzureDestination implements Destination {
   }
 
   async #stage(blob: BlockBlobClient, part: Buffer, number: number): Promise<string> {
-    // All ids of a blob have the same length. They are one's own, as another may upload a blob of this name.
+    // All block IDs of a blob must have the same length. They are random because another process may upload the same
+    // name.
     const id = Buffer.from(`${randomUUID()}-${String(number).padStart(5, '0')}`).toString('base64');
     const transactionalContentMD5 = createHash('md5').update(part).digest();
     await patient(this.#patience).until(() =>
@@ -118,7 +119,7 @@ export class AzureDestination implements Destination {
     return id;
   }
 
-  /** Sends the request that makes a blob, as often as it takes. @throws ObjectExists */
+  /** Sends the request that creates a blob, with retries. @throws ObjectExists */
   async #makeNew(
     blob: BlockBlobClient,
     metadata: Readonly<Record<string, string>>,
@@ -128,7 +129,7 @@ export class AzureDestination implements Destination {
       try {
         await this.#request(blob.name, send);
       } catch (error) {
-        // Where an answer was lost, the next request finds a blob that is ours.
+        // After a lost response, the retry finds the blob that we created.
         if (!(error instanceof ObjectExists) || (await this.#makerOf(blob)) !== metadata[MAKER]) throw error;
       }
     });

@@ -1,8 +1,8 @@
-/** Finds account and credentials as Azure's own tools do: by their variables, and otherwise by an identity. */
+/** Finds the account and credentials as Azure's own tools do: from environment variables, or else from an identity. */
 import { BlobServiceClient, type ContainerClient, StorageSharedKeyCredential } from '@azure/storage-blob';
 import { LastingError } from '../../error.ts';
 
-/** Whoever has patience tries again by itself. */
+/** The SDK retries only briefly. Longer retries follow the caller's retry policy. */
 const options = {
   retryOptions: { maxTries: 3, retryDelayInMs: 100, maxRetryDelayInMs: 2000, tryTimeoutInMs: 300_000 },
 };
@@ -34,7 +34,7 @@ async function openAccount(account: string): Promise<BlobServiceClient> {
   if (key) return new BlobServiceClient(url, new StorageSharedKeyCredential(account, key), options);
   if (sasToken) return new BlobServiceClient(`${url}?${sasToken.replace(/^\?/, '')}`, undefined, options);
   const { DefaultAzureCredential } = await import('@azure/identity');
-  // Of an authority that the environment names nobody else has to be asked whether it is one.
+  // An authority host from the environment is trusted, so it needs no instance discovery.
   const disableInstanceDiscovery = Boolean(process.env['AZURE_AUTHORITY_HOST']);
   return new BlobServiceClient(url, new DefaultAzureCredential({ disableInstanceDiscovery }), options);
 }

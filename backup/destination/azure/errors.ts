@@ -1,4 +1,4 @@
-/** Errors for users: those of the SDK do not say which blob they are about, and have lines for Azure's support. */
+/** Translates SDK errors, which do not name the blob and contain extra lines for Azure support. */
 import { BackupError } from '../../error.ts';
 import { ObjectExists, ObjectMissing, StoreUnavailable } from '../types.ts';
 
@@ -11,7 +11,7 @@ export function toBackupError(error: unknown, address: string): BackupError {
   if (code === 'BlobNotFound') return new ObjectMissing(address, options);
   const [what] = error.message.split('\n');
   const message = `${address}: ${what} (${/^Credential|Authentication/.test(error.name) ? HINT : code})`;
-  // Without an answer it is the network.
+  // No status means a network error.
   const mayPass = status === undefined || status === 408 || status === 429 || status >= 500;
   return mayPass ? new StoreUnavailable(message, options) : new BackupError(message, options);
 }

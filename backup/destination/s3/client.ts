@@ -1,9 +1,9 @@
-/** The SDK's client, set up for stores that are not AWS, and for networks whose way out is a proxy. */
+/** Configures the SDK's client for S3-compatible stores and for HTTP proxies. */
 import { S3Client } from '@aws-sdk/client-s3';
 import { codeOf, toBackupError } from './errors.ts';
 
 const CONNECT_WITHIN_MS = 10_000;
-/** What stores say that want the bucket in the host name: Alibaba OSS, Tencent COS, Volcengine TOS. */
+/** Error codes of stores that require virtual-hosted addressing: Alibaba OSS, Tencent COS, Volcengine TOS. */
 const PATH_STYLE_REFUSALS: ReadonlySet<string> = new Set([
   'SecondLevelDomainForbidden',
   'PathStyleDomainForbidden',
@@ -12,25 +12,25 @@ const PATH_STYLE_REFUSALS: ReadonlySet<string> = new Set([
 
 /**
  * @param address of the bucket, for errors
- * @param endpoint the URL of a store that is not AWS; null: as the SDK's own settings say
+ * @param endpoint of a store other than AWS; null uses the SDK's own configuration
  */
 export function openClient(address: string, endpoint: string | null, idleTimeoutMs: number): S3Client {
   const isElsewhere = endpoint !== null || process.env['AWS_ENDPOINT_URL_S3'] || process.env['AWS_ENDPOINT_URL'];
   const isBehindProxy = Object.keys(process.env).some((name) => /^https?_proxy$/i.test(name));
   const client = new S3Client({
     ...(endpoint === null ? {} : { endpoint }),
-    // Most stores that are not AWS have no host for each bucket, and some refuse the newer checksums.
+    // Most S3-compatible stores need path-style addressing, and some reject the newer checksums.
     forcePathStyle: Boolean(isElsewhere),
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
     requestHandler: {
       connectionTimeout: CONNECT_WITHIN_MS,
       socketTimeout: idleTimeoutMs,
-      // Without this, the SDK's agents know of no proxy. It gives the same to what fetches the credentials.
+      // The SDK's agents ignore proxy variables without this. Credential providers use the same agents.
       httpAgent: { proxyEnv: process.env },
       httpsAgent: { proxyEnv: process.env },
     },
-    // The SDK sends large bodies once the store wants them, so that a refusal is read: but past any proxy.
+    // The SDK sends large bodies with `Expect: 100-continue`, but on a connection that bypasses the proxy.
     ...(isBehindProxy && { expectContinueHeader: false }),
   });
   client.middlewareStack.add(
@@ -38,7 +38,7 @@ export function openClient(address: string, endpoint: string | null, idleTimeout
       try {
         return await next(call).catch((error: unknown) => {
           if (!PATH_STYLE_REFUSALS.has(codeOf(error))) throw error;
-          // The SDK reads this for each request, so all later ones go the right way at once.
+          // The SDK reads this for each request, so all later requests use virtual-hosted addressing.
           client.config.forcePathStyle = false;
           return next(call);
         });

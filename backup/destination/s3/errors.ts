@@ -1,4 +1,4 @@
-/** Errors for users: the SDK's own say neither which object they are about, nor what is to be set. */
+/** Translates SDK errors, which name neither the object nor the setting to change. */
 import { BackupError, LastingError } from '../../error.ts';
 import { ObjectExists, ObjectMissing, StoreUnavailable } from '../types.ts';
 
@@ -19,16 +19,17 @@ export function toBackupError(error: unknown, address: string): BackupError {
   return mayPass(error, code) ? new StoreUnavailable(message, options) : new BackupError(message, options);
 }
 
-/** What the store, or the system, calls an error. */
+/** The error code of the store or the operating system. */
 export function codeOf(error: unknown): string {
   if (!(error instanceof Error)) return '';
   return 'code' in error ? String(error.code) : error.name;
 }
 
-/** Whether the same request may succeed some seconds later. */
+/** Whether a retry may succeed. */
 function mayPass(error: Error, code: string): boolean {
   const { httpStatusCode: status } = (error as { $metadata?: { httpStatusCode?: number } }).$metadata ?? {};
-  // Without an answer it is the network. A 409 is another request for the same object, and a 400 may be a slow one.
+  // No status means a network error. A 409 is a concurrent request for the same object, and `RequestTimeout` comes with
+  // a 400.
   if (status === undefined || status === 409 || status === 429 || code === 'RequestTimeout') return true;
   return status >= 500 && code !== 'NotImplemented';
 }

@@ -1,4 +1,4 @@
-/** Makes objects in a bucket: each whole, once, and in place of no other. */
+/** Creates objects in a bucket atomically, and never overwrites one. */
 import { createHash, randomUUID } from 'node:crypto';
 import {
   AbortMultipartUploadCommand,
@@ -18,16 +18,16 @@ import { ObjectExists, ObjectMissing, type Patience } from '../types.ts';
 import { codeOf } from './errors.ts';
 
 export type S3Object = { readonly Bucket: string; readonly Key: string };
-/** Makes a request fail where there is an object already. */
+/** Makes a request fail if the object already exists. */
 type Condition = { readonly IfNoneMatch?: '*' };
 
-/** The metadata that tells one's own object from that of another. */
+/** The metadata key that identifies which upload created an object. */
 const MAKER = 'quorate-maker';
 
 export class S3ObjectMaker {
   readonly #client: S3Client;
   readonly #patience: Patience;
-  /** Backblaze B2, Alibaba OSS and others refuse requests with a condition. */
+  /** Backblaze B2, Alibaba OSS and others reject conditional writes. */
   #knowsConditions = true;
 
   constructor(client: S3Client, patience: Patience) {
@@ -48,7 +48,7 @@ export class S3ObjectMaker {
     }
   }
 
-  /** Uploads a large object. Nobody sees it before its last part is there. */
+  /** A multipart upload. The object is invisible until it is completed. */
   async #upload(object: S3Object, first: Buffer, others: AsyncIterable<Buffer>): Promise<void> {
     const maker = randomUUID();
     const persistence = patient(this.#patience);
@@ -73,7 +73,7 @@ export class S3ObjectMaker {
         this.#client.send(new CompleteMultipartUploadCommand({ ...whole, ...condition })),
       );
     } catch (error) {
-      // What was uploaded takes room until it is given up.
+      // Uploaded parts use storage until the upload is aborted.
       await this.#client.send(new AbortMultipartUploadCommand(upload)).catch(() => undefined);
       throw error;
     }
@@ -88,9 +88,8 @@ export class S3ObjectMaker {
   }
 
   /**
-   * Sends the request that makes an object, as often as it takes.
-   *
-   * @param maker is in the object's metadata: where an answer was lost, the next request finds an object that is ours
+   * Sends the request that creates an object, with retries.
+   * @param uploadTag stored in the object's metadata, so that a retry after a lost response recognizes its own object
    * @throws ObjectExists
    */
   async #makeNew(object: S3Object, maker: string, send: (condition: Condition) => Promise<unknown>): Promise<void> {
@@ -116,7 +115,7 @@ export class S3ObjectMaker {
     await patient(this.#patience).until(attempt);
   }
 
-  /** Null where there is no such object. */
+  /** Returns null if the object does not exist. */
   async #makerOf(object: S3Object): Promise<string | null> {
     try {
       const { Metadata } = await this.#client.send(new HeadObjectCommand(object));
@@ -128,7 +127,7 @@ export class S3ObjectMaker {
   }
 }
 
-/** Buckets with Object Lock want a checksum, and all stores know this one. */
+/** Buckets with Object Lock require a checksum, and every store supports MD5. */
 function withChecksum(body: Buffer): { readonly Body: Buffer; readonly ContentMD5: string } {
   return { Body: body, ContentMD5: createHash('md5').update(body).digest('base64') };
 }

@@ -1,4 +1,4 @@
-/** A bucket of S3, or of a store that speaks its protocol, as a destination. */
+/** A backup destination in an S3 or S3-compatible bucket. */
 import { Readable } from 'node:stream';
 import {
   DeleteObjectCommand,
@@ -17,9 +17,9 @@ import { type S3Object, S3ObjectMaker } from './object-maker.ts';
 
 export type S3Options = {
   readonly bucket: string;
-  /** What the names of all objects begin with: empty, or ending with a slash. */
+  /** The prefix of all object names: empty, or ending with a slash. */
   readonly prefix: string;
-  /** The URL of a store that is not AWS; null: as the SDK's own settings say. */
+  /** The endpoint of a store other than AWS; null uses the SDK's own configuration. */
   readonly endpoint: string | null;
   readonly patience: Patience;
   readonly idleTimeoutMs?: number;
@@ -50,17 +50,17 @@ export class S3Destination implements Destination {
       );
       for (const { Key } of page.Contents ?? []) found.push(Key!);
       for (const common of page.CommonPrefixes ?? []) found.push(common.Prefix!);
-      // Some stores end with an empty token, and would begin again with it.
+      // Some stores end with an empty token, which would restart the listing.
       ContinuationToken = page.IsTruncated === true ? page.NextContinuationToken : undefined;
       if (page.IsTruncated === true && !ContinuationToken) {
-        // Half of a list would pass for all: the newest backups and the end of the log would be missing, without a word.
+        // A partial listing would silently hide the newest backups and the end of the log.
         throw new LastingError(
           `s3://${this.#bucket}/${Prefix}: the object store truncated the listing after ${found.length} names ` +
             'without a continuation token; it must support ListObjectsV2',
         );
       }
     } while (ContinuationToken);
-    // Some tools make an empty object that stands for the folder itself.
+    // Some tools create an empty object as a marker for the directory itself.
     const names = found.map((key) => key.slice(Prefix.length)).filter(Boolean);
     return names.sort();
   }
@@ -79,7 +79,7 @@ export class S3Destination implements Destination {
       }
       if (at === whole.ContentLength) return Readable.from([]);
       try {
-        // Another object may have taken the place of this one.
+        // The object may have been replaced since the first request.
         const rest = { Range: `bytes=${at}-`, IfMatch: whole.ETag };
         return this.#bodyOf(await this.#client.send(new GetObjectCommand({ ...object, ...rest })), object);
       } catch (error) {
@@ -94,7 +94,7 @@ export class S3Destination implements Destination {
     try {
       await this.#client.send(new DeleteObjectCommand(this.#object(name)));
     } catch (error) {
-      // Google Cloud Storage tells where there was nothing.
+      // Google Cloud Storage reports an error when the object does not exist.
       if (!(error instanceof ObjectMissing)) throw error;
     }
   }

@@ -1,4 +1,4 @@
-/** A store on loopback that answers as the REST API of Azure Blob Storage is documented. */
+/** A fake Azure Blob Storage server on loopback that follows the documented REST API. */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -25,14 +25,14 @@ export type AzureTrouble =
   | null;
 
 export class AzureStore {
-  /** What each request was, as `PUT block`, and how it was authorized. */
+  /** The requests received, such as `PUT block`, with their authorization. */
   readonly calls: { readonly what: string; readonly authorization: string | undefined; readonly query: string }[] = [];
-  /** Asked before each request is answered. */
+  /** Called for each request to choose a fault. */
   trouble: (what: string) => AzureTrouble = () => null;
   readonly #blobs = new Map<string, Blob>();
   readonly #blocks = new Map<string, Buffer>();
 
-  /** For a server, plain or with TLS. The first part of a path is the account, as where there is no host for each. */
+  /** The request handler for an HTTP or HTTPS server. URLs are path-style: the first segment is the account. */
   async serve(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const { pathname, search, searchParams: query } = new URL(request.url!, 'http://store');
     const name = decodeURIComponent(pathname).split('/').slice(3).join('/');
@@ -81,7 +81,7 @@ export class AzureStore {
   }
 }
 
-/** Starts it without TLS, and has this process speak to it with a key that opens nothing else. */
+/** Starts the server without TLS, and points this process at it with a dummy key. */
 export async function startAzureStore(): Promise<AzureStore & AsyncDisposable> {
   const store = new AzureStore();
   const server = createServer((request, response) => void store.serve(request, response));

@@ -1,4 +1,4 @@
-/** Has this process, and those that it starts, speak to a store on loopback, with keys that open nothing else. */
+/** Points this process and its children at an S3 server on loopback, with dummy credentials. */
 export function useS3Store(url: string): void {
   Object.assign(process.env, {
     AWS_ENDPOINT_URL_S3: url,

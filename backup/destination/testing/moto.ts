@@ -1,4 +1,4 @@
-/** moto, a server that speaks S3's protocol, on a free port of this machine and with credentials that open nothing else. */
+/** Runs moto, an S3 server for tests, on a free local port with dummy credentials. */
 import { execFile, spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
@@ -13,9 +13,8 @@ const run = promisify(execFile);
 const requirements = join(import.meta.dirname, 'requirements.txt');
 
 /**
- * Starts it with this bucket, and has this process and those that it starts speak to it. What it returns ends it.
- *
- * @param objects names of empty ones that are there from the start, since moto takes long for each request
+ * Starts moto with a bucket, and points this process and its children at it. The returned function stops it.
+ * @param objects names of empty objects to create at startup, because each request to moto is slow
  */
 export async function startMoto(bucket: string, objects: readonly string[] = []): Promise<() => Promise<void>> {
   const child = spawn(await installedPython(), [join(import.meta.dirname, 'moto-server.py'), bucket, ...objects], {
@@ -30,7 +29,7 @@ export async function startMoto(bucket: string, objects: readonly string[] = [])
   };
 }
 
-/** Installs it once for all runs. */
+/** Installs moto into a cache that all runs share. */
 async function installedPython(): Promise<string> {
   const digest = createHash('sha256').update(readFileSync(requirements)).digest('hex').slice(0, 12);
   const directory = join(cacheDirectory, `moto-${digest}`);
@@ -39,7 +38,7 @@ async function installedPython(): Promise<string> {
     const unfinished = `${directory}-${process.pid}`;
     await run('python3', ['-m', 'venv', unfinished]);
     await run(join(unfinished, 'bin/python'), ['-m', 'pip', 'install', '--quiet', '--requirement', requirements]);
-    // Another process may have been faster.
+    // Another process may have finished the installation first.
     await rename(unfinished, directory).catch(() => rm(unfinished, { recursive: true }));
   }
   return join(directory, 'bin/python');

@@ -1,11 +1,11 @@
-/** What every destination promises, as tests. */
+/** Contract tests that every destination must pass. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Destination, ObjectExists, ObjectMissing } from '../types.ts';
 
-/** @param open opens a destination that is empty */
+/** @param open opens an empty destination */
 export function testPromises(open: () => Promise<Destination>): void {
-  test('an object is read as it was made, of whatever size', async () => {
+  test('objects of any size are read back unchanged', async () => {
     const destination = await open();
     const large = Array.from({ length: 20 }, (_, at) => Buffer.alloc(1_000_000, at));
     await destination.create('c1/large', pieces(...large));
@@ -14,7 +14,7 @@ export function testPromises(open: () => Promise<Destination>): void {
     assert.equal((await contentOf(destination, 'c1/empty')).length, 0);
   });
 
-  test('a folder lists what lies directly in it', async () => {
+  test('a listing returns the direct children of a directory', async () => {
     const destination = await open();
     assert.deepEqual(await destination.list(''), []);
     for (const name of ['c1/b', 'c1/a', 'c1/deep/er/x', 'c10/a']) await destination.create(name, pieces());
@@ -23,7 +23,7 @@ export function testPromises(open: () => Promise<Destination>): void {
     assert.deepEqual(await destination.list('c'), []);
   });
 
-  test('nothing is overwritten', async () => {
+  test('an existing object is never overwritten', async () => {
     const destination = await open();
     await destination.create('a', pieces(Buffer.from('first')));
     await assert.rejects(destination.create('a', pieces(Buffer.from('second'))), ObjectExists);
@@ -32,7 +32,7 @@ export function testPromises(open: () => Promise<Destination>): void {
     assert.deepEqual(await destination.list(''), ['a']);
   });
 
-  test('content that breaks off leaves nothing', async () => {
+  test('a failed upload leaves no object', async () => {
     const destination = await open();
     for (const size of [10, 20_000_000]) {
       const broken = async function* (): AsyncIterable<Uint8Array> {
@@ -45,7 +45,7 @@ export function testPromises(open: () => Promise<Destination>): void {
     }
   });
 
-  test('a removed object is gone, and may be removed again', async () => {
+  test('removing an object is idempotent', async () => {
     const destination = await open();
     await destination.create('folder/a', pieces(Buffer.from('a')));
     await destination.remove('folder/a');

@@ -1,4 +1,4 @@
-/** A store that speaks S3's protocol on loopback, and has the habits that other stores than AWS document. */
+/** A fake S3 server on loopback that can imitate the documented quirks of S3-compatible stores. */
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { createServer, type IncomingHttpHeaders, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 
 export type S3Call = {
-  /** As S3 names it, such as `PutObject`. */
+  /** The S3 operation, such as `PutObject`. */
   readonly operation: string;
   readonly key: string;
   readonly query: URLSearchParams;
@@ -15,21 +15,21 @@ export type S3Call = {
 };
 
 /**
- * `lost`: what is asked for is done, and the connection ends before the answer. `cut`: it ends within the answer. `stuck`:
- * after half of the answer nothing more comes. `silent`: no response is sent.
+ * `lost`: the request is executed, and the connection closes before the response. `cut`: it closes within the response.
+ * `stuck`: the response stops halfway, and the connection stays open. `silent`: no response is sent.
  */
 export type Trouble = { readonly status: number; readonly code: string } | 'lost' | 'cut' | 'stuck' | 'silent' | null;
 
 export type Habits = {
-  /** Asked before each call is answered. */
+  /** Called for each request to choose a fault. */
   readonly trouble?: (call: S3Call) => Trouble;
   /** Google Cloud Storage: "you will get a 404 Not Found status code". */
   readonly missesWhatIsDeleted?: true;
-  /** Amazon S3 refuses without reading the body, and ends the connection. */
+  /** Amazon S3 rejects a request without reading its body, and closes the connection. */
   readonly refusesUnread?: true;
-  /** Baidu BOS, older Scality: an empty token where there is no next page. */
+  /** Baidu BOS and older Scality return an empty token on the last page. */
   readonly hasEmptyTokens?: true;
-  /** Older stores know only the first version of lists, whose pages go on by another name. */
+  /** Older stores support only ListObjects v1, which pages with a different parameter. */
   readonly cutsLists?: true;
 };
 

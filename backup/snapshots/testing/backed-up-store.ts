@@ -1,4 +1,4 @@
-/** A store with some keys, which stands for a cluster, and a place for its backups. */
+/** A store with a few keys that stands in for a cluster, and a destination for its backups. */
 import { mkdir, mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
