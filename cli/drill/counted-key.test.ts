@@ -26,7 +26,7 @@ test('a lost write, one that is there twice, and one that nobody has sent', () =
   assert.match(written(3).beginRead()(null)!, /returned 0/);
   assert.match(written(3).beginRead()(found(3, 4))!, /3 writes were applied 4 times/);
   assert.match(written(3).beginRead()(found(3, 2))!, /only 2 of 3 writes/);
-  assert.match(written(3).beginRead()(found(5))!, /found 5, which was never written/);
+  assert.match(written(3).beginRead()(found(5))!, /returned 5, which was never written/);
   assert.match(written(3).beginRead()({ value: 'mine', version: 4 })!, /found mine/);
 });
 
