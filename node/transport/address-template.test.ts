@@ -14,21 +14,21 @@ const MACHINE: Machine = {
   },
 };
 
-test('an interface gives its IPv4 address, or its IPv6 address in brackets', () => {
+test('{{interface}} expands to the IPv4 address, or to the IPv6 address in brackets', () => {
   assert.equal(expandAddress('{{interface eth0}}:2380', MACHINE), '10.1.2.3:2380');
   assert.equal(expandAddress('{{ interface eth1 }}:2380', MACHINE), '[2001:db8::6]:2380');
 });
 
-test('private gives the one private address, and hostname the name', () => {
+test('{{private}} expands to the only private address, and {{hostname}} to the host name', () => {
   assert.equal(expandAddress('{{private}}:2380', MACHINE), '10.1.2.3:2380');
   assert.equal(expandAddress('{{hostname}}.db.svc:2380', MACHINE), 'node-7.db.svc:2380');
 });
 
-test('an address without a template stays as it is', () => {
+test('an address without a template is unchanged', () => {
   assert.equal(expandAddress('10.0.0.1:2380', MACHINE), '10.0.0.1:2380');
 });
 
-test('an interface that is not there is named, with those that are', () => {
+test('the error for an unknown interface names it and lists the available ones', () => {
   assert.throws(() => expandAddress('{{interface en9}}:1', MACHINE), {
     message:
       '{{interface en9}} matches no address of this machine, which has lo (127.0.0.1), ' +
@@ -37,7 +37,7 @@ test('an interface that is not there is named, with those that are', () => {
   assert.throws(() => expandAddress('{{interface eth2}}:1', MACHINE), /matches no address/);
 });
 
-test('several private addresses are no answer', () => {
+test('{{private}} fails if there are several private addresses', () => {
   const two: Machine = { ...MACHINE, interfaces: { ...MACHINE.interfaces, docker0: [ip('172.17.0.1')] } };
   assert.throws(
     () => expandAddress('{{private}}:1', two),
@@ -49,7 +49,7 @@ test('several private addresses are no answer', () => {
   );
 });
 
-test('what is no template is refused by name', () => {
+test('the error for an invalid template names it', () => {
   for (const wrong of ['{{}}', '{{public}}', '{{interface}}', '{{hostname x}}']) {
     assert.throws(
       () => expandAddress(`${wrong}:1`, MACHINE),

@@ -1,24 +1,21 @@
-/**
- * Fills in addresses that only the machine itself knows: "{{interface eth0}}:2380", "{{private}}:2380",
- * "{{hostname}}:2380".
- */
+/** Expands address templates with local values: "{{interface eth0}}:2380", "{{private}}:2380", "{{hostname}}:2380". */
 import { BlockList } from 'node:net';
 import type { NetworkInterfaceInfo } from 'node:os';
 
 export type Machine = {
   readonly hostname: string;
-  /** The machine's interfaces, as `os.networkInterfaces()` gives them. */
+  /** The result of `os.networkInterfaces()`. */
   readonly interfaces: Readonly<Record<string, readonly NetworkInterfaceInfo[] | undefined>>;
 };
 
-/** Private networks: those of RFC 1918, and the one that carriers and clouds use in the same way (RFC 6598). */
+/** Private networks (RFC 1918), and the shared address space that carriers and clouds use the same way (RFC 6598). */
 const PRIVATE = new BlockList();
 PRIVATE.addSubnet('10.0.0.0', 8);
 PRIVATE.addSubnet('172.16.0.0', 12);
 PRIVATE.addSubnet('192.168.0.0', 16);
 PRIVATE.addSubnet('100.64.0.0', 10);
 
-/** The address with its template filled in. Throws an error that names the template and the interfaces that exist. */
+/** Expands the address's template. On failure, the error names the template and the available interfaces. */
 export function expandAddress(address: string, machine: Machine): string {
   return address.replace(/\{\{(.*?)\}\}/g, (template, inner: string) => {
     const [name, ...parameters] = inner.trim().split(/\s+/);
@@ -37,8 +34,8 @@ function interfaceAddress(template: string, name: string, machine: Machine): str
 }
 
 /**
- * The machine's only private address. Of two, one would have to be guessed, and a wrong one is found out only when
- * another member dials it.
+ * The machine's only private address. If there are several, this fails instead of guessing, because a wrong guess is
+ * detected only when another member dials it.
  */
 function privateAddress(template: string, machine: Machine): string {
   const found = Object.values(machine.interfaces).flatMap((infos) =>
@@ -51,7 +48,7 @@ function privateAddress(template: string, machine: Machine): string {
   throw new Error(`${template} ${problem}; this machine has ${describe(machine)}`);
 }
 
-/** Whether other machines can use the address: a link-local one needs the name of their own interface as well. */
+/** Excludes link-local addresses, which other machines cannot use without naming their own interface. */
 function isReachable({ address }: NetworkInterfaceInfo): boolean {
   return !/^fe[89ab]/i.test(address);
 }

@@ -2,13 +2,13 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatAddress, parseAddress } from './address.ts';
 
-test('names, IPv4 and IPv6 in brackets have a host and a port', () => {
+test('parseAddress accepts host names, IPv4 addresses and bracketed IPv6 addresses', () => {
   assert.deepEqual(parseAddress('db-0.db.default.svc:2380'), { host: 'db-0.db.default.svc', port: 2380 });
   assert.deepEqual(parseAddress('10.0.0.1:1'), { host: '10.0.0.1', port: 1 });
   assert.deepEqual(parseAddress('[fe80::1%eth0]:65535'), { host: 'fe80::1%eth0', port: 65535 });
 });
 
-test('what is no address is refused by name', () => {
+test('the error for an invalid address names it', () => {
   for (const wrong of [
     '',
     'host',
@@ -26,7 +26,7 @@ test('what is no address is refused by name', () => {
   }
 });
 
-test('an address that is formatted parses to the same', () => {
+test('formatAddress and parseAddress round-trip', () => {
   for (const [host, port] of [
     ['::1', 2380],
     ['127.0.0.1', 1],

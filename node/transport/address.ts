@@ -1,9 +1,9 @@
 import type { MemberId } from '../raft/types.ts';
 
-/** The two parts of an address, host:port. */
+/** Parses and formats host:port addresses. */
 export type HostPort = { readonly host: string; readonly port: number };
 
-/** Splits host:port; an IPv6 host stands in brackets: "[::1]:2380". Throws an error that names the address. */
+/** Splits host:port. An IPv6 host must be in brackets: "[::1]:2380". On failure, the error names the address. */
 export function parseAddress(address: string): HostPort {
   const match = /^(?:\[([0-9a-fA-F:.%\w]+)\]|([^:[\]/\s]+)):(\d{1,5})$/.exec(address);
   const host = match?.[1] ?? match?.[2];
@@ -18,7 +18,7 @@ export function formatAddress(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** Tells what to do when a member gives another address than the one the cluster lists. */
+/** Advice for a member that advertises a different address than the one in the cluster's membership. */
 export function addressRemedy(id: MemberId, address: string): string {
   const command = `etcdctl member update ${id.toString(16)} --peer-urls=http://${address}`;
   return `restore the member's registered address, or register the new one: ${command}`;

@@ -1,6 +1,6 @@
 /**
- * Chooses the pauses between attempts to connect. They double, and half of each is random, so that members that lost
- * the same peer do not come back all at once.
+ * Exponential backoff between connection attempts. Half of each delay is jitter, so that members that lost the same
+ * peer do not all reconnect at once.
  */
 export class Backoff {
   readonly #minMs: number;

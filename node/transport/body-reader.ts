@@ -1,9 +1,9 @@
-/** Reads the fields of a frame's body, each checked against its end. */
+/** Reads the fields of a frame body, with bounds checks. */
 import { ProtocolError } from './protocol-error.ts';
 
 export class BodyReader {
   readonly #body: Buffer;
-  /** Reading begins after the type byte, which was read before. */
+  /** Starts after the type byte, which the caller has already read. */
   #position = 1;
 
   constructor(body: Buffer) {
@@ -48,7 +48,7 @@ export class BodyReader {
     return value;
   }
 
-  /** Reads bytes with their length before them; the result is a view, not a copy. */
+  /** Reads length-prefixed bytes. The result is a view, not a copy. */
   bytes(): Buffer {
     const length = this.natural();
     if (length > this.remainingBytes) throw truncated();
@@ -60,7 +60,10 @@ export class BodyReader {
     return this.bytes().toString();
   }
 
-  /** Reads how many elements follow, each of at least `leastBytes`: a false count must not make anyone take memory. */
+  /**
+   * Reads a count of elements that each take at least `leastBytes`, so that a bogus count cannot cause a large
+   * allocation.
+   */
   count(leastBytes: number): number {
     const count = this.natural();
     if (count * leastBytes > this.remainingBytes) throw truncated();

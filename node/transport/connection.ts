@@ -1,8 +1,8 @@
 /**
- * One TCP or TLS connection that carries frames: gathers what is sent in a turn into one write, answers pings, says
- * goodbye when it closes on purpose, and tells such an end from a crash.
+ * A TCP or TLS connection that carries frames. It coalesces the frames of one event loop iteration into one write and
+ * responds to pings. It sends a goodbye frame on a clean close, which distinguishes that from a crash.
  *
- * What the system does not take yet waits here and not in the socket, so that urgent frames can overtake it.
+ * Under backpressure, frames are queued here and not in the socket, so that urgent frames can overtake them.
  */
 import type { Socket } from 'node:net';
 import { formatAddress } from './address.ts';
@@ -15,40 +15,40 @@ import type { TransportClock } from './options.ts';
 import { ProtocolError } from './protocol-error.ts';
 import type { RefusedHandshake } from './types.ts';
 
-/** How a connection ended, when not this side has closed it. */
+/** Describes the end of a connection that the local side did not ask to close. */
 export type ConnectionEnd = {
-  /** Whether the other side said goodbye first. */
+  /** Whether the peer sent a goodbye frame first. */
   readonly isDeliberate: boolean;
   readonly reason: string;
   readonly refusal: RefusedHandshake | null;
 };
 
 export interface ConnectionHandler {
-  /** Takes one frame, whose type is `body[0]`. Goodbye, Ping and Pong do not come here. May throw `ProtocolError`. */
+  /** Handles a frame, whose type is `body[0]`. Not called for Goodbye, Ping or Pong. May throw `ProtocolError`. */
   frame(body: Buffer, isOwned: boolean): void;
-  /** Part of a frame has come, and the rest is on its way. */
+  /** Called when part of a frame has arrived. */
   receiving?(): void;
-  /** Called once, unless this side has closed the connection. */
+  /** Called once, unless the local side closed the connection. */
   ended(end: ConnectionEnd): void;
 }
 
-/** The bytes that were carried. A peer's counters go on over all its connections. */
+/** Byte counters. A peer's counters accumulate across all of its connections. */
 export type Traffic = { bytesSent: number; bytesReceived: number };
 
-/** Ticks of silence after which the other side counts as gone. */
+/** Ticks of silence after which the peer is considered dead. */
 const SILENT_TICKS = 5;
-/** How long the other side may take to close after a goodbye. */
+/** How long the peer may take to close after a goodbye frame. */
 const LINGER_MS = 500;
-/** How many bytes the socket is given at a time; a larger frame is given whole. */
+/** Bytes passed to the socket at a time. A larger frame is passed whole. */
 const PORTION_BYTES = 256 * 1024;
-/** How much an answered ping counts in the smoothed round trip (as in TCP, RFC 6298). */
+/** The weight of a new sample in the smoothed round-trip time (as in TCP, RFC 6298). */
 const ROUND_TRIP_GAIN = 1 / 8;
-/** Of how many pings the shortest round trip is known. */
+/** The number of recent samples used for the minimum round-trip time. */
 const ROUND_TRIPS_KEPT = 10;
 
 export class Connection {
   readonly remoteAddress: string;
-  /** The other side's address; null when the socket is gone already. */
+  /** The peer's address; null if the socket is already closed. */
   readonly remoteHost: string | null;
   /** Resolves when the socket is closed. */
   readonly closed: Promise<void>;
@@ -67,9 +67,9 @@ export class Connection {
   #roundTripMs: number | null = null;
   readonly #lateRoundTripsMs: number[] = [];
 
-  /** Gathers frames; call `flushSoon` after writing to it. */
+  /** Buffers frames. Call `flushSoon` after writing to it. */
   readonly writer: FrameWriter;
-  /** Gathers frames that overtake those of `writer`. */
+  /** Buffers frames that overtake those of `writer`. */
   readonly urgentWriter: FrameWriter;
 
   constructor(socket: Socket, clock: TransportClock, maxFrameBytes: number, handler: ConnectionHandler) {
@@ -93,12 +93,12 @@ export class Connection {
     return this.#isOpen;
   }
 
-  /** The smoothed round trip; null before the first answer to a ping. */
+  /** The smoothed round-trip time; null before the first pong. */
   get roundTripMs(): number | null {
     return this.#roundTripMs;
   }
 
-  /** The shortest of the last round trips; null before the first answer to a ping. */
+  /** The minimum recent round-trip time; null before the first pong. */
   get leastRoundTripMs(): number | null {
     return this.#lateRoundTripsMs.length === 0 ? null : Math.min(...this.#lateRoundTripsMs);
   }
@@ -107,22 +107,22 @@ export class Connection {
     return this.urgentWriter.pendingBytes + this.writer.pendingBytes + this.#socket.writableLength;
   }
 
-  /** Whether so much waits that a frame would have to wait behind it. */
+  /** Whether enough data is queued to delay a new frame. */
   get isBacklogged(): boolean {
     return this.queuedBytes > PORTION_BYTES;
   }
 
-  /** @param format the newest format of Raft messages that the other side reads */
+  /** @param format the newest Raft message format that the peer can read */
   set messageFormat(format: number) {
     this.writer.messageFormat = format;
     this.urgentWriter.messageFormat = format;
   }
 
   /**
-   * Ends the handshake.
-   * @param handler takes the frames that follow
-   * @param traffic counts what is carried from here on
-   * @param pings whether this side asks for signs of life
+   * Completes the handshake.
+   * @param handler handles all later frames
+   * @param traffic the counters to use from now on
+   * @param pings whether this side sends keepalive pings
    */
   established(handler: ConnectionHandler, traffic: Traffic, pings: boolean): void {
     traffic.bytesSent += this.#traffic.bytesSent;
@@ -134,7 +134,7 @@ export class Connection {
     if (pings) this.#ping();
   }
 
-  /** Sends everything that is written in this turn together, at its end. */
+  /** Schedules one write for all frames buffered in this event loop iteration. */
   flushSoon(): void {
     if (this.#isFlushScheduled) return;
     this.#isFlushScheduled = true;
@@ -146,7 +146,7 @@ export class Connection {
     if (this.#isOpen) this.#flush();
   };
 
-  /** Resolves when everything that was queued has gone to the system, or the connection has ended. */
+  /** Resolves when all queued data has been passed to the kernel, or the connection has ended. */
   async drained(): Promise<void> {
     if (!this.#isOpen) return;
     this.#flushAll();
@@ -163,8 +163,8 @@ export class Connection {
   }
 
   /**
-   * Looks for signs of life; to be called at a steady pace. A peer that froze or was cut off sends no FIN: only silence
-   * tells.
+   * Checks liveness; call it at a fixed interval. A frozen or partitioned peer sends no FIN, so only silence reveals
+   * it.
    */
   tick(): void {
     if (!this.#isOpen) return;
@@ -172,12 +172,12 @@ export class Connection {
     this.#hasHeard = false;
     if (this.#silentTicks >= SILENT_TICKS) this.#fail('timed out waiting for data from the peer');
     else if (this.#isPinging) this.#ping();
-    // A ping of the other side waits behind the large frame that it is sending. If it heard nothing all the while, it would give up
-    // the connection, make a new one and begin the frame again, for ever.
+    // The peer's ping is stuck behind the large frame that it is sending. If it received nothing meanwhile, it would
+    // time out, reconnect and restart the frame, forever.
     else if (this.#reader.isWithinFrame) this.#writePing(this.#clock.nowMs());
   }
 
-  /** Sends everything that is queued, then a goodbye, and closes. The handler hears no more. */
+  /** Sends all queued frames and a goodbye frame, then closes. The handler is not called again. */
   close(goodbye: Goodbye): void {
     if (!this.#isOpen) return;
     writeGoodbye(this.writer, goodbye);
@@ -185,7 +185,7 @@ export class Connection {
     this.#finish();
   }
 
-  /** Sends everything that is queued, then closes without a goodbye, because a handshake has failed. */
+  /** Sends all queued frames and closes without a goodbye frame, after a failed handshake. */
   closeWithoutGoodbye(): void {
     if (!this.#isOpen) return;
     this.#flushAll();
@@ -244,7 +244,7 @@ export class Connection {
   }
 
   #ponged(pong: Buffer): void {
-    // Only the side that asks for signs of life measures the answers.
+    // Only the side that sends keepalive pings measures the round-trip time.
     if (!this.#isPinging) return;
     const sentAtMs = new BodyReader(pong).float();
     if (sentAtMs !== this.#pingSentAtMs) throw new ProtocolError('received a response to a ping that was not sent');
@@ -256,7 +256,7 @@ export class Connection {
       this.#roundTripMs === null ? sampleMs : this.#roundTripMs + ROUND_TRIP_GAIN * (sampleMs - this.#roundTripMs);
   }
 
-  /** Gives the socket urgent frames, and of the others as many as the system takes. */
+  /** Writes all urgent frames, and as many others as the socket accepts without backpressure. */
   #flush(): void {
     if (this.urgentWriter.pendingBytes > 0) this.#write(this.urgentWriter.take(), this.#releaseUrgent);
     while (this.writer.pendingBytes > 0 && this.#socket.writableLength < PORTION_BYTES) {
@@ -288,7 +288,10 @@ export class Connection {
     if (this.#isOpen && this.writer.pendingBytes > 0) this.flushSoon();
   };
 
-  /** Gives the connection up. The other side is told, if it can hear, so that it does not take this one for dead. */
+  /**
+   * Closes the connection after an error. The goodbye frame, if it arrives, tells the peer that this member did not
+   * crash.
+   */
   #fail(reason: string): void {
     this.close({ reason, refusal: null });
     this.#handler.ended({ isDeliberate: false, reason, refusal: null });
@@ -305,8 +308,8 @@ export class Connection {
   }
 
   /**
-   * Sends FIN and reads on until the other's. Destroyed at once, a socket with unread bytes answers with RST, which
-   * can take the goodbye with it before the other side has read it.
+   * Sends FIN and keeps reading until the peer's FIN. Destroying a socket with unread data sends RST, which can discard
+   * the goodbye frame before the peer has read it.
    */
   #finish(): void {
     this.#isOpen = false;

@@ -1,4 +1,4 @@
-/** Connects to a peer's address and says hello, once. */
+/** Makes one attempt to connect to a peer and complete the handshake. */
 import { connect, isIP, type LookupFunction, type Socket } from 'node:net';
 import { parseAddress } from './address.ts';
 import { Connection, type ConnectionEnd } from './connection.ts';
@@ -10,27 +10,29 @@ import { ProtocolError } from './protocol-error.ts';
 import type { Hello, Peer, RefusedHandshake } from './types.ts';
 
 export type DialHandler = {
-  /** The connection is there. Its handler must be replaced at once: more frames may lie in the same packet. */
+  /**
+   * The handshake succeeded. Replace the connection's handler synchronously, because the same packet may hold more
+   * frames.
+   */
   connected(connection: Connection, hello: Hello): void;
   failed(reason: string, refusal: RefusedHandshake | null): void;
 };
 
 export type Dialling = {
   cancel(): void;
-  /** Whether nothing has reached the peer yet: it then does not notice a cancel. */
+  /** Whether TCP is still connecting, in which case the peer does not notice a cancellation. */
   readonly isConnecting: boolean;
 };
 
 /**
- * How long connecting may take. Packets to a pod that is gone get no answer at all, as long as its name still stands
- * for its old address.
+ * The TCP connect timeout. While a deleted pod's name still resolves to its old address, packets to it get no response.
  */
 const CONNECT_TIMEOUT_MS = 2000;
 
 /**
- * Dials a peer. Calls exactly one of the handler's two functions, unless it is cancelled before.
+ * Dials a peer. Calls exactly one of the handler's two methods, unless canceled first.
  *
- * @param calledFrom an address to connect to, whatever the name in the peer's address stands for
+ * @param calledFrom an IP address to use instead of resolving the peer's host name
  */
 export function dial(
   options: TcpNetworkOptions,
@@ -91,7 +93,7 @@ export function dial(
     socket = open(options, peer.address, calledFrom, greet);
     socket.on('error', (error) => fail(describe(error)));
   } catch (error) {
-    // This failure is reported asynchronously, like every other one: the caller does not hold our return value yet.
+    // Report this failure asynchronously like all others, because the caller does not have our return value yet.
     queueMicrotask(() => fail(describe(error)));
   }
   return {
@@ -104,10 +106,11 @@ export function dial(
   };
 }
 
-/** The name is resolved at each call: a pod that is rescheduled keeps its name and changes its address. */
+/** Resolves the name on every attempt, because a rescheduled pod keeps its name but changes its address. */
 function open(options: TcpNetworkOptions, address: string, calledFrom: string | null, connected: () => void): Socket {
   const { host, port } = parseAddress(address);
-  // The host stays the peer's name, even when its address is given: its certificate is checked against that name.
+  // Keep the peer's name as the host even if an IP address is given, because its certificate is verified against that
+  // name.
   const common = { host, port, noDelay: true, ...(calledFrom === null ? {} : { lookup: lookupAs(calledFrom) }) };
   if (options.tls !== null) return options.tls.connect(common, connected);
   return connect(common, connected);

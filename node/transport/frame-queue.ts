@@ -1,8 +1,8 @@
-/** Queues a connection's frames, for a conversation that goes step by step. */
+/** Queues a connection's incoming frames, for a sequential protocol. */
 import type { Connection, ConnectionEnd, ConnectionHandler } from './connection.ts';
 import { ProtocolError } from './protocol-error.ts';
 
-/** Thrown when the other side, or the network, has ended the conversation before it was over. */
+/** Thrown when the peer or the network ends the connection before the exchange is complete. */
 export class ConnectionLost extends Error {
   override readonly name = 'ConnectionLost';
 }
@@ -13,7 +13,7 @@ export class FrameQueue implements ConnectionHandler {
   #lost: ConnectionLost | null = null;
   #wake: (() => void) | null = null;
 
-  /** @param limit the most frames that may wait; more than the conversation allows is a fault of the other side */
+  /** @param limit the maximum number of queued frames. Exceeding it is a protocol error by the peer. */
   constructor(limit: number) {
     this.#limit = limit;
   }
@@ -30,13 +30,13 @@ export class FrameQueue implements ConnectionHandler {
     this.#wake?.();
   }
 
-  /** Ends the connection from this side; `ended` is not called then. */
+  /** Closes the connection from this side, and makes later reads fail. */
   close(connection: Connection, reason: string): void {
     connection.close({ reason, refusal: null });
     this.ended({ isDeliberate: true, reason, refusal: null });
   }
 
-  /** The next frame if it is there, else null. Throws `ConnectionLost` when no more will come. */
+  /** Returns the next frame, or null if none is queued. Throws `ConnectionLost` if no more can arrive. */
   poll(): Buffer | null {
     const frame = this.#frames.shift();
     if (frame !== undefined) return frame;

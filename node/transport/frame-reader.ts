@@ -1,17 +1,17 @@
-/** Cuts what arrives on a socket into frames, whatever the sizes of the pieces. See frame-writer.ts for the form. */
+/** Splits a socket's byte stream into frames, regardless of chunk boundaries. See frame-writer.ts for the format. */
 import { crc32 } from 'node:zlib';
 import { FRAME_HEADER_BYTES } from './frame-writer.ts';
 import { ProtocolError } from './protocol-error.ts';
 
-/** Takes a frame; returns false when it wants no more. `isOwned`: nothing but this frame lies in the body's memory. */
+/** Handles a frame, and returns false to stop reading. `isOwned` means that the body's buffer holds only this frame. */
 export type FrameHandler = (body: Buffer, isOwned: boolean) => boolean;
 
 export class FrameReader {
-  /** The largest frame that is accepted; checked before memory is taken for it. */
+  /** The maximum frame size, checked before allocating. */
   limitBytes: number;
   readonly #header: Buffer = Buffer.alloc(FRAME_HEADER_BYTES);
   #headerBytes = 0;
-  /** The body of a frame that comes in pieces, and how much of it is there. */
+  /** The body of a partially received frame, and the number of bytes received. */
   #body: Buffer | null = null;
   #bodyBytes = 0;
 
@@ -19,12 +19,12 @@ export class FrameReader {
     this.limitBytes = limitBytes;
   }
 
-  /** Whether a frame has begun to arrive and is not complete. */
+  /** Whether a frame has been partially received. */
   get isWithinFrame(): boolean {
     return this.#body !== null;
   }
 
-  /** Takes what has arrived, and calls the handler for each frame that is complete. Throws `ProtocolError`. */
+  /** Consumes a chunk and calls the handler for each complete frame. Throws `ProtocolError`. */
   push(chunk: Buffer, handler: FrameHandler): void {
     let position = 0;
     while (position < chunk.length) {

@@ -1,6 +1,6 @@
 /**
- * The first byte of a frame's body. `Hello`, `Welcome` and `Refused` never change their number or their form: builds
- * of different formats must be able to tell each other that they cannot talk.
+ * The first byte of a frame body. `Hello`, `Welcome` and `Refused` must never change their number or encoding, so that
+ * incompatible builds can still report the incompatibility to each other.
  */
 export const FrameType = {
   Hello: 1,

@@ -1,51 +1,51 @@
 /**
- * Gathers frames until they are written to a socket: small fields side by side in one buffer, large payloads by
- * reference in between.
+ * Buffers frames until they are written to a socket. Small fields are copied into one buffer, and large payloads are
+ * referenced.
  *
- * A frame is: length of the body (u32, little endian), CRC-32 of the body (u32), body. The checksum is there because
- * TCP's lets one in 65,536 damaged segments through, and some virtual networks check none at all: a flipped bit in an
- * entry would make replicas differ for good.
+ * A frame is: body length (u32, little endian), CRC-32 of the body (u32), body. The CRC is needed because TCP's
+ * checksum misses one in 65,536 corrupt segments, and some virtual networks skip it entirely. A flipped bit in an entry
+ * would make replicas diverge permanently.
  */
 import { crc32 } from 'node:zlib';
 
 export const FRAME_HEADER_BYTES = 8;
 
-/** From this size on a payload is kept by reference, which is cheaper than a copy. */
+/** Payloads of this size or larger are referenced, which is cheaper than copying. */
 const BY_REFERENCE_BYTES = 16 * 1024;
 const FIRST_BUFFER_BYTES = 4 * 1024;
-/** A buffer that a burst has made larger than this is not kept. */
+/** A buffer that grew beyond this size in a burst is not retained. */
 const KEPT_BUFFER_BYTES = 256 * 1024;
 const NO_BYTES = Buffer.alloc(0);
 
-/** A payload that belongs before the byte at `at`. */
+/** A payload to insert before the byte at `at`. */
 type Reference = { at: number; readonly data: Uint8Array };
 
 export class FrameWriter {
-  /** The newest format of Raft messages that the other side reads; the oldest until it has said hello. */
+  /** The newest Raft message format that the peer can read. It is the oldest format until the handshake. */
   messageFormat = 1;
   readonly #maxFrameBytes: number;
   #buffer: Buffer = NO_BYTES;
-  /** Everything before this byte was taken. */
+  /** All bytes before this offset have been taken. */
   #start = 0;
   #position = 0;
   #references: Reference[] = [];
   #referencedBytes = 0;
-  /** Where the frame that is being written begins, and how many references it has. */
+  /** Where the current frame starts, in the buffer and in the references. */
   #frameStart = 0;
   #frameReferences = 0;
-  /** How many times bytes were taken and not yet released: the socket may still read from the buffer. */
+  /** The number of `take` results not yet released. While it is nonzero, the socket may still read from the buffer. */
   #outstanding = 0;
 
   constructor(maxFrameBytes: number) {
     this.#maxFrameBytes = maxFrameBytes;
   }
 
-  /** How many bytes of whole frames are not yet taken. */
+  /** Size of the complete frames that have not been taken. */
   get pendingBytes(): number {
     return this.#position - this.#start + this.#referencedBytes;
   }
 
-  /** The size of the body that is being written. */
+  /** Size of the current frame's body. */
   get bodyBytes(): number {
     let bytes = this.#position - this.#frameStart - FRAME_HEADER_BYTES;
     for (let i = this.#frameReferences; i < this.#references.length; i++) bytes += this.#references[i]!.data.length;
@@ -60,7 +60,7 @@ export class FrameWriter {
     this.#buffer[this.#position++] = type;
   }
 
-  /** Ends the frame. False when it is over the limit: it is then left out as a whole. */
+  /** Ends the frame. If it exceeds the size limit, discards it and returns false. */
   end(): boolean {
     const bodyStart = this.#frameStart + FRAME_HEADER_BYTES;
     const bodyBytes = this.bodyBytes;
@@ -86,7 +86,7 @@ export class FrameWriter {
     this.#buffer[this.#position++] = value;
   }
 
-  /** Writes a natural number below 2^53, seven bits a byte, lowest first. */
+  /** Writes a nonnegative integer below 2^53 as a varint: seven bits per byte, least significant first. */
   natural(value: number): void {
     if (!Number.isSafeInteger(value) || value < 0) throw new RangeError(`cannot send ${value} as a natural number`);
     this.#reserve(8);
@@ -101,13 +101,13 @@ export class FrameWriter {
     this.#position = this.#buffer.writeDoubleLE(value, this.#position);
   }
 
-  /** Writes the bytes with their length before them. */
+  /** Writes length-prefixed bytes. */
   bytes(data: Uint8Array): void {
     this.natural(data.length);
     this.raw(data);
   }
 
-  /** Writes the bytes without their length: they must be the last of their frame. */
+  /** Writes bytes without a length prefix. They must be the last field of their frame. */
   raw(data: Uint8Array): void {
     if (data.length >= BY_REFERENCE_BYTES) {
       this.#references.push({ at: this.#position, data });
@@ -127,8 +127,8 @@ export class FrameWriter {
   }
 
   /**
-   * Takes whole frames, oldest first, that have at most so many bytes together, and at least one. `release` has to be
-   * called once the socket is done with them.
+   * Takes complete frames, oldest first: up to `maxBytes`, but at least one. Call `release` once the socket is done
+   * with them.
    */
   take(maxBytes: number = Number.POSITIVE_INFINITY): Uint8Array[] {
     const end =
@@ -157,7 +157,7 @@ export class FrameWriter {
     if (this.#buffer.length > KEPT_BUFFER_BYTES) this.#buffer = NO_BYTES;
   }
 
-  /** Where the last frame ends that `take` may give out, in the buffer and among the references. */
+  /** The end of the last frame that `take` may return, in the buffer and in the references. */
   #endOfFrames(maxBytes: number): { readonly position: number; readonly references: number } {
     let position = this.#start;
     let references = 0;
@@ -166,7 +166,7 @@ export class FrameWriter {
       let frameBytes = FRAME_HEADER_BYTES + this.#buffer.readUInt32LE(position);
       bytes += frameBytes;
       if (bytes > maxBytes && position > this.#start) break;
-      // What is kept by reference takes no room in the buffer.
+      // Referenced payloads take no space in the buffer.
       while (references < this.#references.length) {
         const { at, data } = this.#references[references]!;
         if (at - position >= frameBytes) break;
@@ -187,8 +187,7 @@ export class FrameWriter {
   }
 
   /**
-   * Makes room. What was taken stays where it is, because the socket may be reading it; what was not moves to a new
-   * buffer.
+   * Grows the buffer. Taken bytes stay in place, because the socket may be reading them; the rest move to a new buffer.
    */
   #reserve(sizeBytes: number): void {
     if (this.#position + sizeBytes <= this.#buffer.length) return;

@@ -16,7 +16,7 @@ const MAX_FRAME_BYTES = 1024 * 1024;
 const slab = new PayloadSlab();
 const arrival: Arrival = { from: FROM, to: TO, keep: (view) => slab.keep(view) };
 
-test('every frame comes out as it went in, whatever the sizes of the pieces', () => {
+test('every frame round-trips, regardless of chunk sizes', () => {
   fc.assert(
     fc.property(
       fc.array(frames(), { maxLength: 8 }),
@@ -28,7 +28,7 @@ test('every frame comes out as it went in, whatever the sizes of the pieces', ()
   );
 });
 
-test('frames that come two bytes at a time are whole', () => {
+test('frames that arrive two bytes at a time are reassembled', () => {
   fc.assert(
     fc.property(fc.array(frames(), { maxLength: 4 }), (sent) => {
       assert.deepEqual(parts(decode(pieces(encode(sent), () => 2))), parts(sent));
@@ -37,7 +37,7 @@ test('frames that come two bytes at a time are whole', () => {
   );
 });
 
-test('a stream that breaks off anywhere yields whole frames only', () => {
+test('a stream truncated at any byte yields only complete frames', () => {
   fc.assert(
     fc.property(
       fc.array(frames(), { minLength: 1, maxLength: 4 }),
@@ -51,7 +51,7 @@ test('a stream that breaks off anywhere yields whole frames only', () => {
   );
 });
 
-test('a flipped bit anywhere in a frame is noticed', () => {
+test('a flipped bit anywhere in a frame is detected', () => {
   fc.assert(
     fc.property(frames(), fc.nat(), (sent, where) => {
       const bytes = encode([sent]);
@@ -63,12 +63,12 @@ test('a flipped bit anywhere in a frame is noticed', () => {
       } catch (error) {
         assert.ok(error instanceof ProtocolError, String(error));
       }
-      assert.deepEqual(got, []); // a length that was made longer only makes the reader wait
+      assert.deepEqual(got, []); // an increased length only makes the reader wait
     }),
   );
 });
 
-test('garbage is refused with a ProtocolError and nothing else', () => {
+test('garbage input throws only ProtocolError', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (garbage) => {
       onlyProtocolErrors(() => decode([Buffer.from(garbage)]));
@@ -76,7 +76,7 @@ test('garbage is refused with a ProtocolError and nothing else', () => {
   );
 });
 
-test('a body of garbage under a right checksum is refused with a ProtocolError and nothing else', () => {
+test('a garbage body with a valid checksum throws only ProtocolError', () => {
   const types = fc.constantFrom(0, 1, 4, 16, 17, 18, 19, 20, 32, 255);
   fc.assert(
     fc.property(types, fc.uint8Array({ maxLength: 60 }), (type, garbage) => {
@@ -86,14 +86,14 @@ test('a body of garbage under a right checksum is refused with a ProtocolError a
   );
 });
 
-test('a body that ends too early is never taken for another one', () => {
+test('a truncated body is never decoded as a different frame', () => {
   fc.assert(
     fc.property(frames(), (sent) => {
       const body = encode([sent]).subarray(FRAME_HEADER_BYTES);
       for (let length = 1; length < Math.min(body.length, 300); length++) {
         onlyProtocolErrors(() => {
           const got = parts([readFrame(body.subarray(0, length), arrival)]);
-          // A shorter body can only be good where it ends between two messages.
+          // A truncated body is valid only if it ends between two messages.
           assert.equal(sent.kind, 'Raft');
           assert.deepEqual(got, parts([sent]).slice(0, got.length));
         });
@@ -103,13 +103,13 @@ test('a body that ends too early is never taken for another one', () => {
   );
 });
 
-test('the length of a frame is checked before memory is taken for it', () => {
+test('a frame’s length is checked before memory is allocated for it', () => {
   const header = Buffer.alloc(8);
   header.writeUInt32LE(MAX_FRAME_BYTES + 1);
   assert.throws(() => decode([header]), /a frame of 1048577 bytes was announced, but the size must be 1 to 1048576/);
 });
 
-test('a frame over the limit is left out and what was gathered before and after it stays', () => {
+test('an oversized frame is dropped without affecting the frames before and after it', () => {
   const writer = new FrameWriter(100_000);
   const small: PeerFrame = { kind: 'Call', id: 1, method: 'a', body: 'b' };
   const large = (sizeBytes: number): PeerFrame => ({
@@ -128,7 +128,7 @@ test('a frame over the limit is left out and what was gathered before and after 
   );
 });
 
-test('a turn of more messages than fit a frame goes out in several, in order', () => {
+test('messages that do not fit in one frame are split across frames, in order', () => {
   const writer = new FrameWriter(200_000);
   const append = (index: number, sizeBytes: number): Message => ({
     kind: 'AppendRequest',
@@ -147,14 +147,14 @@ test('a turn of more messages than fit a frame goes out in several, in order', (
   assert.deepEqual(indexes, [0, 1, 2, 3, 5, 6]);
 });
 
-test('a large payload is sent from where it is, without a copy', () => {
+test('a large payload is sent without copying', () => {
   const writer = new FrameWriter(MAX_FRAME_BYTES);
   const data = Buffer.alloc(100_000, 7);
   writeFrame(writer, { kind: 'ForwardedProposals', term: 1, proposals: [{ sequence: 1, data }] });
   assert.ok(writer.take().includes(data));
 });
 
-test('frames that are taken a few at a time are whole, in order, and no more than asked for', () => {
+test('take returns complete frames, in order and within the requested size', () => {
   fc.assert(
     fc.property(fc.array(frames(), { maxLength: 12 }), fc.integer({ min: 1, max: 60_000 }), (sent, maxBytes) => {
       const writer = new FrameWriter(MAX_FRAME_BYTES);
@@ -182,7 +182,7 @@ test('bytes that the socket still holds are not overwritten by later frames', ()
   assert.deepEqual(decode([Buffer.concat(taken.flat())]), sent);
 });
 
-test('received entry data does not keep the memory of what it came in', () => {
+test('received entry data does not pin the socket’s buffer', () => {
   const bytes = encode([
     { kind: 'ForwardedProposals', term: 1, proposals: [{ sequence: 1, data: Buffer.from('abc') }] },
   ]);
@@ -191,17 +191,17 @@ test('received entry data does not keep the memory of what it came in', () => {
   assert.notEqual(frame.proposals[0]!.data.buffer, bytes.buffer);
 });
 
-test('a sender may not pass on what is no natural number', () => {
+test('the writer rejects a value that is not a nonnegative integer', () => {
   const writer = new FrameWriter(MAX_FRAME_BYTES);
   for (const id of [-1, 0.5, 2 ** 53, Number.NaN]) {
     assert.throws(() => writeFrame(writer, { kind: 'CallReply', id, body: null }), RangeError);
   }
 });
 
-/** Votes as the first version wrote them; it reads no others. */
+/** Vote messages as encoded by the first version, which can read no other encoding. */
 const FIRST_FORMAT_BYTES = '0c0000001bf3865a10030701ac02060004070001';
 
-test('a vote for a member of the first version is written as that version reads it', () => {
+test('vote messages to a member of the first version use that version’s encoding', () => {
   const common = { from: FROM, to: TO, term: 7 };
   const ask = {
     kind: 'VoteRequest',
@@ -269,12 +269,12 @@ function onlyProtocolErrors(run: () => unknown): void {
   }
 }
 
-/** All messages and other frames in order, whichever messages shared a frame. */
+/** Flattens frames into their Raft messages and other frames, in order. */
 function parts(frames: readonly PeerFrame[]): (Message | PeerFrame)[] {
   return frames.map(plain).flatMap<Message | PeerFrame>((frame) => (frame.kind === 'Raft' ? frame.messages : [frame]));
 }
 
-/** A frame with all payloads as one class, so that they compare by content. */
+/** Normalizes all payloads to one class, so that frames compare by content. */
 function plain(frame: PeerFrame): PeerFrame {
   if (frame.kind === 'ForwardedProposals') {
     return { ...frame, proposals: frame.proposals.map((one) => ({ ...one, data: new Uint8Array(one.data) })) };

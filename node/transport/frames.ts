@@ -1,4 +1,4 @@
-/** The frames of the main stream as bytes: what members' drivers send each other. */
+/** Encodes and decodes the frames that members' drivers exchange on the main stream. */
 import type { Message } from '../raft/types.ts';
 import { BodyReader } from './body-reader.ts';
 import { FrameType } from './frame-types.ts';
@@ -8,10 +8,12 @@ import { type Arrival, readMessage, writeMessage } from './messages.ts';
 import { ProtocolError } from './protocol-error.ts';
 import type { Call, CallReply, ForwardedProposals, ForwardRefused, PeerFrame } from './types.ts';
 
-/** After this many bytes Raft messages go on in another frame: a turn has any number of them, a frame a limit. */
+/**
+ * Raft messages continue in a new frame after this size, because an iteration's messages could exceed the frame limit.
+ */
 const SPLIT_BYTES = 64 * 1024;
 
-/** Writes a frame. Returns how many messages were left out because they are over the writer's limit for a frame. */
+/** Writes a frame. Returns the number of messages dropped for exceeding the writer's frame size limit. */
 export function writeFrame(writer: FrameWriter, frame: PeerFrame): number {
   switch (frame.kind) {
     case 'Raft':

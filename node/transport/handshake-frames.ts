@@ -1,5 +1,5 @@
 /**
- * The frames that begin and end a conversation: hello, welcome, refusal, goodbye. They are JSON, so that later builds
+ * The frames that open and close a connection: hello, welcome, refusal and goodbye. They are JSON, so that later builds
  * can add fields.
  */
 import { z } from 'zod';
@@ -11,12 +11,11 @@ import { jsonText, readJson } from './json-frame.ts';
 import { ProtocolError } from './protocol-error.ts';
 import type { Hello, RefusedHandshake, SnapshotOffer } from './types.ts';
 
-/** What the connection is for. */
 export type Purpose = 'Stream' | 'Snapshot';
 export type Opening = { readonly purpose: Purpose; readonly hello: Hello; readonly expected: Expected };
 export type Goodbye = { readonly reason: string; readonly refusal: RefusedHandshake | null };
 
-/** Hello, Welcome and Refused are smaller than this, which bounds how much memory an unknown caller can take. */
+/** The size limit for Hello, Welcome and Refused, which bounds the memory that an unidentified caller can use. */
 export const GREETING_LIMIT_BYTES: number = 16 * 1024;
 
 const natural = z.int().nonnegative();
@@ -91,7 +90,7 @@ export function writeOffer(writer: FrameWriter, value: SnapshotOffer): void {
   writeJsonFrame(writer, FrameType.SnapshotOffer, value);
 }
 
-/** Reads how a conversation opens. Like the readers below it throws `ProtocolError`. */
+/** Reads the first frame of a connection. Like the readers below, it throws `ProtocolError`. */
 export function readOpening(body: Buffer): Opening {
   return parse('hello', opening, body);
 }

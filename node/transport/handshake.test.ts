@@ -15,71 +15,71 @@ const ROSTER: Roster = {
   mayAcceptUnknownPeers: true,
 };
 
-test('a listed member that calls the right one is let in', () => {
+test('a listed member that dials the intended member is accepted', () => {
   assert.equal(refused(helloOf(2)), null);
 });
 
-test('another cluster is refused, and both cluster ids are named', () => {
+test('a caller from another cluster is refused, and the message names both cluster IDs', () => {
   const refusal = refused({ ...helloOf(2), clusterId: '00000000000000c2' });
   assert.equal(refusal?.code, 'ClusterIdMismatch');
   assert.match(refusal.message, /00000000000000c1.*00000000000000c2/);
 });
 
-test('a caller that wants another member is refused, and both ids are named', () => {
+test('a caller that expects another member is refused, and the message names both IDs', () => {
   const refusal = refuseCaller(OWN, ROSTER, helloOf(2), { id: 3, incarnation: 'incarnation-3' });
   assert.equal(refusal?.code, 'MemberIdMismatch');
   assert.match(refusal.message, /expected member 3.*member 1 responded/);
 });
 
-test('a caller that expects an earlier life of this member is refused, without blame for its own', () => {
+test('a caller that expects an earlier incarnation of this member is refused without blaming its own incarnation', () => {
   const refusal = refuseCaller(OWN, ROSTER, helloOf(2), { id: 1, incarnation: 'before' });
   assert.equal(refusal?.code, 'MemberIdMismatch');
   assert.match(refusal.message, /before.*incarnation-1/);
 });
 
-test('a member whose folder was wiped is refused, and both incarnations are named', () => {
+test('a member with a wiped data directory is refused, and the message names both incarnations', () => {
   const refusal = refused({ ...helloOf(2), incarnation: 'wiped' });
   assert.equal(refusal?.code, 'IncarnationMismatch');
   assert.match(refusal.message, /incarnation-2.*wiped/);
 });
 
-test('whoever says it is this member is refused', () => {
+test('a caller that claims this member’s own ID is refused', () => {
   assert.equal(refused({ ...helloOf(1), incarnation: 'other' })?.code, 'MemberIdMismatch');
 });
 
-test('an id that was given out and is no member any more was removed', () => {
+test('a previously assigned ID that is no longer listed is refused as removed', () => {
   assert.equal(refused(helloOf(4))?.code, 'Removed');
 });
 
-test('an id that is newer than what this member knows is let in', () => {
+test('an ID that is newer than any known to this member is accepted', () => {
   assert.equal(refused(helloOf(5)), null);
 });
 
-test('a joiner that knows its hints only calls nobody removed', () => {
+test('a joiner that has only peer hints refuses no caller as removed', () => {
   assert.equal(refuseCaller(OWN, { ...ROSTER, lastMemberId: 0 }, helloOf(4), EXPECTED), null);
 });
 
-test('a known incarnation under a new id is refused', () => {
+test('a known incarnation with a new ID is refused', () => {
   const refusal = refused({ ...helloOf(5), incarnation: 'incarnation-3' });
   assert.equal(refusal?.code, 'MemberIdMismatch');
   assert.match(refusal.message, /is member 3.*member 5/);
 });
 
-test('more strangers than a member can be behind are refused', () => {
+test('unknown members beyond the limit are refused', () => {
   const full = { ...ROSTER, mayAcceptUnknownPeers: false };
   assert.equal(refuseCaller(OWN, full, helloOf(5), EXPECTED)?.code, 'UnknownMember');
   assert.equal(refuseCaller(OWN, full, helloOf(2), EXPECTED), null);
 });
 
-test('before it knows its peers a member asks to be called again', () => {
+test('a member that does not know its peers yet asks callers to retry', () => {
   assert.equal(refuseCaller(OWN, null, helloOf(2), EXPECTED)?.code, 'NotReady');
 });
 
-test('a newer build is let in as long as it speaks a format of ours', () => {
+test('a newer build is accepted if it shares a format with this one', () => {
   assert.equal(refused({ ...helloOf(2), format: 2, oldestFormat: 1 }), null);
 });
 
-test('builds without a common format refuse each other, and both ranges are named', () => {
+test('builds without a common format refuse each other, and the message names both ranges', () => {
   const newer = { ...helloOf(2), format: 3, oldestFormat: 2 };
   const refusal = refused(newer);
   assert.equal(refusal?.code, 'FormatTooNew');
@@ -87,7 +87,7 @@ test('builds without a common format refuse each other, and both ranges are name
   assert.equal(refuseAnswerer(newer, EXPECTED, OWN)?.code, 'FormatTooNew');
 });
 
-test('the one that dials refuses another member, another life and another cluster at the address', () => {
+test('the caller refuses a responder with a different member ID, incarnation or cluster ID', () => {
   const expected = { id: 2, incarnation: 'incarnation-2' };
   assert.equal(refuseAnswerer(OWN, expected, helloOf(2)), null);
   assert.equal(refuseAnswerer(OWN, expected, helloOf(3))?.code, 'MemberIdMismatch');

@@ -1,14 +1,14 @@
 /**
- * Decides which members may talk to each other. Pure. The one that dials says hello first; the one that is dialled
- * answers with its own hello or refuses; then the one that dialled may refuse too. Each mistake that mixes up members
- * or clusters (a pod that got another one's address, a wiped folder, a restored backup) ends here and not in the log.
+ * Pure rules for which members may connect to each other. The caller sends its hello first. The listener responds with
+ * its own hello or refuses, and then the caller may also refuse. Any mix-up of members or clusters, such as a reused
+ * pod address, a wiped data directory or a restored backup, is caught here before it can reach the Raft log.
  */
 import type { MemberId } from '../raft/types.ts';
 import type { Hello, RefusedHandshake } from './types.ts';
 
-/** The members that this one knows; null before it knows any. */
+/** The members known to this member; null until it knows any. */
 export type Roster = {
-  /** Incarnations by id, of the members that are listed and of strangers that are connected at present. */
+  /** Incarnations by member ID, for listed members and for currently connected unknown peers. */
   readonly incarnations: ReadonlyMap<MemberId, string>;
   /** See `Network.setPeers`. */
   readonly lastMemberId: MemberId;
@@ -19,14 +19,14 @@ export type Roster = {
 export type Expected = { readonly id: MemberId; readonly incarnation: string };
 
 /**
- * Why the caller `theirs`, which wants to reach `expected`, may not talk to us; null when it may. A caller that uses an
- * old address of another member must not get in: its stream would replace the one that it already has to us.
+ * Returns why the caller `theirs`, which wants to reach `expected`, is refused; null if it is accepted. A caller that
+ * dialed another member's old address must be refused, or its stream would replace the one that it already has to us.
  */
 export function refuseCaller(own: Hello, roster: Roster, theirs: Hello, expected: Expected): RefusedHandshake | null {
   return refuseCluster(own, theirs) ?? refuseIdentity(expected, own) ?? refuseMember(own, roster, theirs);
 }
 
-/** Why we do not talk to `theirs`, which has answered where we expected `expected`; null when we do. */
+/** Returns why we refuse `theirs`, which responded when we dialed `expected`; null if it is accepted. */
 export function refuseAnswerer(own: Hello, expected: Expected, theirs: Hello): RefusedHandshake | null {
   return refuseCluster(own, theirs) ?? refuseIdentity(expected, theirs);
 }
@@ -55,7 +55,7 @@ function refuseIdentity(expected: Expected, answering: Hello): RefusedHandshake 
       `expected member ${expected.id} at this address, but member ${answering.memberId} responded`,
     );
   }
-  // This is not an `IncarnationMismatch`, which would make the caller park: the side that answers is the wrong one.
+  // Not `IncarnationMismatch`, which would make the caller park: here the responder is the wrong member.
   const refused = refuseIncarnation(answering, expected.incarnation);
   return refused === null ? null : refusal('MemberIdMismatch', refused.message);
 }
@@ -70,7 +70,7 @@ function refuseMember(own: Hello, roster: Roster, theirs: Hello): RefusedHandsha
     );
   }
   const known = roster.incarnations.get(theirs.memberId);
-  // The id was added without an incarnation, and claimed by an entry that this member has not applied yet.
+  // The ID was added without an incarnation, and claimed by an entry that this member has not applied yet.
   if (known === '')
     return refusal(
       'NotReady',

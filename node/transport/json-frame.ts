@@ -1,8 +1,11 @@
-/** JSON within frames, for calls that are rare. */
+/** JSON fields in frames, for infrequent calls. */
 import type { BodyReader } from './body-reader.ts';
 import { ProtocolError } from './protocol-error.ts';
 
-/** The value as JSON; undefined becomes null. It throws for what JSON cannot say, so call it before a frame begins. */
+/**
+ * Serializes a value; undefined becomes null. It throws if the value is not serializable, so call it before starting a
+ * frame.
+ */
 export function jsonText(value: unknown): string {
   return JSON.stringify(value ?? null);
 }

@@ -1,4 +1,4 @@
-/** Accepts connections and hears their hello. */
+/** Accepts peer connections and performs the server side of the handshake. */
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { formatAddress } from './address.ts';
@@ -11,16 +11,16 @@ import { ProtocolError } from './protocol-error.ts';
 import type { Hello, RefusedHandshake } from './types.ts';
 
 export type ListenerHandler = {
-  /** Why the caller is refused; null lets it in. */
+  /** Returns why the caller is refused, or null to accept it. */
   refuse(hello: Hello, expected: Expected): RefusedHandshake | null;
-  /** The caller was let in and welcomed. The connection's handler must be replaced at once. */
+  /** The handshake succeeded. Replace the connection's handler synchronously. */
   accepted(connection: Connection, hello: Hello, purpose: Purpose): void;
   refused(address: string, refusal: RefusedHandshake): void;
 };
 
-/** The most connections at once, those counted that have not said hello yet. */
+/** Maximum concurrent connections, including those that have not sent a hello yet. */
 const MAX_CONNECTIONS = 1024;
-/** How long closing waits for goodbyes. A caller in the middle of a TLS handshake does not get longer. */
+/** How long `close` waits for connections to end cleanly, including those still in the TLS handshake. */
 const CLOSE_MS = 1000;
 
 export class Listener {
@@ -43,7 +43,7 @@ export class Listener {
         : options.tls.createServer({ ...common, handshakeTimeout: options.handshakeTimeoutMs }, greet);
     this.#server.on('connection', (socket: Socket) => {
       this.#sockets.add(socket);
-      // Node remembers an address that was asked for once; that of a connection which TLS has refused is gone.
+      // Reading the address makes Node cache it. Otherwise it is unavailable after TLS has rejected the connection.
       void socket.remoteAddress;
       socket.once('close', () => this.#sockets.delete(socket));
     });
@@ -51,19 +51,19 @@ export class Listener {
     this.#server.on('tlsClientError', (error: NodeJS.ErrnoException, socket: RefusedSocket) => {
       const address = addressOf(socket.socket ?? socket);
       options.log.warn({ address, reason: tlsProblem(error, socket) }, 'peer_tls_failed');
-      // Node leaves the socket open after a timeout of its TLS handshake.
+      // Node leaves the socket open after a TLS handshake timeout.
       socket.destroy();
     });
   }
 
-  /** Begins to listen; rejects when that fails. */
   async listen(): Promise<void> {
     const { host, port } = this.#options.listen;
     await new Promise<void>((resolve, reject) => {
       this.#server.once('error', reject);
       this.#server.listen(port, host, () => {
         this.#server.off('error', reject);
-        // Accepting can fail later, with too many open files: that one connection is lost, not the member.
+        // A later accept can fail, for example with too many open files. That must lose one connection, not crash the
+        // member.
         this.#server.on('error', (error) => this.#options.log.warn({ reason: error.message }, 'peer_accept_failed'));
         resolve();
       });
@@ -75,7 +75,7 @@ export class Listener {
     return formatAddress(address, port);
   }
 
-  /** Accepts no more connections; resolves when all of them are gone. */
+  /** Stops accepting connections, and resolves when all existing ones have closed. */
   async close(): Promise<void> {
     for (const socket of this.#greeting) socket.destroy();
     const timer = this.#options.clock.after(CLOSE_MS, () => {
@@ -87,7 +87,7 @@ export class Listener {
 
   #greet(socket: Socket): void {
     this.#greeting.add(socket);
-    // One deadline holds for the whole greeting: a caller that sends a byte now and then must not hold a place.
+    // One deadline covers the whole handshake, so that a caller that trickles bytes cannot hold a connection slot.
     const timer = this.#options.clock.after(this.#options.handshakeTimeoutMs, () => {
       this.#options.log.warn(
         { address: addressOf(socket), reason: 'the handshake timed out' },
@@ -128,10 +128,10 @@ export class Listener {
   }
 }
 
-/** @property socket the connection below TLS */
+/** @property socket the underlying TCP socket */
 type RefusedSocket = TLSSocket & { readonly socket?: Socket | null };
 
-/** Why the TLS handshake failed, where Node only says "socket hang up". */
+/** Explains a TLS handshake failure that Node reports only as "socket hang up". */
 function tlsProblem(error: NodeJS.ErrnoException, socket: TLSSocket): string {
   if (socket.authorizationError) return `the peer's certificate was rejected: ${String(socket.authorizationError)}`;
   if (error.code === 'ECONNRESET')

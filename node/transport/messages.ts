@@ -1,9 +1,9 @@
 /**
- * Raft messages as bytes. Sender and receiver are not in them: they are the stream's, so that nobody can speak for
- * another. An AppendRequest's entries are consecutive, so only the first one's place is written.
+ * The wire encoding of Raft messages. Sender and receiver are implied by the stream, so a member cannot impersonate
+ * another. An AppendRequest's entries are consecutive, so only the first index is encoded.
  *
- * A message to which a later version adds something gets a new type, which is sent only to members that say that they
- * read it.
+ * When a later version extends a message, it adds a new message type, which is sent only to members that announce
+ * support for it.
  */
 import type {
   AppendRequest,
@@ -22,8 +22,8 @@ import type { FrameWriter } from './frame-writer.ts';
 import { ProtocolError } from './protocol-error.ts';
 
 /**
- * The newest format of these messages that this build reads, as it says in the handshake. Format 2: votes tell what is
- * committed. Format 3: a snapshot may consist of the files of RocksDB 10.
+ * The newest message format that this build reads, as announced in the handshake. Format 2: vote messages carry the
+ * commit position. Format 3: a snapshot may consist of RocksDB 10 files.
  */
 export const MESSAGE_FORMAT = 3;
 export const SNAPSHOT_FILES_FORMAT = 3;
@@ -44,10 +44,12 @@ const MessageType = {
   TellingVoteResponse: 12,
 } as const;
 
-/** The smallest size of an entry: its term, its kind and the length of its data. */
+/** The minimum encoded size of an entry: its term, kind and data length. */
 const LEAST_ENTRY_BYTES = 3;
 
-/** The stream that a message came on: who sends on it, and how to keep payloads longer than the frame lives. */
+/**
+ * The context of a received message: the stream's endpoints, and how to retain payloads beyond the frame's lifetime.
+ */
 export type Arrival = {
   readonly from: MemberId;
   readonly to: MemberId;

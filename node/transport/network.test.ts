@@ -19,7 +19,7 @@ test('frames arrive in the order in which they were sent, in both directions', a
   assert.deepEqual(callsFrom(one, 2), inOrder);
 });
 
-test('large payloads lie between small frames in order, with their content', async (t) => {
+test('large payloads between small frames arrive intact and in order', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   await linkAll([one, two]);
   const data = Buffer.alloc(1_000_000, 'quorate');
@@ -34,7 +34,7 @@ test('large payloads lie between small frames in order, with their content', asy
   }
 });
 
-test('peers() counts messages and bytes, and measures the round trip', async (t) => {
+test('peers() counts messages and bytes, and measures the round-trip time', async (t) => {
   const startMs = performance.now();
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   await linkAll([one, two]);
@@ -51,7 +51,7 @@ test('peers() counts messages and bytes, and measures the round trip', async (t)
   assert.ok(sender!.roundTripMs! > 0 && sender!.roundTripMs! <= performance.now() - startMs);
 });
 
-test('three members that are started in any order find each other', async (t) => {
+test('three members connect regardless of their start order', async (t) => {
   const one = await startMember(t, 1);
   const two = await startMember(t, 2);
   one.network.setPeers([two.peer()], 3);
@@ -60,7 +60,7 @@ test('three members that are started in any order find each other', async (t) =>
   assert.ok(allLinked([one, two, three]));
 });
 
-test('a member that has moved is found where it says that it is, and both addresses are logged', async (t) => {
+test('a member that has moved is reached at its advertised address, and both addresses are logged', async (t) => {
   const port = await freePorts(1);
   const address = `127.0.0.1:${port}`;
   const stays = await startMember(t, 1);

@@ -1,7 +1,4 @@
-/**
- * The peers' network over TCP or TLS: it decides which members are linked, and tells the driver what it has to know of
- * that.
- */
+/** The peer network over TCP or TLS. It manages the links to other members and reports their events to the driver. */
 import type { MemberId } from '../raft/types.ts';
 import type { Connection } from './connection.ts';
 import { type Expected, type Roster, refuseCaller } from './handshake.ts';
@@ -23,15 +20,12 @@ import type {
   SnapshotOffer,
 } from './types.ts';
 
-/**
- * How many members that this one has not heard of may be connected at once. A member that is behind meets a few; more
- * are a mistake.
- */
+/** Maximum concurrently connected unknown members. A lagging member may see a few; more indicate a misconfiguration. */
 const MAX_UNKNOWN_PEERS = 16;
 const STOPPING = 'this member is stopping';
 
 export interface TcpNetwork extends Network {
-  /** The address that it listens on, host:port, once started. */
+  /** The listen address as host:port. Available after `start`. */
   address(): string;
 }
 
@@ -121,7 +115,7 @@ class SocketNetwork implements TcpNetwork {
     await Promise.all([...closing, intake.stopAll(STOPPING), listener.close()]);
   }
 
-  /** Makes links to new members of the list, and ends those to members that have left it. */
+  /** Opens links to new members in the list, and closes those to members that are no longer in it. */
   #link(): void {
     const { hello, events } = this.#running!;
     const listed = new Map((this.#listed ?? []).map((peer) => [peer.id, peer]));
@@ -183,8 +177,7 @@ class SocketNetwork implements TcpNetwork {
   }
 
   /**
-   * Drops the link to a stranger whose stream has ended: a member that is not listed is answered only while it talks to
-   * us.
+   * Drops the link to an unknown peer whose stream has ended. An unlisted member is served only while it is connected.
    */
   #forgetUnknownPeer(id: MemberId, link: PeerLink): void {
     if (link.isListed || this.#links.get(id) !== link) return;
@@ -192,7 +185,7 @@ class SocketNetwork implements TcpNetwork {
     void link.close("the peer is not in this member's membership", null);
   }
 
-  /** Looks for signs of life on all connections, with one timer for all. */
+  /** Checks the liveness of all connections with a single timer. */
   #tick(): void {
     this.#ticker = this.#options.clock.after(this.#options.keepAliveMs, () => {
       for (const link of this.#links.values()) link.tick();

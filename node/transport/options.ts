@@ -1,32 +1,32 @@
-/** Everything that a member's network needs from outside. */
+/** Options and dependencies of the peer network. */
 import type { TransportLog } from './logger.ts';
 import type { ReloadingTls } from './tls.ts';
 
-/** Monotonic time and timers that do not keep the process alive. */
+/** A monotonic clock, with timers that do not keep the process alive. */
 export interface TransportClock {
   nowMs(): number;
   after(delayMs: number, callback: () => void): { cancel(): void };
 }
 
 export type TcpNetworkOptions = {
-  /** Where to listen. Port 0 takes a free port. */
+  /** The listen address. Port 0 selects a free port. */
   readonly listen: { readonly host: string; readonly port: number };
-  /** Null means plain TCP: whoever reaches the port is trusted to be who it says it is. */
+  /** Null means plain TCP, which trusts the claimed identity of any caller that can reach the port. */
   readonly tls: ReloadingTls | null;
-  /** The most bytes that wait for one peer; frames beyond it are dropped. */
+  /** Maximum queued bytes per peer. Further frames are dropped. */
   readonly sendQueueLimitBytes: number;
-  /** The largest frame, in either direction; a snapshot's chunk is one. */
+  /** Maximum frame size in either direction. Each snapshot chunk is one frame. */
   readonly maxFrameBytes: number;
-  /** The rate of all outgoing snapshots together; Infinity for no limit. */
+  /** The combined rate limit for all outgoing snapshots; Infinity for no limit. */
   readonly snapshotBytesPerSecond: number;
-  /** Bounds of the pause before the next attempt to connect. */
+  /** Bounds of the reconnect backoff. */
   readonly reconnect: { readonly minMs: number; readonly maxMs: number };
-  /** The longest time from the first byte of TCP to the end of the handshake. */
+  /** Maximum time from the start of the TCP connection to the end of the handshake. */
   readonly handshakeTimeoutMs: number;
-  /** How often pings are sent. A connection on which nothing came for five times as long is given up. */
+  /** Interval between pings. A connection that is silent for five intervals is closed. */
   readonly keepAliveMs: number;
   readonly clock: TransportClock;
-  /** Random numbers that are uniform in [0, 1). */
+  /** Returns uniform random numbers in [0, 1). */
   readonly random: () => number;
   readonly log: TransportLog;
 };

@@ -1,4 +1,4 @@
-/** Keeps one stream to a peer: dials, waits, and dials again. */
+/** Maintains the outgoing stream to a peer, reconnecting with backoff. */
 import { addressRemedy } from './address.ts';
 import { Backoff } from './backoff.ts';
 import type { Connection, ConnectionEnd, Traffic } from './connection.ts';
@@ -27,10 +27,10 @@ export class OutgoingStream {
   readonly #handler: OutgoingHandler;
   readonly #backoff: Backoff;
   #state: State;
-  /** The address that the peer gives itself, if the cluster knows another one. The two are tried in turn. */
+  /** The address that the peer advertises, if it differs from the listed one. Attempts alternate between the two. */
   #otherAddress: string | null = null;
   #isOtherNext = false;
-  /** The last reason that was logged, so that a peer that is away for an hour makes one line. */
+  /** The last logged reason, so that a long outage logs only one line. */
   #loggedReason: string | null = null;
 
   constructor(options: TcpNetworkOptions, own: Hello, peer: Peer, traffic: Traffic, handler: OutgoingHandler) {
@@ -43,17 +43,17 @@ export class OutgoingStream {
     this.#state = this.#dial();
   }
 
-  /** The connection to send frames on; null while there is none. */
+  /** The current connection; null while disconnected. */
   get connection(): Connection | null {
     return this.#state.kind === 'Connected' ? this.#state.connection : null;
   }
 
   /**
-   * Connects without waiting any longer, because the peer is known to be there. A pod that was started anew calls
-   * before its name stands for its new address everywhere, so it is first looked for where it calls from. Should it be
-   * behind a translated address, that attempt fails and the next one goes by its name.
+   * Reconnects immediately, because the peer has just called us. A restarted pod calls before its DNS name resolves to
+   * its new address everywhere, so first try the call's source address. If the peer is behind NAT, that attempt fails
+   * and the next one uses its name.
    *
-   * @param says the address that the peer itself gives: a member that has moved is found there
+   * @param says the address that the peer advertises, which is where to find a member that has moved
    */
   hurry(calledFrom: string | null, says: string): void {
     const state = this.#state;
@@ -66,7 +66,7 @@ export class OutgoingStream {
     this.#state = this.#dial(calledFrom);
   }
 
-  /** Resolves when the connection is gone. */
+  /** Resolves when the connection is closed. */
   async stop(reason: string, refusal: RefusedHandshake | null): Promise<void> {
     const state = this.#state;
     this.#state = { kind: 'Stopped' };
@@ -121,7 +121,8 @@ export class OutgoingStream {
           throw new ProtocolError(`received a frame of type ${body[0]} on a send-only stream`);
         },
         ended: (end) => {
-          // Two processes with one identity displace each other's streams: without backoff they would do so in a loop.
+          // Two processes with the same identity displace each other's streams, and would do so in a tight loop without
+          // backoff.
           if (clock.nowMs() - sinceMs >= reconnect.maxMs) this.#backoff.reset();
           this.#logOnce(end.reason);
           this.#state = this.#wait();

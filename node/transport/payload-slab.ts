@@ -1,7 +1,7 @@
 /**
- * Keeps the data of received entries. A view into what the socket delivered would keep all of that in memory for as
- * long as one entry of it is in the log, heartbeats and answers with it; a buffer for each entry costs more than its
- * copy. Entries of one stream are kept and dropped in order, so that all of a slab is free at about the same time.
+ * Slab storage for the data of received entries. A view into a socket buffer would pin the whole buffer, including
+ * heartbeats and responses, while any of its entries is in the log. Allocating a buffer per entry costs more than the
+ * copy. A stream's entries are retained and dropped in order, so a whole slab becomes free at about the same time.
  */
 const SLAB_BYTES = 64 * 1024;
 const OWN_BUFFER_BYTES = 8 * 1024;
@@ -11,7 +11,7 @@ export class PayloadSlab {
   #slab: Buffer = NO_BYTES;
   #position = 0;
 
-  /** Copies the bytes into memory that holds nothing but payloads of this stream. */
+  /** Copies the bytes into memory that holds only this stream's payloads. */
   keep(view: Buffer): Buffer {
     if (view.length === 0) return NO_BYTES;
     if (view.length >= OWN_BUFFER_BYTES) {

@@ -1,4 +1,4 @@
-/** The link to one peer: our stream to it, its stream to us, and what went over them. */
+/** The link to one peer: the outgoing stream, the incoming stream, and their traffic counters. */
 import type { Connection, ConnectionEnd, Traffic } from './connection.ts';
 import { readFrame, writeFrame } from './frames.ts';
 import type { Arrival } from './messages.ts';
@@ -8,7 +8,7 @@ import { PayloadSlab } from './payload-slab.ts';
 import type { Hello, NetworkEvents, Peer, PeerFrame, PeerState, RefusedHandshake } from './types.ts';
 
 export class PeerLink {
-  /** Whether the peer is in the list of members. A stranger is not: it is linked because it has called. */
+  /** Whether the peer is in the member list. An unknown peer is linked only because it called us. */
   isListed: boolean;
   readonly traffic: Traffic = { bytesSent: 0, bytesReceived: 0 };
   readonly #options: TcpNetworkOptions;
@@ -60,7 +60,7 @@ export class PeerLink {
     connection.flushSoon();
   }
 
-  /** Takes a stream from this peer. It replaces an earlier one, whose end the peer or this member has not noticed. */
+  /** Accepts an incoming stream. It replaces any earlier one whose end either side has not noticed. */
   accept(connection: Connection, hello: Hello, incomingEnded: () => void): void {
     this.#hello = hello;
     this.#incoming?.close({ reason: 'replaced by a newer stream', refusal: null });
@@ -89,14 +89,14 @@ export class PeerLink {
     this.#outgoing.hurry(connection.remoteHost, hello.peerAddress);
   }
 
-  /** Connects to the peer's new address, because it has moved. */
+  /** Reconnects to the peer at its new address. */
   redial(peer: Peer): void {
     this.#peer = peer;
     void this.#outgoing.stop('the address of this member has changed', null);
     this.#outgoing = this.#connect();
   }
 
-  /** Closes both streams. Resolves when the peer has had its goodbyes, or when the time for them is over. */
+  /** Closes both streams. Resolves when the peer has received the goodbye frames, or after a timeout. */
   async close(reason: string, refusal: RefusedHandshake | null): Promise<void> {
     const incoming = this.#incoming;
     this.#incoming = null;
@@ -147,8 +147,8 @@ export class PeerLink {
 }
 
 /**
- * Lets Raft messages overtake what waits on the connection: a heartbeat, a vote or an acknowledgement that came after
- * megabytes would cost a leader its place. Only AppendRequests need their order, in which a follower finds no gap.
+ * Lets Raft messages overtake the connection's backlog. A heartbeat, vote or acknowledgement queued behind megabytes of
+ * data could cost a leader its leadership. Only AppendRequests must stay in order, so that a follower sees no gaps.
  */
 function writeApart(connection: Connection, frame: PeerFrame): number {
   if (frame.kind !== 'Raft') return writeFrame(connection.writer, frame);
@@ -160,7 +160,7 @@ function writeApart(connection: Connection, frame: PeerFrame): number {
   return leftOut;
 }
 
-/** A peer made from the hello of a caller that is not listed. */
+/** Builds a `Peer` from an unlisted caller's hello. */
 export function unknownPeer(hello: Hello): Peer {
   return { id: hello.memberId, address: hello.peerAddress, incarnation: hello.incarnation };
 }

@@ -1,6 +1,6 @@
 /**
- * The certificates in a PEM file, one by one. OpenSSL reads such a file up to the first line that it does not understand, as
- * where two files were put together without a line end between them, and leaves out the rest without a word.
+ * Parses the certificates in a PEM file individually. OpenSSL stops at the first line that it does not understand, such
+ * as where two files were concatenated without a newline, and silently ignores the rest.
  */
 import { X509Certificate } from 'node:crypto';
 
@@ -8,7 +8,7 @@ type PemCertificate = { readonly pem: string; readonly certificate: X509Certific
 
 const BEGIN = /-----BEGIN ((?:TRUSTED |X509 )?CERTIFICATE)-----/g;
 
-/** @throws Error that says in a sentence about the file why its certificates cannot be used */
+/** @throws Error with a sentence that explains why the file's certificates are unusable */
 export function certificatesIn(file: Buffer): readonly [PemCertificate, ...PemCertificate[]] {
   const text = file.toString('latin1');
   const [first, ...others] = [...text.matchAll(BEGIN)].map(({ index, 1: label }) => {
@@ -30,14 +30,14 @@ export function joined(certificates: readonly PemCertificate[]): Buffer {
 }
 
 /**
- * What OpenSSL's format of trusted certificates adds to one (X509_CERT_AUX): that it is trusted to issue those of servers and of
- * clients (1.3.6.1.5.5.7.3.1 and .2).
+ * The trust settings (X509_CERT_AUX) that OpenSSL's trusted certificate format appends: trusted to issue server and
+ * client certificates (1.3.6.1.5.5.7.3.1 and .2).
  */
 const TRUSTED_ISSUER = Buffer.from('3016301406082b0601050507030106082b06010505070302', 'hex');
 
 /**
- * The same authorities, each trusted by itself. An authority that another one has certified is often all that one has, or wants to
- * trust; without this OpenSSL would look for the root, too, and Node's servers have no option against that.
+ * Marks each CA as a trust anchor. Users often have, or want to trust, only an intermediate CA. Without this, OpenSSL
+ * would also require the root, and Node's servers have no option to change that.
  */
 export function trusted(caCertificates: readonly PemCertificate[]): Buffer {
   return joined(

@@ -1,6 +1,6 @@
 /**
- * Reads the three files of one side's TLS and checks them one by one, so that an error names the file, and says why in
- * plain words.
+ * Reads the certificate, key and CA files, and validates each separately so that an error names the file and a clear
+ * reason.
  */
 import { createPrivateKey, type KeyObject } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
@@ -9,11 +9,11 @@ import { reasonOf } from '../file-error-reason.ts';
 import { certificatesIn, joined, trusted } from './pem-certificates.ts';
 
 export type TlsPaths = {
-  /** The certificate, then those between it and the authority, in PEM. */
+  /** The certificate followed by any intermediates, in PEM. */
   readonly certPath: string;
   readonly keyPath: string;
   /**
-   * The authorities that the other side's certificate must come from, in PEM. Null: the system's, and no client
+   * The CAs that must have issued the other side's certificate, in PEM. Null means the system CAs, and no client
    * certificates.
    */
   readonly caPath: string | null;
@@ -22,7 +22,7 @@ export type TlsPaths = {
 export type TlsFile = 'cert' | 'key' | 'ca';
 export type Material = { readonly cert: Buffer; readonly key: Buffer; readonly ca?: Buffer };
 
-/** Thrown when a file cannot be used as it is at this moment. */
+/** Thrown when a TLS file is currently unusable. */
 export class TlsFileError extends Error {
   readonly file: TlsFile;
 
@@ -34,8 +34,8 @@ export class TlsFileError extends Error {
 }
 
 /**
- * A text that changes when one of the files does. It follows symbolic links: the kubelet renews a mounted secret by
- * changing one.
+ * A fingerprint that changes whenever one of the files changes. It follows symbolic links, because the kubelet updates
+ * a mounted Secret by swapping one.
  *
  * @throws TlsFileError
  */
@@ -57,7 +57,7 @@ export function readMaterial(paths: TlsPaths): { readonly material: Material; re
   });
   const own = { cert: joined(chain), key };
   const material = ca === undefined ? own : { ...own, ca: checked('ca', caPath!, () => caCertificatesIn(ca)) };
-  // Any other error lies in the certificates, such as a key that is too short.
+  // Any remaining error is a problem with the certificates, such as a key that is too short.
   return {
     material,
     context: checked('cert', certPath, () => createSecureContext({ ...material, minVersion: 'TLSv1.2' })),
@@ -75,12 +75,12 @@ function caCertificatesIn(file: Buffer): Buffer {
   return ca;
 }
 
-/** @throws Error that says in a sentence about the file why it has no usable key */
+/** @throws Error with a sentence that explains why the file has no usable key */
 export function privateKeyIn(pem: Buffer): KeyObject {
   try {
     return createPrivateKey(pem);
   } catch {
-    // Of an encrypted key OpenSSL only says that it was interrupted, or that decryption failed.
+    // For an encrypted key, OpenSSL reports only an interruption or a failed decryption.
     const isEncrypted = pem.includes('ENCRYPTED');
     throw new Error(isEncrypted ? 'it is encrypted: use a key without a passphrase' : 'it contains no PEM private key');
   }

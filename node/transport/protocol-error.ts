@@ -1,4 +1,4 @@
-/** Thrown at bytes that no healthy peer can have sent. It closes the stream that they came on, never more than that. */
+/** Thrown on input that no healthy peer could have sent. It closes only the affected stream. */
 export class ProtocolError extends Error {
   override readonly name = 'ProtocolError';
 }

@@ -5,33 +5,33 @@ import { until } from '../../test/harness/until.ts';
 import { call, callsFrom, linkAll, startMember, type TestMember } from './testing/members.ts';
 import type { Peer, RefusedHandshake } from './types.ts';
 
-test('members of two clusters refuse each other, and both hear why', async (t) => {
+test('members of two clusters refuse each other, and both report the reason', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2, { hello: { clusterId: '00000000000000ff' } })];
   await expectRefusals(one, two, 'ClusterIdMismatch', [two.peer()], [one.peer()]);
 });
 
-test('an address that belongs to another member is refused, and both hear why', async (t) => {
+test('a call to another member’s address is refused, and both sides report the reason', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   const wrong: Peer = { id: 3, address: two.network.address(), incarnation: 'incarnation-3' };
   await expectRefusals(one, two, 'MemberIdMismatch', [wrong], [one.peer()]);
 });
 
-test('a member that lost its folder is refused under its old id, and both hear why', async (t) => {
+test('a member that lost its data directory is refused under its old ID, and both sides report the reason', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   await expectRefusals(one, two, 'IncarnationMismatch', [two.peer()], [{ ...one.peer(), incarnation: 'before' }]);
 });
 
-test('builds without a common format refuse each other, and both hear why', async (t) => {
+test('builds without a common format refuse each other, and both report the reason', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2, { hello: { format: 3, oldestFormat: 2 } })];
   await expectRefusals(one, two, 'FormatTooNew', [two.peer()], [one.peer()]);
 });
 
-test('a removed member that comes back is told so, and both hear why', async (t) => {
+test('a removed member that returns is refused as removed, and both sides report the reason', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   await expectRefusals(one, two, 'Removed', [two.peer()], []);
 });
 
-test('a member that does not know its peers yet is asked again until it does', async (t) => {
+test('a caller retries until the other member knows its peers', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   one.network.setPeers([two.peer()], 2);
   await until(() => one.refused.some(({ refusal }) => refusal.code === 'NotReady'));
@@ -39,7 +39,7 @@ test('a member that does not know its peers yet is asked again until it does', a
   await until(() => one.isConnectedTo(2) && two.isConnectedTo(1));
 });
 
-test('more unknown members than a member takes are refused', async (t) => {
+test('unknown members beyond the limit are refused', async (t) => {
   const one = await startMember(t, 1);
   one.network.setPeers([], 0);
   const strangers = await Promise.all(
@@ -53,7 +53,7 @@ test('more unknown members than a member takes are refused', async (t) => {
   await until(() => strangers.some(({ refused }) => refused.some(({ refusal }) => refusal.code === 'UnknownMember')));
 });
 
-test('a caller with an old address does not take the place of its own stream', async (t) => {
+test('a caller that dials a stale address does not displace its own existing stream', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   await linkAll([one, two]);
   one.network.setPeers([two.peer(), { id: 3, address: two.network.address(), incarnation: 'incarnation-3' }], 3);
@@ -63,7 +63,7 @@ test('a caller with an old address does not take the place of its own stream', a
   assert.deepEqual([...one.disconnected, ...two.disconnected], []);
 });
 
-test('a member that is removed while it is connected hears the reason with the goodbye', async (t) => {
+test('a member that is removed while connected receives the reason in the goodbye frame', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   await linkAll([one, two]);
   one.network.setPeers([one.peer()], 2);
@@ -78,7 +78,7 @@ test('a member that is removed while it is connected hears the reason with the g
   assert.deepEqual(one.network.peers(), []);
 });
 
-test('a member that is behind takes a stream from one it has not heard of, and answers it', async (t) => {
+test('a lagging member accepts a stream from an unknown member and connects back', async (t) => {
   const joiner = await startMember(t, 4);
   joiner.network.setPeers([], 0);
   const listen = { host: '127.0.0.1', port: await freePorts(1) };
@@ -92,7 +92,7 @@ test('a member that is behind takes a stream from one it has not heard of, and a
   await until(() => joiner.frames.length === 1);
   joiner.network.send(5, call(2));
   await until(() => callsFrom(stranger, 4).length === 1);
-  // When the stranger becomes a listed member its streams go on; when it is known to be removed they are closed.
+  // The unknown member's streams survive when it is listed, and are closed when it is known to be removed.
   joiner.network.setPeers([stranger.peer()], 5);
   joiner.network.send(5, call(3));
   await until(() => callsFrom(stranger, 4).length === 2);
@@ -108,7 +108,7 @@ async function expectRefusals(
   peersOfOne: readonly Peer[],
   peersOfTwo: readonly Peer[],
 ): Promise<void> {
-  // Member two gets an address where nobody answers, so that only member one calls.
+  // List member two at an unreachable address, so that only member one connects.
   two.network.setPeers(
     peersOfTwo.map((peer) => ({ ...peer, address: '127.0.0.1:1' })),
     3,

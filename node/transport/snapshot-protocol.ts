@@ -1,7 +1,11 @@
 /**
- * How a snapshot travels over a connection of its own. The sender offers it; the receiver says from which chunk on;
- * chunks follow, each acknowledged once it is written; then the sender says that this was all, and the receiver whether
- * it is installed. The receiver never pauses reading: at most `WINDOW_CHUNKS` are on their way, so that pings still
- * pass.
+ * The snapshot protocol, which runs on a dedicated connection:
+ *
+ * 1. The sender offers a snapshot, and the receiver responds with the chunk to start from.
+ * 2. The sender sends chunks, and the receiver acknowledges each after writing it.
+ * 3. The sender signals the end, and the receiver reports whether it installed the snapshot.
+ *
+ * At most `WINDOW_CHUNKS` chunks are in flight. The receiver therefore never has to pause reading, and pings still get
+ * through.
  */
 export const WINDOW_CHUNKS = 4;

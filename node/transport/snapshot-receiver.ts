@@ -1,4 +1,4 @@
-/** Receives snapshots from peers: one at a time from each. See snapshot-protocol.ts. */
+/** Receives snapshots from peers, one at a time per peer. See snapshot-protocol.ts. */
 import type { MemberId } from '../raft/types.ts';
 import type { Connection, Traffic } from './connection.ts';
 import { FrameQueue } from './frame-queue.ts';
@@ -22,8 +22,8 @@ export class SnapshotIntake {
   }
 
   /**
-   * Takes a connection for a snapshot. An earlier transfer of the same peer has lost its connection, even if this side
-   * has not noticed.
+   * Accepts a snapshot connection. Any earlier transfer from this peer has lost its connection, even if we have not
+   * noticed.
    */
   accept(connection: Connection, from: MemberId, traffic: Traffic): void {
     const earlier = this.#transfers.get(from);
@@ -53,7 +53,7 @@ export class SnapshotIntake {
     for (const { connection } of this.#transfers.values()) connection.tick();
   }
 
-  /** Carries out one transfer. Never rejects. */
+  /** Runs one transfer. Never rejects. */
   async #receive(connection: Connection, frames: FrameQueue, from: MemberId, earlier: Promise<void>): Promise<void> {
     await earlier;
     let receiver: SnapshotReceiver | null = null;

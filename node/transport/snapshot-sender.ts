@@ -1,4 +1,4 @@
-/** Sends one snapshot to one peer, over as many connections as it takes. See snapshot-protocol.ts. */
+/** Sends one snapshot to one peer, reconnecting and resuming as needed. See snapshot-protocol.ts. */
 import { Backoff } from './backoff.ts';
 import { BodyReader } from './body-reader.ts';
 import type { Connection, Traffic } from './connection.ts';
@@ -12,10 +12,10 @@ import { WINDOW_CHUNKS } from './snapshot-protocol.ts';
 import type { TokenBucket } from './token-bucket.ts';
 import type { Hello, Peer, SnapshotOffer } from './types.ts';
 
-/** After how many connections in a row without any progress the transfer is given up. */
+/** The transfer fails after this many consecutive connections without progress. */
 const MAX_FRUITLESS_ATTEMPTS = 5;
 
-/** Thrown when the receiver does not want the snapshot, or could not use it: another try at once would end the same. */
+/** Thrown when the receiver declines the snapshot or cannot use it. An immediate retry would fail the same way. */
 export class SnapshotRejected extends Error {
   override readonly name = 'SnapshotRejected';
 }
@@ -31,7 +31,7 @@ export class SnapshotTransfer {
   #acknowledged = 0;
   #connection: Connection | null = null;
   #stopped: Error | null = null;
-  /** Ends the wait that is under way, if there is one. */
+  /** Interrupts the current wait, if any. */
   #interrupt: (() => void) | null = null;
 
   constructor(
@@ -116,7 +116,7 @@ export class SnapshotTransfer {
       for (let frame = frames.poll(); frame !== null; frame = frames.poll()) answered(frame);
       while (inFlight >= WINDOW_CHUNKS) answered(await frames.next());
       await this.#wait(this.#bucket.takeMs(chunk.length, this.#options.clock.nowMs()));
-      if (!connection.isOpen) continue; // `frames` throws the reason, in the next turn or after the last chunk
+      if (!connection.isOpen) continue; // `frames` throws the reason in the next iteration or after the last chunk
       connection.writer.begin(FrameType.SnapshotChunk);
       connection.writer.raw(chunk);
       if (!connection.writer.end()) {

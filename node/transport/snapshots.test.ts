@@ -28,7 +28,7 @@ const OFFER: SnapshotOffer = {
   },
 };
 
-test('a snapshot arrives whole, is installed, and the sender hears so', async (t) => {
+test('a snapshot is transferred and installed, and the sender is notified', async (t) => {
   const inbox = new Inbox();
   const { one } = await pair(t, { snapshotOffered: inbox.offered });
   const source = new Source(40);
@@ -39,7 +39,7 @@ test('a snapshot arrives whole, is installed, and the sender hears so', async (t
   assert.deepEqual(inbox.aborts, []);
 });
 
-test('a transfer that is cut at any byte goes on with the first chunk that is missing', async (t) => {
+test('a transfer interrupted at any byte resumes at the first missing chunk', async (t) => {
   const inbox = new Inbox();
   const { one, two } = await pair(t, { snapshotOffered: inbox.offered });
   const relay = await startRelay(t, two);
@@ -64,14 +64,14 @@ test('a transfer that is cut at any byte goes on with the first chunk that is mi
   );
 });
 
-test('a receiver that does not want it declines, and nothing is tried again', async (t) => {
+test('a declined snapshot is not retried', async (t) => {
   const { one } = await pair(t, { snapshotOffered: () => Promise.resolve(null) });
   const source = new Source(2);
   await assert.rejects(one.network.sendSnapshot(2, OFFER, source.chunks), SnapshotRejected);
   assert.deepEqual(source.startedFrom, []);
 });
 
-test('a receiver that cannot write tells the sender why and is told that the transfer has ended', async (t) => {
+test('a receiver’s write error is reported to the sender, and the receiver is aborted', async (t) => {
   const inbox = new Inbox();
   inbox.failAt = 5;
   const { one } = await pair(t, { snapshotOffered: inbox.offered });
@@ -83,7 +83,7 @@ test('a receiver that cannot write tells the sender why and is told that the tra
   assert.equal(inbox.isInstalled, false);
 });
 
-test('a receiver that cannot install tells the sender why', async (t) => {
+test('a receiver’s install error is reported to the sender', async (t) => {
   const inbox = new Inbox();
   inbox.completeError = new Error('the content is damaged');
   const { one } = await pair(t, { snapshotOffered: inbox.offered });
@@ -94,7 +94,7 @@ test('a receiver that cannot install tells the sender why', async (t) => {
   assert.deepEqual(inbox.aborts, []);
 });
 
-test('a source that fails ends the transfer with its own error', async (t) => {
+test('a failing source ends the transfer with its own error', async (t) => {
   const inbox = new Inbox();
   const { one } = await pair(t, { snapshotOffered: inbox.offered });
   async function* broken(): AsyncIterable<Uint8Array> {
@@ -106,7 +106,7 @@ test('a source that fails ends the transfer with its own error', async (t) => {
   await until(() => inbox.aborts.length === 1);
 });
 
-test('a chunk over the frame limit is an error of the sender', async (t) => {
+test('a chunk above the frame limit fails on the sender', async (t) => {
   const inbox = new Inbox();
   const { one } = await pair(t, { snapshotOffered: inbox.offered }, { maxFrameBytes: CHUNK_BYTES });
   await assert.rejects(
@@ -115,7 +115,7 @@ test('a chunk over the frame limit is an error of the sender', async (t) => {
   );
 });
 
-test('one transfer a peer at a time', async (t) => {
+test('only one transfer per peer runs at a time', async (t) => {
   const inbox = new Inbox();
   const { one } = await pair(t, { snapshotOffered: inbox.offered });
   const first = one.network.sendSnapshot(2, OFFER, new Source(10).chunks);
@@ -127,7 +127,7 @@ test('one transfer a peer at a time', async (t) => {
   await one.network.sendSnapshot(2, OFFER, new Source(10).chunks);
 });
 
-test('the sender does not run ahead of a slow receiver', async (t) => {
+test('a slow receiver applies backpressure to the sender', async (t) => {
   const inbox = new Inbox();
   let release = (): void => {};
   inbox.beforeWrite = () => new Promise((resolve) => (release = resolve));
@@ -136,7 +136,7 @@ test('the sender does not run ahead of a slow receiver', async (t) => {
   let isDone = false;
   const sending = one.network.sendSnapshot(2, OFFER, source.chunks).then(() => (isDone = true));
   while (!isDone) {
-    // Four chunks are on their way, and one is in the sender's hand.
+    // Four chunks are in flight, and the sender holds one more.
     assert.ok(source.pulled <= inbox.chunks.length + 5, `${source.pulled} sent, ${inbox.chunks.length} written`);
     release();
     await new Promise((resolve) => setImmediate(resolve));
@@ -144,7 +144,7 @@ test('the sender does not run ahead of a slow receiver', async (t) => {
   await sending;
 });
 
-test('a member that is removed gets no more of its snapshot', async (t) => {
+test('removing a member stops its snapshot transfer', async (t) => {
   const inbox = new Inbox();
   inbox.beforeWrite = () => new Promise((resolve) => setTimeout(resolve, 5));
   const { one } = await pair(t, { snapshotOffered: inbox.offered });
@@ -156,7 +156,7 @@ test('a member that is removed gets no more of its snapshot', async (t) => {
   await until(() => inbox.aborts.length === 1);
 });
 
-test('a sender that stops aborts the transfer on both sides', async (t) => {
+test('stopping the sender aborts the transfer on both sides', async (t) => {
   const inbox = new Inbox();
   inbox.beforeWrite = () => new Promise((resolve) => setTimeout(resolve, 5));
   const { one } = await pair(t, { snapshotOffered: inbox.offered });
@@ -170,7 +170,7 @@ test('a sender that stops aborts the transfer on both sides', async (t) => {
   await until(() => inbox.aborts.length === 1);
 });
 
-test('a receiver that stops for good makes the sender give up', async (t) => {
+test('the sender gives up when the receiver stops permanently', async (t) => {
   const inbox = new Inbox();
   inbox.beforeWrite = () => new Promise((resolve) => setTimeout(resolve, 5));
   const { one, two } = await pair(t, { snapshotOffered: inbox.offered });
@@ -181,7 +181,7 @@ test('a receiver that stops for good makes the sender give up', async (t) => {
   await rejected;
 });
 
-test('a new offer waits until the transfer before it has ended here', async (t) => {
+test('a new offer waits until the previous transfer has ended on the receiver', async (t) => {
   const inbox = new Inbox();
   const { one, two } = await pair(t, { snapshotOffered: inbox.offered });
   const relay = await startRelay(t, two);
@@ -202,7 +202,7 @@ test('a new offer waits until the transfer before it has ended here', async (t) 
   assert.equal(inbox.isInstalled, true);
 });
 
-test('the rate holds, and frames of the main stream do not wait behind the snapshot', async (t) => {
+test('snapshots respect the rate limit and do not delay frames on the main stream', async (t) => {
   const inbox = new Inbox();
   const chunkCount = 100;
   const rate = 4 * 1024 * 1024;
@@ -215,7 +215,7 @@ test('the rate holds, and frames of the main stream do not wait behind the snaps
       isDone ? 0 : clock.delaysMs.find((ms) => ms < 100),
     );
     if (isDone) break;
-    // The clock stands still, so a frame that waited behind the snapshot would never arrive.
+    // The clock is stopped, so a frame queued behind the snapshot would never arrive.
     one.network.send(2, call(id));
     await until(() => two.frames.length === id + 1);
     clock.advance(pauseMs);
@@ -266,7 +266,7 @@ class Source {
   }
 }
 
-/** A receiver that takes every offer, and goes on where an earlier transfer has stopped. */
+/** A receiver that accepts every offer and resumes interrupted transfers. */
 class Inbox {
   readonly offers: { readonly from: number; readonly offer: SnapshotOffer }[] = [];
   readonly chunks: Uint8Array[] = [];

@@ -25,7 +25,7 @@ import {
 } from './testing/members.ts';
 import type { Hello, Peer } from './types.ts';
 
-test('a clean stop is heard as deliberate on both streams, after all that was sent', async (t) => {
+test('a clean stop is reported as deliberate on both streams, after all sent frames', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   await linkAll([one, two]);
   for (let id = 0; id < 1000; id++) one.network.send(2, call(id, 'x'.repeat(1000)));
@@ -39,7 +39,7 @@ test('a clean stop is heard as deliberate on both streams, after all that was se
   assert.deepEqual(one.disconnected, []);
 });
 
-test('a member that is killed is heard as a crash at once, on both streams', async (t) => {
+test('a killed member is immediately reported as crashed on both streams', async (t) => {
   const survivor = await startMember(t, 1);
   const child = spawn(process.execPath, [fileURLToPath(new URL('./testing/member-process.ts', import.meta.url))], {
     stdio: ['pipe', 'pipe', 'inherit'],
@@ -58,7 +58,7 @@ test('a member that is killed is heard as a crash at once, on both streams', asy
   );
 });
 
-test('votes tell what is committed to those who read it, and not to a version that does not say so', async (t) => {
+test('vote messages carry the commit position only to peers that announce support for it', async (t) => {
   const ofFirstVersion = { messageFormat: undefined } as unknown as Partial<Hello>;
   const members = [
     await startMember(t, 1),
@@ -77,7 +77,7 @@ test('votes tell what is committed to those who read it, and not to a version th
   ]);
 });
 
-test('a cut connection is heard as a crash by both sides and made anew', async (t) => {
+test('a broken connection is reported as a crash on both sides and reestablished', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   const relay = await startRelay(t, two);
   two.network.setPeers([{ ...one.peer(), address: '127.0.0.1:1' }], 2);
@@ -92,10 +92,10 @@ test('a cut connection is heard as a crash by both sides and made anew', async (
   await until(() => two.frames.length === 1);
 });
 
-test('a stream on which nothing comes any more is given up by both sides and made anew', async (t) => {
+test('a silent stream times out on both sides and is reestablished', async (t) => {
   const clock = new ManualClock();
   const options = { keepAliveMs: 1000, clock };
-  // The relay closes first: with the clock stopped, a member would wait forever for its goodbye to get through.
+  // Close the relay first. With the clock stopped, a member would wait forever to deliver its goodbye frame.
   t.after(() => relay.close());
   const [one, two] = [await startMember(t, 1, { options }), await startMember(t, 2, { options })];
   const relay = await startRelay(t, two);
@@ -115,10 +115,10 @@ test('a stream on which nothing comes any more is given up by both sides and mad
   await until(() => two.frames.length === 1);
 });
 
-test('a stream on which one large frame takes long is not given up', async (t) => {
+test('a stream does not time out while a large frame is slowly arriving', async (t) => {
   const clock = new ManualClock();
   const options = { keepAliveMs: 1000, clock };
-  // The relay closes first: with the clock stopped, a member would wait forever for its goodbye to get through.
+  // Close the relay first. With the clock stopped, a member would wait forever to deliver its goodbye frame.
   t.after(() => relay.close());
   const [one, two] = [await startMember(t, 1, { options }), await startMember(t, 2, { options })];
   const relayClock = new ManualClock();
@@ -129,7 +129,7 @@ test('a stream on which one large frame takes long is not given up', async (t) =
   relay.uploadBytesPerMs = 1;
   one.network.send(2, call(1, 'x'.repeat(3 << 20)));
   const received = ({ network }: TestMember): number => network.peers()[0]!.bytesReceived;
-  // Each keepalive interval lets one chunk of the frame through, for twice as long as a peer may be silent.
+  // Let one chunk of the frame through per keepalive interval, for twice the silence timeout.
   for (let tick = 0; tick < 10; tick++) {
     const [byOne, byTwo] = [received(one), received(two)];
     relayClock.advance(await until('a chunk in the relay', () => relayClock.delaysMs[0]));
@@ -144,7 +144,7 @@ test('a stream on which one large frame takes long is not given up', async (t) =
   assert.deepEqual(one.disconnected, []);
 });
 
-test('a stream that a newer one of the same peer replaces ends without a word to the driver', async (t) => {
+test('a stream replaced by a newer one from the same peer ends without a disconnect event', async (t) => {
   const two = await startMember(t, 2);
   two.network.setPeers([{ id: 1, address: '127.0.0.1:1', incarnation: 'incarnation-1' }], 2);
   const first = rawStream(two.network.address(), helloOf(1), two.peer());
@@ -157,7 +157,7 @@ test('a stream that a newer one of the same peer replaces ends without a word to
   assert.deepEqual(two.disconnected, [{ from: 1, isDeliberate: false }]);
 });
 
-test('a peer that starts again at the same address is found again', async (t) => {
+test('a peer that restarts at the same address is reconnected', async (t) => {
   const listen = { host: '127.0.0.1', port: await freePorts(1) };
   const one = await startMember(t, 1);
   const before = await startMember(t, 2, { options: { listen } });
@@ -174,7 +174,7 @@ test('a peer that starts again at the same address is found again', async (t) =>
   assert.equal(one.network.peers()[0]!.messagesDropped, 1);
 });
 
-test('a peer whose name does not stand for its new address yet is found where it calls from', async (t) => {
+test('a peer whose name does not yet resolve to its new address is dialed at the source address of its call', async (t) => {
   const port = await freePorts(1);
   const address = `moved.invalid:${port}`;
   const one = await startMember(t, 1);
@@ -190,7 +190,7 @@ test('a peer whose name does not stand for its new address yet is found where it
   await until(() => two.frames.length === 1);
 });
 
-test('a peer that moves is dialled at its new address', async (t) => {
+test('a peer that moves is dialed at its new address', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   const relay = await startRelay(t, two);
   await linkAll([one, two]);
@@ -203,7 +203,7 @@ test('a peer that moves is dialled at its new address', async (t) => {
   );
 });
 
-test('an address that makes no sense is logged and tried again, and stops nothing', async (t) => {
+test('an invalid address is logged and retried without stopping the network', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   one.network.setPeers([two.peer(), { id: 3, address: 'nowhere', incarnation: 'incarnation-3' }], 3);
   two.network.setPeers([one.peer()], 3);
@@ -211,7 +211,7 @@ test('an address that makes no sense is logged and tried again, and stops nothin
   await until(() => one.logged.some(({ fields }) => String(fields['reason']).includes('"nowhere" is not an address')));
 });
 
-test('frames beyond the queue limit are dropped and counted, and the rest still arrives', async (t) => {
+test('frames beyond the queue limit are dropped and counted, and the others arrive', async (t) => {
   const one = await startMember(t, 1, { options: { sendQueueLimitBytes: 100_000 } });
   const two = await startMember(t, 2);
   await linkAll([one, two]);
@@ -226,7 +226,7 @@ test('frames beyond the queue limit are dropped and counted, and the rest still 
   await until(() => two.frames.length === sent + 1);
 });
 
-test('a heartbeat that is sent while 30 MB of entries wait is the next frame on the wire, and the entries keep their order', async (t) => {
+test('a heartbeat overtakes 30 MB of queued entries, and the entries stay in order', async (t) => {
   const [one, two] = [await startMember(t, 1, { options: { sendQueueLimitBytes: 64 << 20 } }), await startMember(t, 2)];
   await linkAll([one, two]);
   const common = { from: 1, to: 2, term: 1 };
@@ -248,7 +248,7 @@ test('a heartbeat that is sent while 30 MB of entries wait is the next frame on 
   assert.ok(two.receiving.includes(1), 'an entry that is on its way is a sign of life');
 });
 
-test('what is sent in one turn goes out in one write', async (t) => {
+test('all frames of one event loop iteration are sent in one write', async (t) => {
   const [one, two] = [await startMember(t, 1), await startMember(t, 2)];
   const relay = await startRelay(t, two);
   two.network.setPeers([{ ...one.peer(), address: '127.0.0.1:1' }], 2);
@@ -274,7 +274,7 @@ test('garbage instead of a hello closes the connection and is logged with the re
   );
 });
 
-test('garbage after the handshake closes the stream with a goodbye that says why', async (t) => {
+test('garbage after the handshake closes the stream with the reason in a goodbye frame', async (t) => {
   const two = await startMember(t, 2);
   two.network.setPeers([{ id: 1, address: '127.0.0.1:1', incarnation: 'incarnation-1' }], 2);
   const stream = rawStream(two.network.address(), helloOf(1), two.peer());
@@ -288,7 +288,7 @@ test('garbage after the handshake closes the stream with a goodbye that says why
   assert.deepEqual(two.disconnected, [{ from: 1, isDeliberate: false }]);
 });
 
-test('a caller that says its hello too slowly is cut off', async (t) => {
+test('a caller that sends its hello too slowly is disconnected', async (t) => {
   const one = await startMember(t, 1, { options: { handshakeTimeoutMs: 60 } });
   one.network.setPeers([], 0);
   const { host, port } = parseAddress(one.network.address());
@@ -299,13 +299,13 @@ test('a caller that says its hello too slowly is cut off', async (t) => {
   await until(() => one.logged.some(({ fields }) => fields['reason'] === 'the handshake timed out'));
 });
 
-test('a port in use is an error of start', async (t) => {
+test('start fails if the port is in use', async (t) => {
   const one = await startMember(t, 1);
   const listen = { host: '127.0.0.1', port: parseAddress(one.network.address()).port };
   await assert.rejects(startMember(t, 2, { options: { listen } }), { code: 'EADDRINUSE' });
 });
 
-/** Speaks a peer's side of a stream by hand, to see what a member answers. */
+/** Drives a peer's side of a stream manually, to inspect a member's responses. */
 function rawStream(address: string, hello: Hello, expected: Peer) {
   const writer = new FrameWriter(1_000_000);
   const { host, port } = parseAddress(address);

@@ -15,7 +15,7 @@ import { ReloadingTls, type TlsFiles } from './tls.ts';
 
 const SILENT = { info: () => {}, warn: () => {} };
 
-test('members with certificates of one authority talk', async (t) => {
+test('members with certificates from the same CA connect', async (t) => {
   const authority = await makeCa('quorate test');
   const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
   await linkAll([one.member, two.member]);
@@ -26,7 +26,7 @@ test('members with certificates of one authority talk', async (t) => {
   assert.ok(frame.kind === 'ForwardedProposals' && data.equals(frame.proposals[0]!.data));
 });
 
-test('an authority is trusted on both sides without the one that has certified it', async (t) => {
+test('both sides trust an intermediate CA without its root', async (t) => {
   const authority = await makeCa('issuing', await makeCa('root'));
   const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
   await linkAll([one.member, two.member]);
@@ -36,7 +36,7 @@ test('an authority is trusted on both sides without the one that has certified i
   assert.deepEqual(foreign.member.connected, []);
 });
 
-test('over TLS too a clean stop is heard as deliberate, and a cut connection is not', async (t) => {
+test('over TLS, a clean stop is reported as deliberate and a broken connection is not', async (t) => {
   const authority = await makeCa('quorate test');
   const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
   const relay = await startRelay(t, two.member);
@@ -57,7 +57,7 @@ test('over TLS too a clean stop is heard as deliberate, and a cut connection is 
   );
 });
 
-test('a member with a certificate of another authority gets no stream, and both logs say why', async (t) => {
+test('a member with a certificate from another CA cannot connect, and both sides log the reason', async (t) => {
   const one = await secureMember(t, 1, await makeCa('one'));
   const two = await secureMember(t, 2, await makeCa('two'));
   one.member.network.setPeers([two.member.peer()], 2);
@@ -67,7 +67,7 @@ test('a member with a certificate of another authority gets no stream, and both 
   assert.deepEqual([...one.member.connected, ...two.member.connected], []);
 });
 
-test('a caller with a certificate of another authority gets no further than TLS', async (t) => {
+test('a caller with a certificate from another CA fails the TLS handshake', async (t) => {
   const one = await secureMember(t, 1, await makeCa('one'));
   const files = makeTlsPaths(t);
   await issue(await makeCa('two'), files, ['127.0.0.1']);
@@ -79,7 +79,7 @@ test('a caller with a certificate of another authority gets no further than TLS'
   );
 });
 
-test('a caller without a certificate gets no further than TLS', async (t) => {
+test('a caller without a certificate fails the TLS handshake', async (t) => {
   const one = await secureMember(t, 1, await makeCa('one'));
   const { host, port } = parseAddress(one.member.network.address());
   const socket = connectTls({ host, port, rejectUnauthorized: false });
@@ -87,7 +87,7 @@ test('a caller without a certificate gets no further than TLS', async (t) => {
   await until(() => logs(one.member, 'peer_tls_failed', /certificate/));
 });
 
-test('a plain caller gets no further than TLS', async (t) => {
+test('a plaintext caller fails the TLS handshake', async (t) => {
   const one = await secureMember(t, 1, await makeCa('one'));
   const { host, port } = parseAddress(one.member.network.address());
   const socket = connect(port, host, () => socket.write('hello? is this a member?'));
@@ -95,14 +95,14 @@ test('a plain caller gets no further than TLS', async (t) => {
   await until(() => logs(one.member, 'peer_tls_failed', /./));
 });
 
-test('a caller that never finishes its TLS handshake is cut off', async (t) => {
+test('a caller that never finishes the TLS handshake is disconnected', async (t) => {
   const one = await secureMember(t, 1, await makeCa('one'), { options: { handshakeTimeoutMs: 50 } });
   const { host, port } = parseAddress(one.member.network.address());
   const socket = connect(port, host);
   await ended(socket);
 });
 
-test('allowed names decide on both sides, whatever was dialled', async (t) => {
+test('both sides check the allowed names, regardless of the dialed name', async (t) => {
   const authority = await makeCa('quorate test');
   const names = ['*.db.default.svc'];
   const one = await secureMember(t, 1, authority, { certificate: ['db-0.db.default.svc'], allowedNames: names });
@@ -110,7 +110,7 @@ test('allowed names decide on both sides, whatever was dialled', async (t) => {
   await linkAll([one.member, two.member]);
 });
 
-test('a certificate for another name is refused by the one that dials, and by the one that is dialled', async (t) => {
+test('a certificate for a name that is not allowed is rejected by both caller and listener', async (t) => {
   const authority = await makeCa('quorate test');
   const names = ['*.db.default.svc'];
   const good = await secureMember(t, 1, authority, { certificate: ['db-0.db.default.svc'], allowedNames: names });
@@ -124,7 +124,7 @@ test('a certificate for another name is refused by the one that dials, and by th
   assert.deepEqual([...good.member.connected, ...bad.member.connected], []);
 });
 
-test('without allowed names the one that dials insists on the name that it dialled', async (t) => {
+test('without allowed names, the caller verifies the name that it dialed', async (t) => {
   const authority = await makeCa('quorate test');
   const one = await secureMember(t, 1, authority);
   const two = await secureMember(t, 2, authority, { certificate: ['elsewhere.example.org'] });
@@ -132,14 +132,13 @@ test('without allowed names the one that dials insists on the name that it diall
   await until(() => logs(one.member, 'peer_not_connected', /127\.0\.0\.1.*does not match/s));
 });
 
-test('renewed certificates of a new authority are taken without a restart', async (t) => {
+test('renewed certificates from a new CA are loaded without a restart', async (t) => {
   const before = await makeCa('before');
   const after = await makeCa('after');
   const [one, two] = [await secureMember(t, 1, before), await secureMember(t, 2, before)];
   await linkAll([one.member, two.member]);
   for (const { files } of [one, two]) await issue(after, files, ['127.0.0.1']);
-  // The new files count for new connections only: nothing that runs is cut. A third member has only ever known the new
-  // authority.
+  // The new files apply only to new connections, and existing ones stay open. A third member knows only the new CA.
   const three = await secureMember(t, 3, after);
   await linkAll([one.member, two.member, three.member]);
   assert.deepEqual(one.member.disconnected, []);
@@ -147,7 +146,7 @@ test('renewed certificates of a new authority are taken without a restart', asyn
   await until(() => one.member.frames.length === 1);
 });
 
-test('files that do not fit together in the middle of a renewal change nothing until they do', async (t) => {
+test('mismatched files during a renewal are ignored until they match', async (t) => {
   const authority = await makeCa('quorate test');
   const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
   const otherKey = makeTlsPaths(t);
@@ -161,7 +160,7 @@ test('files that do not fit together in the middle of a renewal change nothing u
   assert.ok(logs(one.member, 'tls_files_reloaded', /./));
 });
 
-test('a mounted Secret is taken anew when the kubelet turns its link', async (t) => {
+test('a mounted Secret is reloaded when the kubelet swaps its symbolic link', async (t) => {
   const [mounted, first, second] = [makeTlsPaths(t), makeTlsPaths(t), makeTlsPaths(t)];
   for (const files of [first, second]) await issue(await makeCa('quorate test'), files, ['127.0.0.1']);
   const link = join(dirname(mounted.certPath), '..data');
@@ -175,7 +174,7 @@ test('a mounted Secret is taken anew when the kubelet turns its link', async (t)
   assert.deepEqual([renewed.cert, renewed.ca], [readFileSync(second.certPath), readFileSync(second.caPath)]);
 });
 
-test('a file that is missing for a moment changes nothing', async (t) => {
+test('a briefly missing file does not affect connections', async (t) => {
   const authority = await makeCa('quorate test');
   const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
   rmSync(one.files.certPath);
@@ -183,7 +182,7 @@ test('a file that is missing for a moment changes nothing', async (t) => {
   assert.ok(logs(one.member, 'tls_files_not_reloaded', /ENOENT.*tls\.crt/));
 });
 
-test('at the start, a file that cannot be used is an error that names it, and why in plain words', async (t) => {
+test('an unusable file at startup fails with an error that names the file and the reason', async (t) => {
   const files = makeTlsPaths(t);
   const { certPath, keyPath, caPath } = files;
   const refused = (file: string, message: string): void =>
@@ -213,7 +212,7 @@ test('at the start, a file that cannot be used is an error that names it, and wh
   assert.throws(() => new ReloadingTls(files, SILENT), { file: 'ca', message: /ENOENT.*ca\.crt/ });
 });
 
-test('all certificates of a file count, also where files were put together without a line end between them', async (t) => {
+test('all certificates in a file are loaded, even if concatenated without a newline', async (t) => {
   const [first, second, third] = await Promise.all(['one', 'two', 'three'].map((name) => makeCa(name)));
   const files = makeTlsPaths(t);
   await issue(first!, files, ['127.0.0.1']);
@@ -232,7 +231,7 @@ test('all certificates of a file count, also where files were put together witho
   }
 });
 
-test('a damaged certificate in a file of several is refused with its line', async (t) => {
+test('a corrupt certificate in a bundle is rejected with its line number', async (t) => {
   const authority = await makeCa('quorate test');
   const files = makeTlsPaths(t);
   await issue(authority, files, ['127.0.0.1']);
@@ -245,7 +244,7 @@ test('a damaged certificate in a file of several is refused with its line', asyn
   });
 });
 
-test('a file of authorities that holds none is an error at the start, and changes nothing in a renewal', async (t) => {
+test('a CA file without certificates is an error at startup, and is ignored during a renewal', async (t) => {
   const authority = await makeCa('quorate test');
   const files = makeTlsPaths(t);
   await issue(authority, files, ['127.0.0.1']);
@@ -261,7 +260,7 @@ test('a file of authorities that holds none is an error at the start, and change
   }
 });
 
-test('an HTTPS server asks for client certificates, tells valid ones, and takes renewed files', async (t) => {
+test('an HTTPS server requests and validates client certificates, and reloads renewed files', async (t) => {
   const authority = await makeCa('clients');
   const files = makeTlsPaths(t);
   await issue(authority, files, ['localhost', '127.0.0.1']);

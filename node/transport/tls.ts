@@ -1,8 +1,8 @@
 /**
- * TLS whose files may be renewed while it runs, as cert-manager and the kubelet do. The files are looked at for each
- * new connection, as etcd does, so that nothing needs a restart or a signal.
+ * TLS with certificate files that can be renewed at runtime, as cert-manager and the kubelet do. As in etcd, the files
+ * are checked on every new connection, so renewal needs no restart or signal.
  *
- * For peers and for the clients' port alike:
+ * Used for both the peer port and the client port:
  *
  *     const tls = new ReloadingTls({ certPath, keyPath, caPath, allowedNames: null }, log);
  *     const server = https.createServer(tls.serverOptions('Request'), app);
@@ -26,17 +26,18 @@ import { type Material, readMaterial, signatureOf, type TlsPaths } from './pem-f
 
 export type TlsFiles = TlsPaths & {
   /**
-   * When given, the other side's certificate must be for one of these names (DNS name, "*.example.org", address or
-   * common name), whatever was dialled. Null: a server must be certified for the name dialled, a client for none.
+   * If set, the other side's certificate must match one of these names (DNS name, "*.example.org", IP address or common
+   * name), regardless of the dialed name. If null, a server's certificate must match the dialed name, and a client's
+   * name is not checked.
    */
   readonly allowedNames: readonly string[] | null;
 };
 
 export type ClientCertificates =
   | 'None'
-  /** A client certificate is asked for; `socket.authorized` tells whether a valid one came. */
+  /** Requests a client certificate. `socket.authorized` reports whether a valid one was presented. */
   | 'Request'
-  /** Without a valid client certificate there is no connection. */
+  /** Rejects connections without a valid client certificate. */
   | 'Require';
 
 export class ReloadingTls {
@@ -45,7 +46,7 @@ export class ReloadingTls {
   #signature: string;
   #material: Material;
   #context: SecureContext;
-  /** Counts the changes of the files, so that each server takes over each of them once. */
+  /** Incremented on every reload, so that each server applies each change once. */
   #generation = 1;
 
   /** @throws TlsFileError */
@@ -56,13 +57,13 @@ export class ReloadingTls {
     ({ material: this.#material, context: this.#context } = readMaterial(files));
   }
 
-  /** What this side shows and trusts, in PEM: for calls that are not made by way of `connect`. */
+  /** The current certificate, key and CAs in PEM, for connections that do not use `connect`. */
   get material(): Material {
     this.#refresh();
     return this.#material;
   }
 
-  /** When our own certificate expires, as it is used at this moment. */
+  /** Expiry time of the certificate currently in use. */
   get notAfterMs(): number {
     return new X509Certificate(this.#material.cert).validToDate.getTime();
   }
@@ -78,11 +79,11 @@ export class ReloadingTls {
     };
   }
 
-  /** From its next connection on, the server always uses the files as they are. */
+  /** Makes the server pick up changed files for each new connection. */
   keepFresh(server: Server): void {
     let generation = this.#generation;
-    // The listener is put first, to run before the server's own. An SNICallback would not do: callers that dial an IP
-    // address send no server name.
+    // Prepend the listener so that it runs before the server's own. An SNICallback would not work, because clients that
+    // dial an IP address send no server name.
     server.prependListener('connection', () => {
       this.#refresh();
       if (generation === this.#generation) return;
@@ -92,7 +93,7 @@ export class ReloadingTls {
   }
 
   /**
-   * Makes a server that requires client certificates for the allowed names. On 'tlsClientError' the caller has to
+   * Creates a server that requires a client certificate for an allowed name. On 'tlsClientError', the caller must
    * destroy the socket.
    */
   createServer(options: TlsOptions, accepted: (socket: TLSSocket) => void): Server {
@@ -105,7 +106,7 @@ export class ReloadingTls {
     return server;
   }
 
-  /** Connects to a server: shows our certificate and checks the server's. */
+  /** Connects with mutual TLS. */
   connect(options: TcpNetConnectOpts, connected: () => void): Socket {
     this.#refresh();
     const identity: ConnectionOptions =
@@ -131,13 +132,13 @@ export class ReloadingTls {
     try {
       const signature = signatureOf(this.#files);
       if (signature === this.#signature) return;
-      // The change is remembered even when what follows fails: one warning for each change, not for each connection.
+      // Record the change even if the reload fails, to warn once per change and not once per connection.
       this.#signature = signature;
       ({ material: this.#material, context: this.#context } = readMaterial(this.#files));
       this.#generation += 1;
       this.#log.info({ cert: this.#files.certPath }, 'tls_files_reloaded');
     } catch (error) {
-      // In the middle of a renewal certificate and key may not belong together: the old ones serve until they do.
+      // During a renewal, the certificate and key may briefly not match. Keep using the old pair until they do.
       this.#log.warn({ cert: this.#files.certPath, reason: (error as Error).message }, 'tls_files_not_reloaded');
     }
   }
@@ -150,7 +151,7 @@ function namesIn(certificate: PeerCertificate): string[] {
   return [...new Set(names)].filter((name) => name !== undefined);
 }
 
-/** Whether a name is the allowed one, in which a star stands for one label. */
+/** Whether `name` matches `allowedName`, in which a wildcard matches one label. */
 function matches(allowedName: string, name: string): boolean {
   if (allowedName.startsWith('*.')) return name.replace(/^[^.]+/, '*').toLowerCase() === allowedName.toLowerCase();
   return name.toLowerCase() === allowedName.toLowerCase();

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from '../../test/fast-check.ts';
 import { TokenBucket } from './token-bucket.ts';
 
-test('a user that waits as told never exceeds rate and burst, and is not slowed below the rate', () => {
+test('a caller that waits as instructed stays within the rate and burst, and achieves the full rate', () => {
   fc.assert(
     fc.property(
       fc.integer({ min: 1000, max: 1_000_000 }),
@@ -26,7 +26,7 @@ test('a user that waits as told never exceeds rate and burst, and is not slowed 
   );
 });
 
-test('without a limit nobody waits', () => {
+test('an unlimited bucket never delays', () => {
   const bucket = new TokenBucket(Number.POSITIVE_INFINITY, 0);
   for (const nowMs of [0, 0, 1]) assert.equal(bucket.takeMs(1e12, nowMs), 0);
 });

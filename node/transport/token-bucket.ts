@@ -1,4 +1,4 @@
-/** Keeps to a rate in the long run, and allows short bursts. */
+/** A token bucket: limits the average rate while allowing short bursts. */
 const BURST_SECONDS = 0.1;
 
 export class TokenBucket {
@@ -15,7 +15,9 @@ export class TokenBucket {
     this.#lastMs = nowMs;
   }
 
-  /** How long to wait before `count` may be used. They count as used now, so that several users share fairly. */
+  /**
+   * Returns how long to wait before using `count` tokens. They are reserved immediately, so that callers share fairly.
+   */
   takeMs(count: number, nowMs: number): number {
     if (this.#perMs === Number.POSITIVE_INFINITY) return 0; // 0 ms times Infinity would be NaN
     this.#tokens = Math.min(this.#capacity, this.#tokens + (nowMs - this.#lastMs) * this.#perMs) - count;

@@ -1,42 +1,42 @@
 /**
- * How members talk: one ordered stream of frames a peer and direction, snapshot streams of their own, and a
- * handshake that refuses whoever is not the member it says it is.
+ * The peer network's interface: one ordered stream of frames per peer and direction, separate streams for snapshots,
+ * and a handshake that checks each member's identity.
  */
 import type { MemberId, Message } from '../raft/types.ts';
 import type { SnapshotHeader } from '../storage/types.ts';
 
-/** The first message from both sides of a connection. A mismatch closes it, with a reason that names both values. */
+/** The first message from each side. A mismatch closes the connection, with a reason that names both values. */
 export type Hello = {
   readonly clusterId: string;
   readonly memberId: MemberId;
   readonly incarnation: string;
-  /** The newest format that this build speaks, and the oldest. Two members talk in the newest that both speak. */
+  /** The newest and oldest formats that this build supports. Two members use the newest that both support. */
   readonly format: number;
   readonly oldestFormat: number;
   /**
-   * The newest format of Raft messages that this build reads: it is sent none of a newer one. 1 for builds that do not
-   * say.
+   * The newest Raft message format that this build reads; peers never send it a newer one. 1 for builds without this
+   * field.
    */
   readonly messageFormat: number;
-  /** Where this member is dialled (host:port): a peer that has not heard of it yet must be able to answer it. */
+  /** This member's peer address (host:port), so that a peer that does not know it yet can connect back. */
   readonly peerAddress: string;
-  /** Where clients reach this member; peers pass it on to clients that need the leader. */
+  /** This member's client URL. Peers pass it to clients that need the leader. */
   readonly clientUrl: string;
   readonly version: string;
 };
 
 /**
- * A member to connect to. `address` is host:port, the host a name or an address, IPv6 in brackets. Names are resolved
- * at each connect.
+ * A member to connect to. `address` is host:port, where the host is a name or an IP address (IPv6 in brackets). Names
+ * are resolved on every connection attempt.
  */
 export type Peer = { readonly id: MemberId; readonly address: string; readonly incarnation: string };
 
-/** Proposals that a follower hands to its leader, as encoded entry data. */
+/** Proposals that a follower forwards to its leader, as encoded entry data. */
 export type ForwardedProposals = {
   readonly kind: 'ForwardedProposals';
   /**
-   * The term of the leader that they are meant for. Any other receiver refuses them: the sender counts on it to know
-   * what was lost.
+   * The term of the intended leader. Any other receiver rejects the proposals; the sender relies on this to determine
+   * which ones were lost.
    */
   readonly term: number;
   readonly proposals: readonly { readonly sequence: number; readonly data: Uint8Array }[];
@@ -50,8 +50,8 @@ export type ForwardRefused = {
 };
 
 /**
- * A question between members' drivers that is rare enough for JSON (keep-alives, membership, transfer). Bodies are
- * JSON values: no bigint, no bytes; undefined arrives as null.
+ * An RPC between members' drivers that is infrequent enough for JSON (keep-alives, membership, leadership transfer).
+ * Bodies are JSON values: no bigint or bytes, and undefined arrives as null.
  */
 export type Call = { readonly kind: 'Call'; readonly id: number; readonly method: string; readonly body: unknown };
 export type CallReply = {
@@ -68,55 +68,59 @@ export type PeerFrame =
   | CallReply;
 
 /**
- * The state of the link to one peer. Counters are since the start of the process, over all connections; each Raft
- * message counts, and each other frame.
+ * The state of the link to one peer. Counters cover all connections since the process started. Each Raft message, and
+ * each other frame, counts as one message.
  */
 export type PeerState = {
   readonly id: MemberId;
-  /** Whether frames that are sent at this moment go out. */
+  /** Whether the outgoing stream is currently connected. */
   readonly isConnected: boolean;
   readonly hello: Hello | null;
-  /** Smoothed round trip in milliseconds, null before the first. */
+  /** Smoothed round-trip time; null before the first sample. */
   readonly roundTripMs: number | null;
-  /** The shortest round trip of late: how far the peer is, without what load adds. Null before the first. */
+  /** Minimum recent round-trip time, which estimates the latency without load. Null before the first sample. */
   readonly leastRoundTripMs: number | null;
   readonly bytesSent: number;
   readonly bytesReceived: number;
   readonly messagesSent: number;
   readonly messagesReceived: number;
-  /** How many messages were dropped because the peer was not connected, or the queue was over its limit. */
+  /** Messages dropped because the peer was disconnected or the queue was full. */
   readonly messagesDropped: number;
 };
 
 export type NetworkEvents = {
   frame(from: MemberId, frame: PeerFrame): void;
-  /** Part of a frame has come from this peer, which is a sign of life: the whole of a large one may take long. */
+  /** Part of a frame has arrived from this peer. This shows liveness while a large frame is being received. */
   receiving(from: MemberId): void;
   /**
-   * A stream from or to this peer has ended; a crash ends both, so this comes twice. `isDeliberate` when the peer said
-   * goodbye first. It does not come for a stream that a newer one of the same peer replaces, nor for one that this
-   * member closes itself.
+   * A stream from or to this peer has ended. A crash ends both streams, so it fires twice. `isDeliberate` means that
+   * the peer sent a goodbye frame. It does not fire when a newer stream replaces the old one, or when this member
+   * closes the stream.
    */
   disconnected(from: MemberId, isDeliberate: boolean): void;
-  /** The peer is connected: frames to it go out from this moment on. */
+  /** The outgoing stream to the peer is connected, and frames can now be sent. */
   connected(peer: MemberId, hello: Hello): void;
   /**
-   * The peer refuses this member, or this member the peer. `address` is the one that was dialled, or where the refused
-   * call came from. It comes again at each attempt. `call` says whose call it was: what is said of a caller says
-   * nothing about the one called.
+   * A handshake was refused by either side. Fires on every attempt. `address` is the dialed address, or the source of
+   * the refused call. `call` identifies the caller, because a refusal of the caller implies nothing about the member
+   * that was called.
    */
   refused(address: string, reason: RefusedHandshake, call: 'Ours' | 'Theirs'): void;
   /**
-   * A peer offers a snapshot. The answer is the chunk to begin from and the receiver of the chunks; null declines. It
-   * does not come before an earlier transfer from the same peer has ended.
+   * A peer offers a snapshot. Return a receiver with the chunk to start from, or null to decline. It fires only after
+   * any earlier transfer from the same peer has ended.
    */
   snapshotOffered(from: MemberId, offer: SnapshotOffer): Promise<SnapshotReceiver | null>;
 };
 
 /**
- * Why a handshake was refused. `IncarnationMismatch` is said of the caller; when another member than the expected one
- * answers, that is a `MemberIdMismatch`. `NotReady`: the other side does not know its peers yet. `UnknownMember`: there
- * are more strangers at once than a member can be behind. For the others the message says which two values differ.
+ * Why a handshake was refused.
+ *
+ * - `IncarnationMismatch` refers to the caller. If an unexpected member responds, the code is `MemberIdMismatch`.
+ * - `NotReady`: the other side does not know its peers yet.
+ * - `UnknownMember`: more unknown members are connected than replication lag can explain.
+ *
+ * For the other codes, the message names the two values that differ.
  */
 export type RefusedHandshake = {
   readonly code:
@@ -134,47 +138,51 @@ export type SnapshotOffer = { readonly id: string; readonly term: number; readon
 
 export interface SnapshotReceiver {
   readonly firstChunk: number;
-  /** Takes one chunk; one call at a time. A rejection ends the transfer for good, and the sender is told why. */
+  /**
+   * Handles one chunk; calls do not overlap. A rejection ends the transfer permanently, and is reported to the sender.
+   */
   chunk(bytes: Uint8Array): Promise<void>;
   /**
-   * All chunks have come. Resolves when the snapshot is installed, rejects when it cannot be: the sender is told
-   * either.
+   * Called after the last chunk. Resolves when the snapshot is installed, or rejects. The result is reported to the
+   * sender.
    */
   complete(): Promise<void>;
   /**
-   * The transfer has ended without `complete`; called exactly once then. The sender may offer the same snapshot again,
-   * to go on with.
+   * Called exactly once if the transfer ends without `complete`. The sender may offer the same snapshot again to
+   * resume.
    */
   aborted(error: Error): void;
 }
 
 export interface Network {
-  /** Listens and connects; rejects when it cannot listen. */
+  /** Starts listening and connecting. Rejects if it cannot listen. */
   start(hello: Hello, events: NetworkEvents): Promise<void>;
   /**
-   * Sets the members to connect to and to accept; called at each change of membership. Until the first call others are
-   * refused as `NotReady`. This member itself may be in the list.
+   * Sets the members to connect to and accept. Call it on every membership change. Until the first call, callers are
+   * refused with `NotReady`. The list may include this member.
    *
-   * @param lastMemberId ids up to this one that are not listed were removed, and are told so; higher ones are newer
-   *   than this member knows, and are accepted and answered while their stream lasts: one that is behind may be
-   *   led by a member it has not heard of (thesis section 4.1). Give 0 with a list that may be incomplete, as a
-   *   joiner's hints are.
+   * @param lastMemberId unlisted IDs up to this one were removed, and are refused as such. Higher IDs are newer than
+   * this member's view, and are served while their stream lasts, because a lagging member may not know its leader yet
+   * (thesis section 4.1). Pass 0 if the list may be incomplete, such as a joiner's hints.
    */
   setPeers(peers: readonly Peer[], lastMemberId: MemberId): void;
   /**
-   * Sends a frame, in order; but while much waits for the peer, Raft messages other than AppendRequests overtake it. The
-   * frame is dropped (and counted) when the peer is not connected or its queue is over the byte limit. Everything that is
-   * sent in one turn goes out in one write. The data of entries is not copied: it must not change afterwards. Raft
-   * messages may arrive in several frames. One message or other frame over the limit of a frame is logged and lost.
+   * Sends a frame.
+   *
+   * - Frames are sent in order, but under backpressure, Raft messages other than AppendRequests overtake the queue.
+   * - The frame is dropped and counted if the peer is disconnected or its queue exceeds the byte limit.
+   * - All frames of one event loop iteration are sent in one write. Raft messages may be split across frames.
+   * - Entry data is not copied, and must not be modified afterward.
+   * - A single message or frame above the frame size limit is logged and dropped.
    */
   send(to: MemberId, frame: PeerFrame): void;
   /**
-   * Sends a snapshot, one at a time to each peer; rejects when that failed. Heartbeats never wait behind it. A
-   * connection that breaks is made anew a few times and the transfer goes on; then `chunks` is called again. A chunk
-   * must not change later.
+   * Sends a snapshot, one at a time per peer, and rejects on failure. It never delays heartbeats. If the connection
+   * breaks, it reconnects a few times and resumes by calling `chunks` again. A chunk must not be modified after it is
+   * yielded.
    */
   sendSnapshot(to: MemberId, offer: SnapshotOffer, chunks: (from: number) => AsyncIterable<Uint8Array>): Promise<void>;
   peers(): readonly PeerState[];
-  /** Says goodbye on every stream, then closes. */
+  /** Sends a goodbye frame on every stream, then closes. */
   close(): Promise<void>;
 }

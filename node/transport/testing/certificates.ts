@@ -1,4 +1,4 @@
-/** An authority for tests, and files with certificates from it. */
+/** A test CA, and certificate files issued by it. */
 import 'reflect-metadata'; // @peculiar/x509 needs it to be imported first
 import type { webcrypto } from 'node:crypto';
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -23,7 +23,7 @@ export type Ca = {
   readonly pem: string;
 };
 
-/** @param issuer the authority that certifies this one; without it, this one is a root */
+/** @param issuer the CA that signs this one; omit it for a root CA */
 export async function makeCa(name: string, issuer?: Ca): Promise<Ca> {
   const keys = await makeKeys();
   const certificate = await X509CertificateGenerator.create({
@@ -38,9 +38,9 @@ export async function makeCa(name: string, issuer?: Ca): Promise<Ca> {
 }
 
 /**
- * Puts a certificate for these DNS names and addresses into the files, by rename, as a careful renewal does.
+ * Issues a certificate for these DNS names and IP addresses, and replaces the files by rename, as a safe renewal does.
  *
- * @param purposes the object identifiers of its extendedKeyUsage; none for any purpose
+ * @param purposes the extendedKeyUsage OIDs; empty for any purpose
  */
 export async function issue(
   ca: Ca,
@@ -68,7 +68,7 @@ export async function issue(
   if (files.caPath !== null) replaceFile(files.caPath, ca.pem);
 }
 
-/** Paths in a folder that is removed when the test ends; `issue` makes the files. */
+/** Paths in a temporary directory that is removed when the test ends. `issue` creates the files. */
 export function makeTlsPaths(
   t: TestContext,
   allowedNames: readonly string[] | null = null,

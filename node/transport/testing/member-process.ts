@@ -1,6 +1,5 @@
 /**
- * A member for tests in a process of its own, which can be killed. It reads its peer as a line of JSON, and answers
- * with itself.
+ * A test member in a child process that can be killed. It reads its peer as a line of JSON, and prints its own `Peer`.
  */
 import { createInterface } from 'node:readline';
 import { createTcpNetwork } from '../network.ts';

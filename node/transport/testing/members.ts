@@ -1,4 +1,4 @@
-/** Members for tests, with real sockets on 127.0.0.1. They write down all that they hear. */
+/** Test members with real sockets on 127.0.0.1, which record all network events. */
 import type { Socket } from 'node:net';
 import type { TestContext } from 'node:test';
 import { type RelayOptions, TcpRelay } from '../../../test/harness/tcp-relay.ts';
@@ -26,7 +26,7 @@ const realClock: TransportClock = {
   },
 };
 
-/** Members reconnect quickly and never time out, however slow the machine is. Tests of timeouts set their own. */
+/** Members reconnect quickly and never time out, even on a slow machine. Timeout tests override these values. */
 export const timing = {
   reconnect: { minMs: 5, maxMs: 50 },
   handshakeTimeoutMs: 3_600_000,
@@ -40,13 +40,13 @@ export type TestMember = {
   readonly hello: Hello;
   readonly network: TcpNetwork;
   readonly frames: { readonly from: number; readonly frame: PeerFrame }[];
-  /** From whom part of a frame has come, each time. */
+  /** The sender of each `receiving` event. */
   readonly receiving: number[];
   readonly connected: number[];
   readonly disconnected: { readonly from: number; readonly isDeliberate: boolean }[];
   readonly refused: { readonly address: string; readonly refusal: RefusedHandshake }[];
   readonly logged: { readonly event: string; readonly fields: Record<string, unknown> }[];
-  /** This member as the others list it. */
+  /** This member's entry in the other members' peer lists. */
   peer(): Peer;
   isConnectedTo(id: number): boolean;
 };
@@ -121,7 +121,7 @@ export async function startRelay(t: TestContext, member: TestMember, options?: R
   return relay;
 }
 
-/** Gives each member the list of all, and waits until all streams are there. */
+/** Gives each member the full peer list, and waits until all streams are connected. */
 export async function linkAll(members: readonly TestMember[]): Promise<void> {
   const peers = members.map((member) => member.peer());
   for (const member of members) member.network.setPeers(peers, lastId(members));
@@ -136,7 +136,7 @@ export function lastId(members: readonly TestMember[]): number {
   return Math.max(...members.map(({ id }) => id));
 }
 
-/** Reads a socket to its end, with or without an error. */
+/** Drains a socket until it closes, ignoring errors. */
 export function ended(socket: Socket): Promise<void> {
   socket.on('error', () => {});
   socket.resume();
@@ -147,7 +147,7 @@ export function call(id: number, body: unknown = null): PeerFrame {
   return { kind: 'Call', id, method: 'test', body };
 }
 
-/** Ids of the calls that came from `from`, in order. */
+/** IDs of the calls received from `from`, in order. */
 export function callsFrom(member: TestMember, from: number): number[] {
   return member.frames.flatMap((got) => (got.from === from && got.frame.kind === 'Call' ? [got.frame.id] : []));
 }
