@@ -1,6 +1,15 @@
 /** A cache whose watch is late, or lost for a while: it holds what was there when it last heard of anything. */
 import type { Cache, Kind, KubeObject, Stored } from '../../../operator/kube/types.ts';
-import { copy, type ObjectStore } from './object-store.ts';
+import { copy, type Live, type ObjectStore } from './object-store.ts';
+
+/** The store replaces an object when it changes, so each version is copied only once. */
+const copies = new WeakMap<Live, Live>();
+
+function cachedCopy(object: Live): Live {
+  const known = copies.get(object) ?? copy(object);
+  copies.set(object, known);
+  return known;
+}
 
 export class StaleCache<T extends KubeObject> implements Cache<T> {
   readonly kind: Kind<T>;
@@ -22,7 +31,7 @@ export class StaleCache<T extends KubeObject> implements Cache<T> {
   catchUp(): void {
     const all = this.#store.list(this.kind.kind);
     const selected = all.filter(({ metadata }) => this.#label === null || metadata.labels?.[this.#label] !== undefined);
-    this.#objects = copy(selected) as unknown as readonly Stored<T>[];
+    this.#objects = selected.map(cachedCopy) as unknown as readonly Stored<T>[];
   }
 
   get(namespace: string, name: string): Stored<T> | null {
