@@ -1,6 +1,6 @@
 import { annotations, argoCdProtection, labels, volumeName } from '../../../operator/api/names.ts';
 import { raftClusterSpec } from '../../../operator/api/spec.ts';
-import { orphanFinalizer, type RaftClusterSpecInput } from '../../../operator/api/types.ts';
+import { orphanFinalizer, type RaftCluster, type RaftClusterSpecInput } from '../../../operator/api/types.ts';
 import type { OperatorCaches } from '../../../operator/caches.ts';
 import { decide as realDecide } from '../../../operator/decide/decide.ts';
 import { type Decide, seeded } from '../../../operator/decide/testing/model-checker.ts';
@@ -22,6 +22,7 @@ import type { Kind, KubeObject, Leadership } from '../../../operator/kube/types.
 import type { Log } from '../../../operator/logging.ts';
 import { createOperatorMetrics } from '../../../operator/metrics.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
+import type { Observed } from '../../../operator/observe/types.ts';
 import { ClusterMemories } from '../../../operator/reconcile/cluster-memory.ts';
 import { Reconciler } from '../../../operator/reconcile/reconciler.ts';
 import { templateHash } from '../../../operator/resources/pod-template.ts';
@@ -70,7 +71,7 @@ const SECOND_EVERY = 4;
 /** In one of this many runs that end whole, calls to the pods are closed, and opened again. */
 const CLOSED_EVERY = 5;
 /** The runs with quotas, LimitRanges, webhooks and OOM kills, and those among them whose images a webhook rewrites. */
-export const hasPolicies = (seed: number): boolean => seed % 5 === 2 || seed % 10 === 4;
+const hasPolicies = (seed: number): boolean => seed % 5 === 2 || seed % 10 === 4;
 const hasMirror = (seed: number): boolean => seed % 10 === 4;
 const [FIRST, SECOND] = ['quorate-system/quorate-operator', 'elsewhere/quorate-operator'];
 /** Kinds that an admission webhook may refuse for a while. */
@@ -78,6 +79,13 @@ const refusable = ['Service', 'EndpointSlice', 'PodDisruptionBudget', 'StatefulS
 type Refusable = (typeof refusable)[number];
 
 const metrics = createOperatorMetrics();
+
+type Options = {
+  readonly decide?: Decide;
+  readonly trace?: string[];
+  /** By default, the seed decides. A run with an injected bug has no policies unless it asks for them. */
+  readonly withPolicies?: boolean;
+};
 
 export class SimulationFailure extends Error {
   readonly problem: string;
@@ -96,13 +104,13 @@ export class SimulationFailure extends Error {
  */
 export async function simulate(
   seed: number,
-  { decide = realDecide, trace = [] }: { readonly decide?: Decide; readonly trace?: string[] } = {},
+  { decide = realDecide, trace = [], withPolicies = decide === realDecide && hasPolicies(seed) }: Options = {},
 ): Promise<string> {
   try {
     const run = new Run(seeded(seed), decide, seed % MUTATED_EVERY === 0, trace);
     if (seed % SECOND_EVERY === 0) run.installSecond();
     if (seed % FILLING_EVERY === 0) run.fillVolumes();
-    if (hasPolicies(seed)) run.enablePolicies(seeded(-seed), hasMirror(seed));
+    if (withPolicies) run.enablePolicies(seeded(-seed), hasMirror(seed));
     await run.wild();
     if (seed % MADE_ANEW_EVERY === 0) {
       await run.makeAnew();
@@ -110,7 +118,7 @@ export async function simulate(
     }
     const end = await run.calm();
     if (end === 'whole' && seed % CLOSED_EVERY === 0) await run.closeAndOpen();
-    if (end === 'whole' && hasPolicies(seed))
+    if (end === 'whole' && withPolicies)
       await (hasMirror(seed) ? upgradeBehindMirror : changeUnderPolicies)(run.stage());
     return end;
   } catch (error) {
@@ -141,6 +149,7 @@ class Run {
   /** The source of all choices about policies; null in a run without any. */
   #policyRandom: (() => number) | null = null;
   #operatorImage = 'operator:1';
+  readonly #hashes = new Map<string, Observed['templateHashes']>();
   readonly #nodes: Nodes;
   readonly #checker: InvariantChecker;
   readonly #controllers: Controllers;
@@ -634,13 +643,7 @@ class Run {
         clock,
         operatorImage: this.#operatorImage,
         operatorVersion: '1.0.0',
-        templateHashes: (cluster) => {
-          const image = cluster.status.image ?? cluster.spec.image ?? this.#operatorImage;
-          return {
-            Voters: templateHash(cluster, { image }, 'Voters'),
-            Readers: templateHash(cluster, { image }, 'Readers'),
-          };
-        },
+        templateHashes: (cluster) => this.#templateHashes(cluster),
         membersOf: async () => members,
         monitoring: () => ({
           hasPodMonitors: false,
@@ -659,6 +662,19 @@ class Run {
       forget: (key) => memories.forget(key),
     });
     return { operatorName, gate, reconciler, caches: all, leadership, audit };
+  }
+
+  /** Cached, because hashing the templates would take a tenth of a run's time. */
+  #templateHashes(cluster: RaftCluster): Observed['templateHashes'] {
+    const { metadata, spec, status } = cluster;
+    const image = status.image ?? spec.image ?? this.#operatorImage;
+    const key = `${metadata.uid} ${metadata.generation} ${status.adoptedUID} ${image}`;
+    const hashes = this.#hashes.get(key) ?? {
+      Voters: templateHash(cluster, { image }, 'Voters'),
+      Readers: templateHash(cluster, { image }, 'Readers'),
+    };
+    this.#hashes.set(key, hashes);
+    return hashes;
   }
 
   #logOf(audit: EventAudit): Log {

@@ -7,7 +7,7 @@ import { bugs } from '../../../operator/decide/testing/injected-bugs.ts';
 import type { Decide } from '../../../operator/decide/testing/model-checker.ts';
 import { runBatch } from '../../simulation/batch.ts';
 import { replayCommand } from '../../simulation/replay-command.ts';
-import { hasPolicies, SimulationFailure, simulate } from './run.ts';
+import { SimulationFailure, simulate } from './run.ts';
 
 /**
  * The first ones, two in which volumes grow twice by a restart, one in which a volume of an earlier RaftCluster is scaled away, and one
@@ -107,6 +107,6 @@ test('a bug is caught: lets volumes fill up that may grow', async () => {
 test('a bug is caught: lets a refused action starve the rules after it', async () => {
   const ignoresRefusals: Decide = ({ observed }) => decide(viewOf({ ...observed, blocked: [] }));
   await assert.rejects(async () => {
-    for (let seed = 1; seed <= 200; seed++) if (hasPolicies(seed)) await simulate(seed, { decide: ignoresRefusals });
+    for (let seed = 1; seed <= 200; seed++) await simulate(seed, { decide: ignoresRefusals, withPolicies: true });
   }, /could proceed, but is starved/);
 });
