@@ -1,39 +1,60 @@
-/** Proves that a cluster holds what its source does: each key with value, revisions, version and lease, at one revision. */
+/** Verifies that the standby and the source hold the same keys, with the same values, revisions, versions and leases. */
 import { KeysDigest } from '../node/store/rows/state-hash.ts';
-import { FollowError } from './error.ts';
-import type { Follower } from './follower.ts';
-import { SourceCompacted } from './source.ts';
+import type { KeyValue } from '../node/store/types.ts';
+import { FollowError, HistoriesDiffer, SourceCompacted } from './error.ts';
+import { type KeyPair, keyPairs, quoted } from './key-pairs.ts';
+import type { Session } from './session.ts';
 
-/** Kubernetes compacts every five minutes, and to read a large store may take longer than is left of them. */
+/** Kubernetes compacts every five minutes, which can interrupt the comparison of a large store. */
 const ATTEMPTS = 3;
 
 /**
- * Resolves with the revision at which both are the same. Everything may go on meanwhile.
+ * Compares at the source's current revision, while replication continues. Returns that revision.
  *
- * @throws FollowError where they differ
+ * @throws HistoriesDiffer
  */
-export async function compareKeys(follower: Follower): Promise<number> {
-  for (let attempt = 1; ; attempt += 1) {
+export async function compareLatest(session: Session, catchUp: () => Promise<number>): Promise<number> {
+  for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
+    const revision = await catchUp();
     try {
-      return await compareAt(follower, follower.revision);
+      await compareAt(session, revision);
+      return revision;
     } catch (error) {
       if (!(error instanceof SourceCompacted)) throw error;
-      if (attempt === ATTEMPTS) throw new FollowError('the source compacts its history faster than its keys are read');
     }
   }
+  throw new FollowError(
+    'the source compacts its history faster than its keys can be compared: compact it less often, and try again',
+  );
 }
 
-async function compareAt({ cluster, source, leases }: Follower, revision: number): Promise<number> {
+/** @throws HistoriesDiffer, SourceCompacted */
+export async function compareAt(session: Session, revision: number): Promise<void> {
+  const { standby } = session.context;
   const digest = new KeysDigest();
+  const options = { standbyRevision: revision, sourceRevision: revision, withSourceValues: true };
   const read = async (): Promise<void> => {
-    for await (const page of source.pages(revision)) {
-      // Where a lease had ended when it was asked for, its keys were taken over without.
-      for (const item of page) digest.add(leases.isKnown(item.lease) ? item : { ...item, lease: 0n }, item.value);
+    for await (const pairs of keyPairs(standby, session.connection, options)) {
+      session.signal.throwIfAborted();
+      for (const pair of pairs) {
+        const item = matching(pair, revision);
+        const isLeaseDropped = item.lease !== 0n && pair.standby!.lease === null && (await mayLackLease(session, item));
+        digest.add(isLeaseDropped ? { ...item, lease: 0n } : item, item.value);
+      }
     }
   };
-  const [hash] = await Promise.all([cluster.keysHash(revision), read()]);
-  if (hash === digest.sum) return revision;
-  throw new FollowError(
-    `at revision ${revision} the two do not hold the same keys. Begin anew with an empty cluster, and report this`,
-  );
+  const [hash] = await Promise.all([standby.keysHash(revision), read()]);
+  if (hash !== digest.sum) throw new HistoriesDiffer(`the values or leases of the keys differ at revision ${revision}`);
+}
+
+function matching({ key, standby, source }: KeyPair, revision: number): KeyValue {
+  if (source !== null && standby?.modRevision === source.modRevision) return source;
+  const what =
+    source === null ? 'exists only on the standby' : standby === null ? 'exists only on the source' : 'differs';
+  throw new HistoriesDiffer(`key ${quoted(key)} ${what} at revision ${revision}`);
+}
+
+/** Negative lease IDs are not replicated, and earlier releases dropped leases that had already ended. */
+async function mayLackLease({ connection }: Session, { lease }: KeyValue): Promise<boolean> {
+  return lease < 0n || (await connection.ttlSecondsOf(lease)) === null;
 }

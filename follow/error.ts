@@ -1,7 +1,42 @@
-/** What keeps a cluster from following or from taking over, in words for whoever asked for it. Time does not mend it. */
+/** The errors of `quorate follow`, and which of them a retry can fix. */
+import { QuorateError } from '../client/errors.ts';
+import { isInDoubt, isPassing } from '../client/retry.ts';
+
+/** A permanent error. Its message is meant for the user. */
 export class FollowError extends Error {
   constructor(message: string) {
     super(message);
     this.name = 'FollowError';
   }
+}
+
+/** The connection to the source failed, or the source cannot serve the request right now. */
+export class SourceUnavailable extends Error {}
+
+export class SourceCompacted extends Error {
+  constructor(revision: number) {
+    super(`the source has compacted revision ${revision}`);
+  }
+}
+
+/** The standby holds something that is not part of the source's history. The message says what. */
+export class HistoriesDiffer extends Error {}
+
+/** Whether the cluster definitely did not apply the request. After any other error, it may have. */
+export function isRefusal(error: unknown): boolean {
+  return error instanceof QuorateError && !isInDoubt(error) && !isPassing(error);
+}
+
+/** Whether the standby's replication state has changed under the session, even if an earlier attempt's response was lost. */
+export function isSessionOver(error: unknown): error is QuorateError {
+  if (!(error instanceof QuorateError)) return false;
+  return error.code === 'follower' || error.code === 'revision_mismatch' || isSessionOver(error.cause);
+}
+
+export function isTransient(error: unknown): boolean {
+  if (error instanceof SourceUnavailable || error instanceof SourceCompacted) return true;
+  // `auth_outdated`: a request overlapped with a copy of the users. `compacted`: the standby compacted during a comparison.
+  return (
+    error instanceof QuorateError && (isPassing(error) || error.code === 'auth_outdated' || error.code === 'compacted')
+  );
 }

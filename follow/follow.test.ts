@@ -1,4 +1,4 @@
-/** Has a store follow another one over its own APIs, without Raft in between. */
+/** One store follows another over the real HTTP and gRPC APIs, without Raft. */
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -9,9 +9,10 @@ import { startTestApi } from '../node/api/testing/start-test-api.ts';
 import { startTestEtcd } from '../node/etcd/testing/start-test-etcd.ts';
 import { RequestError } from '../node/server/request-error.ts';
 import { until } from '../test/harness/until.ts';
+import { systemClock } from './clock.ts';
 import { type FollowOptions, follow } from './follow.ts';
-import { byFollowing } from './freezers.ts';
-import { Source } from './source.ts';
+import { grpcSource } from './grpc-source.ts';
+import { TUNING } from './session.ts';
 
 const STANDBY = '00000000000000c2';
 
@@ -22,42 +23,53 @@ async function setUp(t: TestContext) {
   const here = await startTestApi(t);
   const position = here.member.position.bind(here.member);
   here.member.position = () => ({ ...position(), clusterId: STANDBY });
+  const cluster = here.member.cluster;
+  here.member.cluster = async (options) => ({ ...(await cluster(options)), clusterId: STANDBY });
   const directory = await mkdtemp(join(tmpdir(), 'quorate-follow-'));
   t.after(() => rm(directory, { recursive: true }));
-  const source = new Source({
+  const [theirs, ours] = [there, here].map(({ url }) => createClient({ endpoints: [url] })) as [Client, Client];
+  const source = grpcSource({
     endpoints: [there.url],
+    admin: theirs,
     credentials: async () => ({ tls: {}, adminToken: 'secret' }),
     user: null,
+    usesClientCertificate: false,
+    directory,
+    onProgress: () => {},
   });
-  t.after(() => source.close());
-  const [theirs, ours] = [there, here].map(({ url }) => createClient({ endpoints: [url] })) as [Client, Client];
-  const news: string[] = [];
+  const warnings: string[] = [];
+  const messages: string[] = [];
   const run = (more: Partial<FollowOptions> = {}) =>
     follow({
       source,
-      cluster: ours,
-      directory,
-      takeOver: { freezer: byFollowing(theirs, STANDBY) },
-      news: (text) => void news.push(text),
+      standby: ours,
+      mode: 'Switch',
+      connectTimeoutMs: 60_000,
+      clock: systemClock,
+      onMessage: (text) => void messages.push(text),
+      onWarning: (text) => void warnings.push(text),
       onProgress: () => undefined,
       signal: new AbortController().signal,
       ...more,
     });
-  return { there: there.member, here: here.member, theirs, ours, directory, news, run };
+  return { there: there.member, here: here.member, theirs, ours, directory, messages, warnings, run };
 }
 
 type Client = ReturnType<typeof createClient>;
 
-/** Runs until the two are at the same revision, then ends as by Ctrl-C. */
+/** Follows until the standby is in sync at the source's revision, then stops as on Ctrl-C. */
 async function followUntilSame({ there, here, run }: Awaited<ReturnType<typeof setUp>>): Promise<void> {
   const ending = new AbortController();
-  const following = run({ takeOver: null, signal: ending.signal });
-  await until('the follower to catch up', () => here.store.revision >= there.store.revision);
+  const following = run({ mode: 'Follow', signal: ending.signal });
+  await until(
+    'the standby to be in sync',
+    () => here.store.revision === there.store.revision && here.store.replication.role.state === 'Following',
+  );
   ending.abort();
   assert.equal(await following, null);
 }
 
-test('a store is copied with its history since the last compaction, its leases and users, and taken over from', async (t) => {
+test('a switchover copies the history since the last compaction, the leases and the users', async (t) => {
   const world = await setUp(t);
   const { there, here, theirs, ours, directory, run } = world;
   const lease = await theirs.grantLease(60);
@@ -82,27 +94,27 @@ test('a store is copied with its history since the last compaction, its leases a
   await assert.rejects(theirs.put('a', 'stale'), { code: 'follower' });
   assert.equal((await ours.put('a', 'on')).revision, there.store.revision + 1);
   assert.deepEqual(await readdir(directory), []);
-  await assert.rejects(run(), /only one in which nothing was ever written can begin to follow/);
+  await assert.rejects(run(), /has been promoted and no longer follows/);
 });
 
-test('who follows while another has the cluster take over is told that there is nothing left to do', async (t) => {
+test('a follower exits when another command promotes the standby', async (t) => {
   const { there, here, theirs, ours, run } = await setUp(t);
   await theirs.put('a', '1');
-  const following = assert.rejects(run({ takeOver: null }), /does not follow this source any more/);
-  await until('the follower to catch up', () => here.store.revision >= there.store.revision);
+  const following = assert.rejects(run({ mode: 'Follow' }), /has been promoted and no longer follows/);
+  await until('the write to arrive', () => here.store.revision === there.store.revision);
   await ours.followCluster({ source: null, revision: here.store.revision });
   await theirs.put('a', '2');
   await following;
 });
 
-test('it goes on where it was ended, even where the source has compacted what came next', async (t) => {
+test('following resumes after an interruption, even if the source has compacted the next revision', async (t) => {
   const world = await setUp(t);
-  const { there, here, theirs, news, run } = world;
+  const { there, here, theirs, messages, run } = world;
   for (const key of ['stays', 'goes', 'comes back', 'changes']) await theirs.put(key, '1');
   await followUntilSame(world);
   await theirs.put('stays', '2');
   await followUntilSame(world);
-  assert.equal(news.filter((text) => /copying/.test(text)).length, 0);
+  assert.equal(messages.filter((text) => /copying/.test(text)).length, 0);
 
   await theirs.delete('goes');
   await theirs.delete('comes back');
@@ -112,6 +124,36 @@ test('it goes on where it was ended, even where the source has compacted what ca
   while (await there.store.compactStep(100));
   await theirs.put('late', '1');
   await run();
-  assert.match(news.join('\n'), /the source has compacted revision \d+: copying what has changed since/);
+  assert.match(messages.join('\n'), /the source has compacted revision \d+: copying what has changed since/);
   assert.equal((await here.store.hash(0)).hash, (await there.store.hash(0)).hash);
+});
+
+test('a delete that is larger than a request arrives, both by the watch and by a later copy', async (t) => {
+  const world = await setUp(t);
+  const { there, here, theirs, ours, run } = world;
+  const putMany = async (prefix: string): Promise<void> => {
+    for (let n = 0; n < 60; n += 1) await theirs.put(`${prefix}${String(n).padEnd(1000, '.')}`, '');
+  };
+  await putMany('watched/');
+  await putMany('compacted/');
+  await followUntilSame(world);
+  const tuning = { ...TUNING, requestBytes: 10_000 };
+  const replays = t.mock.method(ours, 'replay');
+  await theirs.deletePrefix('watched/');
+  await followUntilSame({ ...world, run: (more) => run({ ...more, tuning }) });
+  await theirs.deletePrefix('compacted/');
+  await theirs.put('last', '1');
+  await theirs.compact(there.store.revision);
+  while (await there.store.compactStep(1000));
+  await run({ tuning });
+  assert.equal(here.store.stats().keyCount, 1);
+  assert.ok(replays.mock.calls.every(({ arguments: [body] }) => body.length < tuning.requestBytes));
+});
+
+test("the user is warned that the source's quotas are not replicated", async (t) => {
+  const { theirs, warnings, run } = await setUp(t);
+  await theirs.put('team/a', '1');
+  await theirs.setLimit('team/', { keys: 5 });
+  await run();
+  assert.match(warnings.join('\n'), /^the source has per-prefix quotas, which are not replicated[^\n]*$/);
 });

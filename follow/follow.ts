@@ -1,127 +1,234 @@
 /**
- * Has a cluster follow an etcd, or another Quorate, from the first copy on. It may be ended at any time, and goes on where the cluster
- * is: all that is to be kept lies there.
+ * Makes a cluster follow an etcd or another Quorate cluster, and optionally switches over to it. All state is stored in the standby
+ * (node/store/replication/), so the process can be stopped and restarted at any time.
  */
-import { setTimeout } from 'node:timers/promises';
-import { QuorateError } from '../client/errors.ts';
-import { isPassing } from '../client/retry.ts';
-import { Code, GrpcError } from '../node/etcd/grpc/status.ts';
+import type { ApiFollowed } from '../client/types.ts';
+import type { Clock } from './clock.ts';
+import { changeIfSupported, clusterIdOf, replicationOf, type Standby } from './cluster.ts';
 import { copy } from './copy.ts';
-import { FollowError } from './error.ts';
-import { Follower, type FollowingCluster } from './follower.ts';
-import { LeaseBook } from './lease-book.ts';
-import { isNotFollowing } from './refusal.ts';
-import { type Source, SourceCompacted } from './source.ts';
-import { type Freezer, type Switched, switchOver } from './switch-over.ts';
+import { FollowError, HistoriesDiffer, isSessionOver, isTransient, SourceCompacted } from './error.ts';
+import { etcdFence, type Fence, quorateFence } from './fence.ts';
+import { Replicator } from './replicator.ts';
+import { Session, type SessionContext, TUNING, type Tuning } from './session.ts';
+import type { Source, SourceConnection } from './source.ts';
+import { type Switched, switchOver } from './switch-over.ts';
+import { assertNoUnreplicatedWrites, verifyHistory } from './verify-history.ts';
+import { Warnings } from './warnings.ts';
 
 export type FollowOptions = {
   readonly source: Source;
-  readonly cluster: FollowingCluster;
-  /** For a snapshot of the source. */
-  readonly directory: string;
-  /** Has the cluster take over once it has caught up; null: it goes on following. */
-  readonly takeOver: { readonly freezer: Freezer | null } | null;
-  readonly news: (text: string) => void;
+  readonly standby: Standby;
+  /** `SwitchFrozen` switches over without fencing the source, whose writers the user has stopped. */
+  readonly mode: 'Follow' | 'Switch' | 'SwitchFrozen';
+  /** How long to try to reach the source for the first time. Later outages are retried without limit. */
+  readonly connectTimeoutMs: number;
+  readonly clock: Clock;
+  readonly tuning?: Tuning;
+  readonly onMessage: (text: string) => void;
+  readonly onWarning: (text: string) => void;
   readonly onProgress: (text: string) => void;
   readonly signal: AbortSignal;
 };
 
-const PAUSE_MS = 1000;
+export type FollowResult = Switched & { readonly isSourceQuorate: boolean };
+
+const RETRY_MS = 1000;
+/** Another follower counts as gone after this long without a heartbeat. */
+const IDLE_MS = 20_000;
+const IDLE_POLL_MS = 2_000;
+const MAX_REPORTED_CHARACTERS = 500;
+const FIRST_KEY = { from: Buffer.from([0]), to: Buffer.from([0, 0]), limit: 1, keysOnly: true };
 
 /**
- * Resolves when the cluster has taken over, or with null when the signal is aborted.
+ * Resolves after a switchover, or with null when the signal is aborted.
  *
- * @throws FollowError, and errors that time does not mend
+ * @throws FollowError and other permanent errors
  */
-export async function follow(options: FollowOptions): Promise<Switched | null> {
-  const { takeOver, news, signal } = options;
-  let lastTrouble = '';
-  let mustCopy = false;
-  while (!signal.aborted) {
+export function follow(options: FollowOptions): Promise<FollowResult | null> {
+  return new Follower(options).run();
+}
+
+class Follower {
+  readonly #options: FollowOptions;
+  readonly #context: SessionContext;
+  /** The epoch that this process last asked for. Null before its first session. */
+  #epoch: number | null = null;
+  #hasConnected = false;
+  /** Whether the cluster is known to be a standby, so that it can record a problem. */
+  #isStandby = false;
+  #lastProblem = '';
+
+  constructor(options: FollowOptions) {
+    this.#options = options;
+    this.#context = { ...options, tuning: options.tuning ?? TUNING, warnings: new Warnings(options.onWarning) };
+  }
+
+  async run(): Promise<FollowResult | null> {
+    const { clock, signal, connectTimeoutMs, onMessage } = this.#options;
+    const deadlineMs = clock.nowMs() + connectTimeoutMs;
+    while (!signal.aborted) {
+      try {
+        return await this.#attempt();
+      } catch (error) {
+        // A FollowError is shown even after Ctrl-C: it may say that the source is still fenced.
+        if (signal.aborted && !(error instanceof FollowError)) break;
+        const { message } = error as Error;
+        const isNew = message !== this.#lastProblem;
+        if (isNew && !isSessionOver(error)) await this.#report(message);
+        if (!isTransient(error) && !isSessionOver(error)) throw error;
+        if (!this.#hasConnected && clock.nowMs() >= deadlineMs) throw new FollowError(message);
+        if (isNew) onMessage(`${message}; retrying`);
+        this.#lastProblem = message;
+        await clock.sleep(RETRY_MS, signal);
+      }
+    }
+    return null;
+  }
+
+  async #attempt(): Promise<FollowResult> {
+    const before = await this.#waitForTurn();
+    const connection = await this.#options.source.connect();
+    this.#hasConnected = true;
     try {
-      const follower = await bringUp(options, mustCopy);
-      mustCopy = false;
-      lastTrouble = '';
-      news(`following from revision ${follower.revision} on`);
-      if (takeOver !== null)
-        return await whileKeepingUp(follower, signal, () => switchOver(follower, takeOver.freezer, news, signal));
-      await follower.keepUp(signal);
-    } catch (error) {
-      // Whoever ends this in the middle of a switch must hear if the source stays frozen.
-      if (error instanceof FollowError) throw error;
-      if (signal.aborted) break;
-      if (error instanceof SourceCompacted) {
-        news(`${error.message}: copying what has changed since`);
-        mustCopy = true;
-        continue;
-      }
-      if (isNotFollowing(error)) {
-        throw new FollowError(
-          'the cluster does not follow this source any more, as after a switch: end what starts this again',
-        );
-      }
-      if (!mayPass(error)) throw error;
-      const trouble = (error as Error).message;
-      if (trouble !== lastTrouble) news(`${trouble}; trying again`);
-      lastTrouble = trouble;
-      await setTimeout(PAUSE_MS, undefined, { signal }).catch(() => undefined);
+      const { clusterId } = await connection.position();
+      this.#assertCanFollow(before, clusterId);
+      // An etcd that is too old fails here, before the cluster becomes a standby.
+      await connection.authRevision();
+      const isSourceQuorate = await connection.isQuorate();
+      await this.#inspectSource(connection, isSourceQuorate, before);
+      this.#epoch = replicationOf(before).epoch + 1;
+      const session = await Session.attach(this.#context, connection, clusterId, before);
+      this.#isStandby = true;
+      return { ...(await this.#runSession(session, isSourceQuorate)), isSourceQuorate };
+    } finally {
+      connection.close();
     }
   }
-  return null;
+
+  /** Lets a follower that has replaced this one work undisturbed, for example during a switchover. Returns the standby's state. */
+  async #waitForTurn(): Promise<ApiFollowed> {
+    const { standby, clock, signal, mode, onMessage } = this.#options;
+    let last = { activity: '', seenMs: 0 };
+    for (;;) {
+      const followed = await standby.followed();
+      const { state, epoch, active_at } = replicationOf(followed);
+      this.#isStandby = state !== 'Primary' && state !== 'Promoted';
+      const isReplaced =
+        this.#epoch !== null && epoch > this.#epoch && followed.source !== null && state !== 'Diverged';
+      if (mode !== 'Follow' || !isReplaced) return followed;
+      if (last.activity === '') onMessage('another quorate follow is serving this standby; waiting until it stops');
+      const activity = `${epoch} ${active_at}`;
+      if (last.activity !== activity) last = { activity, seenMs: clock.nowMs() };
+      if (clock.nowMs() - last.seenMs >= IDLE_MS) return followed;
+      await clock.sleep(IDLE_POLL_MS, signal);
+      signal.throwIfAborted();
+    }
+  }
+
+  #assertCanFollow(before: ApiFollowed, sourceId: string): void {
+    const { state } = replicationOf(before);
+    if (before.source === sourceId) return;
+    if (before.revision === 1 && (state === 'Primary' || state === 'AwaitingSource' || state === 'Copying')) return;
+    if (before.source !== null) {
+      throw new FollowError(
+        `the cluster follows cluster ${before.source}, but the address belongs to cluster ${sourceId}`,
+      );
+    }
+    throw new FollowError(
+      state === 'Promoted' || this.#epoch !== null
+        ? 'the cluster has been promoted and no longer follows a source: remove the service that runs this command'
+        : `the cluster has its own keys at revision ${before.revision}: only an empty cluster can become a standby`,
+    );
+  }
+
+  /** Warns about differences, and protects the writes of a former primary. */
+  async #inspectSource(connection: SourceConnection, isQuorate: boolean, own: ApiFollowed): Promise<void> {
+    const { source, standby, warnings } = this.#context;
+    if (!isQuorate && this.#options.mode !== 'SwitchFrozen') warnings.etcdSource();
+    // The warning is optional, and earlier releases have no quotas.
+    if (isQuorate) warnings.quotas((await source.admin.limits().catch(() => [])).length);
+    const { state } = replicationOf(own);
+    if (state !== 'Fenced' && state !== 'Unverified') return;
+    const sourceState = isQuorate ? await source.admin.followed() : null;
+    const { revision: sourceRevision } = await connection.position();
+    assertNoUnreplicatedWrites({ id: await clusterIdOf(standby), own, sourceRevision, source: sourceState });
+  }
+
+  async #runSession(session: Session, isSourceQuorate: boolean): Promise<Switched> {
+    const { signal, mode, onMessage } = this.#options;
+    const interrupt = (): void => session.end(signal.reason);
+    signal.addEventListener('abort', interrupt, { once: true });
+    if (signal.aborted) interrupt();
+    const background = [session.sendHeartbeats()];
+    try {
+      const replicator = new Replicator(session, await this.#establish(session));
+      this.#lastProblem = '';
+      onMessage(`following from revision ${session.revision}`);
+      background.push(replicator.stream());
+      if (mode === 'Follow') return await replicator.syncForever();
+      return await switchOver(replicator, mode === 'Switch' ? await this.#fenceOf(session, isSourceQuorate) : null);
+    } catch (error) {
+      if (!(error instanceof HistoriesDiffer)) throw error;
+      await session.change({ kind: 'Diverge', reason: error.message.slice(0, MAX_REPORTED_CHARACTERS) });
+      throw divergence(error.message);
+    } finally {
+      signal.removeEventListener('abort', interrupt);
+      session.end(new Error('the session has ended'));
+      await Promise.all(background);
+    }
+  }
+
+  /**
+   * Brings the standby to a revision from which a watch can continue.
+   *
+   * @returns whether its keys are known to be the source's. If not, they are compared once it has caught up.
+   * @throws HistoriesDiffer
+   */
+  async #establish(session: Session): Promise<boolean> {
+    const { connection, revision } = session;
+    const { state, reason } = replicationOf(session.initial);
+    if (revision === 1 && (state === 'Copying' || state === 'Unverified')) {
+      await copy(session);
+      return true;
+    }
+    const current = (await connection.position()).revision;
+    if (current < revision)
+      throw new HistoriesDiffer(`the source is at revision ${current}, behind the standby's ${revision}`);
+    try {
+      if (state === 'Copying') {
+        await connection.range({ ...FIRST_KEY, revision });
+        return false;
+      }
+      await verifyHistory(session);
+      await session.change({ kind: 'Resume' });
+      return true;
+    } catch (error) {
+      if (!(error instanceof SourceCompacted)) throw error;
+    }
+    if (state === 'Diverged') throw new HistoriesDiffer(reason);
+    this.#options.onMessage(`the source has compacted revision ${revision}: copying what has changed since`);
+    if (state === 'Fenced') await session.change({ kind: 'Resume' });
+    await copy(session);
+    return false;
+  }
+
+  async #fenceOf({ connection, sourceId, epoch }: Session, isSourceQuorate: boolean): Promise<Fence> {
+    const { source, standby } = this.#options;
+    const target = { sourceId, successor: await clusterIdOf(standby), attempt: epoch ?? 0 };
+    return isSourceQuorate ? quorateFence(source.admin, target) : etcdFence(source, connection, target, true);
+  }
+
+  /** Records the error in the standby, where `quorate status` and the operator find it. Best effort. */
+  async #report(message: string): Promise<void> {
+    if (!this.#isStandby) return;
+    const problem = message.slice(0, MAX_REPORTED_CHARACTERS);
+    await changeIfSupported(this.#options.standby, { kind: 'Report', problem }).catch(() => undefined);
+  }
 }
 
-/** Makes the cluster one that follows this source, and has its history where no watch can bring that. */
-async function bringUp(options: FollowOptions, mustCopy: boolean): Promise<Follower> {
-  const { source, cluster, directory, onProgress } = options;
-  const state = await cluster.followed();
-  const { clusterId, revision } = await source.position();
-  // An etcd that is too old for a takeover says so before everything is copied.
-  await source.authRevision();
-  if (state.source !== null && state.source !== clusterId) {
-    throw new FollowError(`the cluster follows cluster ${state.source} already, and this one is ${clusterId}`);
-  }
-  const isFirst = state.source === null;
-  if (isFirst && state.revision !== 1) {
-    throw new FollowError(
-      `the cluster is at revision ${state.revision} of its own: only one in which nothing was ever written can begin to follow`,
-    );
-  }
-  if (!isFirst && revision < state.revision) {
-    throw new FollowError(
-      `the source is at revision ${revision}, and the cluster has ${state.revision} of it: it was restored. Follow with an empty cluster`,
-    );
-  }
-  const leases = new LeaseBook(
-    source,
-    (await cluster.leases()).map(({ id }) => BigInt(id)),
+function divergence(reason: string): FollowError {
+  return new FollowError(
+    `the standby has diverged from the source: ${reason}. The source was probably restored from a backup, so the standby may hold the only copy of later writes. ` +
+      'Copy what you need from it, and then follow with a new, empty cluster',
   );
-  const follower = new Follower({
-    cluster,
-    source,
-    sourceId: clusterId,
-    revision: state.revision,
-    leases,
-    directory,
-    onRevision: (reached) => onProgress(`revision ${reached}`),
-  });
-  if (isFirst || mustCopy) await copy(follower, { ...options, isFirst });
-  return follower;
-}
-
-async function whileKeepingUp<T>(follower: Follower, signal: AbortSignal, act: () => Promise<T>): Promise<T> {
-  const ending = new AbortController();
-  // Whoever waits for a revision is told of a failure.
-  const keepingUp = follower.keepUp(AbortSignal.any([signal, ending.signal])).catch(() => undefined);
-  try {
-    return await act();
-  } finally {
-    ending.abort();
-    await keepingUp;
-  }
-}
-
-function mayPass(error: unknown): boolean {
-  // The users that were copied a moment ago may have overtaken a revision.
-  if (error instanceof QuorateError) return isPassing(error) || error.code === 'auth_outdated';
-  return error instanceof GrpcError && (error.code === Code.Unavailable || error.code === Code.DeadlineExceeded);
 }

@@ -1,24 +1,27 @@
-/** A connection to a server of gRPC, as far as following an etcd needs it: calls with one message, and streams that are read at one's own pace. */
+/** A minimal gRPC client for the source: unary calls, and streams with backpressure. */
 import { once } from 'node:events';
 import {
   type ClientHttp2Session,
   type ClientHttp2Stream,
   connect,
   type IncomingHttpHeaders,
+  type OutgoingHttpHeaders,
   type SecureClientSessionOptions,
 } from 'node:http2';
+import { addAbortSignal } from 'node:stream';
+import { text } from 'node:stream/consumers';
 import { BufferBudget } from '../node/etcd/grpc/buffer-budget.ts';
 import { MessageReader } from '../node/etcd/grpc/message-reader.ts';
 import { Code, GrpcError } from '../node/etcd/grpc/status.ts';
 import { type ReflectedCodec, reflected } from '../node/etcd/proto/reflected.ts';
 import { ProtoWriter } from '../node/etcd/proto/writer.ts';
 
-/** A revision comes whole, and may have deleted very many keys. */
+/** A server that does not fragment watch responses sends a revision in one message. */
 const MAX_MESSAGE_BYTES = 1 << 30;
-/** How much may be on its way: with Node's 64 KiB a server far away would wait most of the time. */
+/** The flow-control window. Node's default of 64 KiB would throttle a distant source. */
 const WINDOW_BYTES = 8 << 20;
 const CONNECT_TIMEOUT_MS = 5_000;
-/** A server that has died without a word is noticed by this. */
+/** Pings detect a server that has died without closing the connection. */
 const PING_INTERVAL_MS = 5_000;
 
 /** The service and method, such as `etcdserverpb.KV/Range`, with the types of its request and its replies. */
@@ -26,9 +29,9 @@ export type Method = { readonly path: string; readonly request: string; readonly
 
 export type Stream<Request, Reply> = {
   send(request: Request): void;
-  /** Says that no more requests follow. Some servers answer only then. */
+  /** Half-closes the stream. Some servers respond only then. */
   endRequests(): void;
-  /** Ends with the call; throws its GrpcError. What is not taken waits at the server. */
+  /** Ends with the call, and throws its GrpcError. */
   readonly replies: AsyncGenerator<Reply, void, undefined>;
   close(): void;
 };
@@ -46,7 +49,7 @@ export class GrpcConnection {
     } catch (error) {
       session.destroy();
       const cause = error as Error;
-      const why = cause.name === 'AbortError' ? 'no answer' : cause.message;
+      const why = cause.name === 'AbortError' ? 'no response' : cause.message;
       throw new GrpcError(Code.Unavailable, `cannot connect to ${url}: ${why}`);
     }
     return new GrpcConnection(url, session);
@@ -56,12 +59,12 @@ export class GrpcConnection {
     this.#url = url;
     this.#session = session;
     session.setLocalWindowSize(WINDOW_BYTES);
-    // Each call is told when the connection breaks.
+    // Each stream reports a broken connection itself.
     session.on('error', () => undefined);
     this.#pings = setInterval(() => this.#ping(), PING_INTERVAL_MS).unref();
   }
 
-  get isOpen(): boolean {
+  get #isOpen(): boolean {
     return !this.#session.closed && !this.#session.destroyed;
   }
 
@@ -81,9 +84,9 @@ export class GrpcConnection {
       stream.send(request);
       stream.endRequests();
       for await (const reply of stream.replies) return reply;
-      throw new GrpcError(Code.Internal, `${method.path} was answered with nothing`);
+      throw new GrpcError(Code.Unavailable, `${method.path} returned no response`);
     } catch (error) {
-      throw isLate ? new GrpcError(Code.DeadlineExceeded, `${this.#url}: no answer within ${timeoutMs} ms`) : error;
+      throw isLate ? new GrpcError(Code.DeadlineExceeded, `${this.#url}: no response within ${timeoutMs} ms`) : error;
     } finally {
       clearTimeout(timer);
       stream.close();
@@ -94,7 +97,7 @@ export class GrpcConnection {
     { path, request, reply }: Method,
     headers: Readonly<Record<string, string>>,
   ): Stream<Request, Reply> {
-    const http2 = this.#session.request({
+    const http2 = this.#request({
       ':method': 'POST',
       ':path': `/${path}`,
       'content-type': 'application/grpc',
@@ -114,13 +117,37 @@ export class GrpcConnection {
     };
   }
 
+  /** Makes a plain GET request on this connection. Returns null if the server rejects it. @throws GrpcError `Unavailable` */
+  async get(path: string, timeoutMs: number): Promise<string | null> {
+    const signal = AbortSignal.timeout(timeoutMs);
+    const stream = this.#request({ ':method': 'GET', ':path': path });
+    stream.on('error', () => undefined);
+    try {
+      const [headers] = (await once(stream, 'response', { signal })) as [IncomingHttpHeaders];
+      const status = Number(headers[':status']);
+      if (status >= 500) throw new Error(`HTTP ${status}`);
+      return status === 200 ? await text(addAbortSignal(signal, stream)) : null;
+    } catch (error) {
+      // A server that only speaks gRPC may reset the stream.
+      if (this.#isOpen && (error as NodeJS.ErrnoException).code === 'ERR_HTTP2_STREAM_ERROR') return null;
+      throw new GrpcError(Code.Unavailable, `GET ${this.#url}${path} failed: ${(error as Error).message}`);
+    } finally {
+      stream.close();
+    }
+  }
+
+  #request(headers: OutgoingHttpHeaders): ClientHttp2Stream {
+    if (!this.#isOpen) throw new GrpcError(Code.Unavailable, `the connection to ${this.#url} was closed`);
+    return this.#session.request(headers);
+  }
+
   close(): void {
     clearInterval(this.#pings);
     this.#session.destroy();
   }
 
   #ping(): void {
-    if (!this.isOpen) return clearInterval(this.#pings);
+    if (!this.#isOpen) return clearInterval(this.#pings);
     const silence = setTimeout(() => this.close(), PING_INTERVAL_MS).unref();
     this.#session.ping((error) => {
       clearTimeout(silence);
@@ -129,7 +156,7 @@ export class GrpcConnection {
   }
 }
 
-/** Listens at once: an error that comes before somebody reads would end the process. */
+/** Attaches the listeners immediately: an error before the first read would otherwise crash the process. */
 function repliesOf<Reply extends object>(
   url: string,
   stream: ClientHttp2Stream,
@@ -151,7 +178,10 @@ async function* read<Reply extends object>(
   codec: ReflectedCodec<Reply>,
   status: () => GrpcError | null,
 ): AsyncGenerator<Reply, void, undefined> {
-  const unlimited = new BufferBudget(Number.POSITIVE_INFINITY, new GrpcError(Code.ResourceExhausted, 'too much'));
+  const unlimited = new BufferBudget(
+    Number.POSITIVE_INFINITY,
+    new GrpcError(Code.ResourceExhausted, 'unreachable: the budget is unlimited'),
+  );
   const messages = new MessageReader(MAX_MESSAGE_BYTES, 'identity', unlimited);
   try {
     for await (const chunk of stream) {
@@ -166,11 +196,11 @@ async function* read<Reply extends object>(
   if (ended !== null) throw ended;
 }
 
-/** The error that headers or trailers tell of; null where all is well so far. */
+/** The error in the headers or trailers, or null. */
 function errorIn(headers: IncomingHttpHeaders): GrpcError | null {
   const { ':status': httpStatus, 'grpc-status': code, 'grpc-message': message } = headers;
   if (httpStatus !== undefined && Number(httpStatus) !== 200) {
-    return new GrpcError(Code.Unavailable, `what answers speaks no gRPC: HTTP ${httpStatus}`);
+    return new GrpcError(Code.Unavailable, `the endpoint does not serve gRPC (HTTP ${httpStatus})`);
   }
   if (code === undefined || code === '0') return null;
   return new GrpcError(Number(code) as Code, decodeURIComponent(String(message ?? '')));

@@ -1,91 +1,99 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { QuorateError } from '../client/errors.ts';
-import type { Follower } from './follower.ts';
+import type { ApiReplication, ApiReplicationChange } from '../client/types.ts';
+import type { Replicator } from './replicator.ts';
 import { switchOver } from './switch-over.ts';
+import { type Fakes, fakeSession, SOURCE_ID } from './testing/fake-session.ts';
 
-const EMPTY_HASH = '0'.repeat(64);
-const signal = new AbortController().signal;
-
-/** A follower of an empty source, each of whose calls a test may replace, and what was done to the two. */
-function setUp(change: { cluster?: object; source?: object; follower?: object } = {}) {
+/** A replicator whose methods a test may replace, and a record of what was done to both clusters. */
+async function setUp(fakes: Fakes = {}, methods: Partial<Replicator> = {}) {
   const done: string[] = [];
-  const follower = {
-    revision: 7,
-    reached: async () => undefined,
-    bringLeases: async () => undefined,
-    leases: { isKnown: () => true },
-    ...change.follower,
-    cluster: {
-      keysHash: async () => EMPTY_HASH,
-      followed: async () => ({ auth_revision: 1 }),
-      followCluster: async ({ revision }: { revision: number }) => void done.push(`let go at ${revision}`),
-      ...change.cluster,
-    },
-    source: {
-      position: async () => ({ revision: 9 }),
-      pages: async function* () {},
-      authRevision: async () => 1,
-      ...change.source,
-    },
-  } as unknown as Follower;
-  const freezer = {
-    freeze: async () => void done.push('freeze'),
-    thaw: async () => void done.push('thaw'),
-    remedy: 'thaw it',
+  const promote = async ({ revision }: { revision: number }) => void done.push(`promote at ${revision}`);
+  const session = await fakeSession({ ...fakes, standby: { changeReplication: promote, ...fakes.standby } });
+  const replicator = {
+    session,
+    catchUp: async () => (done.includes('fence') ? 9 : 8),
+    compare: async () => 8,
+    sync: async () => {},
+    syncLeases: async () => {},
+    hasSameUsers: async () => true,
+    ...methods,
+  } as Replicator;
+  const fence = {
+    raise: async () => void done.push('fence'),
+    lift: async () => void done.push('lift'),
+    remedy: 'lift it',
   };
-  return { done, freezer, take: () => switchOver(follower, freezer, () => undefined, signal) };
+  return { done, fence, run: () => switchOver(replicator, fence) };
 }
 
-const failing = (error: Error) => async () => {
-  throw error;
-};
+const failing = (error: Error) => () => Promise.reject(error);
 
-test('a source is frozen before its last revision is asked for, and stays so', async () => {
-  const { done, take } = setUp();
-  assert.equal((await take()).revision, 9);
-  assert.deepEqual(done, ['freeze', 'let go at 9']);
+/** A standby whose response to the promotion is lost, and that then reports this state. */
+function losingResponse(replication: Partial<ApiReplication>, source: string | null): Fakes {
+  const changeReplication = async ({ kind }: ApiReplicationChange) => {
+    if (kind === 'Promote') throw new QuorateError('outcome_unknown', 'no response');
+  };
+  return { standby: { changeReplication, followed: async () => ({ source, replication }) } };
+}
+
+test('the source is fenced before its last revision is read, and stays fenced', async () => {
+  const { done, run } = await setUp();
+  assert.equal((await run()).revision, 9);
+  assert.deepEqual(done, ['fence', 'promote at 9']);
 });
 
-test('nothing is frozen where the keys differ', async () => {
-  const { done, take } = setUp({ cluster: { keysHash: async () => 'f'.repeat(64) } });
-  await assert.rejects(take(), /at revision 7 the two do not hold the same keys/);
+test('the source is not fenced if the keys differ', async () => {
+  const { done, run } = await setUp({}, { compare: failing(new Error('the keys differ')) });
+  await assert.rejects(run(), /the keys differ/);
   assert.deepEqual(done, []);
 });
 
-test('a source to which nothing was ever written has nothing to take over', async () => {
-  const { done, take } = setUp({ source: { position: async () => ({ revision: 1 }) } });
-  await assert.rejects(take(), /there is nothing to take over/);
+test('an empty source has nothing to take over', async () => {
+  const { done, run } = await setUp({}, { catchUp: async () => 1 });
+  await assert.rejects(run(), /there is nothing to take over/);
   assert.deepEqual(done, []);
 });
 
-test('whatever fails before the last step lets the source go on', async () => {
-  const revisions = [1, 2];
-  const changesUsers = { authRevision: async () => revisions.shift() };
-  const { done, take } = setUp({ source: changesUsers });
-  await assert.rejects(take(), /users or roles were changed at this moment/);
-  assert.deepEqual(done, ['freeze', 'thaw']);
+test('a failure before the promotion lifts the fence', async () => {
+  const { done, run } = await setUp({}, { hasSameUsers: async () => false });
+  await assert.rejects(run(), /users or roles changed during the switchover/);
+  assert.deepEqual(done, ['fence', 'lift']);
 
-  const refusing = setUp({ cluster: { followCluster: failing(new QuorateError('revision_mismatch', 'at 10')) } });
-  await assert.rejects(refusing.take(), { code: 'revision_mismatch' });
-  assert.deepEqual(refusing.done, ['freeze', 'thaw']);
+  const followCluster = failing(new QuorateError('revision_mismatch', 'at 10'));
+  const refusing = await setUp({ hasEpochs: false, standby: { followCluster } });
+  await assert.rejects(refusing.run(), { code: 'revision_mismatch' });
+  assert.deepEqual(refusing.done, ['fence', 'lift']);
 });
 
-test('a source stays frozen while nobody knows whether the cluster has taken over', async () => {
+test('the source stays fenced while it is unknown whether the standby was promoted', async () => {
   for (const code of ['outcome_unknown', 'invalid_answer', 'internal'] as const) {
-    const { done, take } = setUp({ cluster: { followCluster: failing(new QuorateError(code, 'no answer')) } });
-    await assert.rejects(
-      take(),
-      /nobody knows whether the cluster has taken over \(no answer\), so the source stays frozen/,
-    );
-    assert.deepEqual(done, ['freeze']);
+    for (const hasEpochs of [true, false]) {
+      const fail = failing(new QuorateError(code, 'no response'));
+      const { done, run } = await setUp({ hasEpochs, standby: { followCluster: fail, changeReplication: fail } });
+      await assert.rejects(
+        run(),
+        /unknown whether the standby was promoted \(no response\), so the source stays fenced/,
+      );
+      assert.deepEqual(done, ['fence']);
+    }
   }
 });
 
-test('who has to thaw a source by hand is told how', async () => {
-  const { freezer, take } = setUp({
-    cluster: { followCluster: failing(new QuorateError('revision_mismatch', 'at 10')) },
-  });
-  freezer.thaw = failing(new Error('it is away'));
-  await assert.rejects(take(), /the source still takes no writes \(it is away\): thaw it/);
+test("after a lost response, the standby's state decides whether the fence stays", async () => {
+  const promotion = { source: SOURCE_ID, last_revision: 9, auth_revision: 1, forced: false, epoch: 1 };
+  const promoted = await setUp(losingResponse({ state: 'Promoted', epoch: 1, promotion }, null));
+  assert.equal((await promoted.run()).revision, 9);
+  assert.deepEqual(promoted.done, ['fence']);
+
+  const canceled = await setUp(losingResponse({ state: 'Following', epoch: 2 }, SOURCE_ID));
+  await assert.rejects(canceled.run(), { code: 'outcome_unknown' });
+  assert.deepEqual(canceled.done, ['fence', 'lift']);
+});
+
+test('the user is told how to lift a fence that the command cannot lift', async () => {
+  const { fence, run } = await setUp({}, { hasSameUsers: async () => false });
+  fence.lift = failing(new Error('no route'));
+  await assert.rejects(run(), /the source may still refuse writes \(no route\)\. Switch again, or lift it/);
 });

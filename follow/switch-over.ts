@@ -1,100 +1,98 @@
-/**
- * Has a cluster take over from its source. Until its last step everything can be taken back, and is: then the source goes on, and the
- * cluster follows it as before.
- */
-import { compareKeys } from './compare.ts';
-import { FollowError } from './error.ts';
-import type { Follower } from './follower.ts';
-import { isRefusal } from './refusal.ts';
-import { bringUsers, haveSameUsers } from './users.ts';
+/** A planned switchover: fence the source, replay its last revisions, and promote the standby. A failure before the promotion is undone. */
+import { replicationOf } from './cluster.ts';
+import { FollowError, isRefusal, isSessionOver } from './error.ts';
+import type { Fence } from './fence.ts';
+import type { Replicator } from './replicator.ts';
+import type { Session } from './session.ts';
 
-/** How the source is kept from taking writes. */
-export type Freezer = {
-  freeze(): Promise<void>;
-  thaw(): Promise<void>;
-  /** What a person does where `thaw` fails. */
-  readonly remedy: string;
-};
+export type Switched = { readonly revision: number; readonly pauseMs: number };
 
-export type Switched = { readonly revision: number; readonly comparedRevision: number; readonly pauseMs: number };
-
-/** The longest time that writers wait for one step, before the source goes on. */
-const STEP_TIMEOUT_MS = 10_000;
+/** How long writers wait for the last revisions before the switchover is aborted. */
+const CATCH_UP_TIMEOUT_MS = 10_000;
 
 /**
- * To be called while the follower keeps up.
+ * The replicator must be streaming.
  *
- * @param freezer null where nobody writes any more
- * @throws FollowError, and what the calls throw
+ * @param fence null if the user has stopped all writers
  */
-export async function switchOver(
-  follower: Follower,
-  freezer: Freezer | null,
-  news: (text: string) => void,
-  signal: AbortSignal,
-): Promise<Switched> {
-  const { revision: reached } = await follower.source.position();
-  // Nothing would tell the cluster afterwards from one that has never followed: whoever runs this again would have it begin anew.
-  if (reached === 1) throw new FollowError('nothing was ever written to the source: there is nothing to take over');
-  await follower.reached(reached);
-  const comparedRevision = await compareKeys(follower);
-  news(`both hold the same keys at revision ${comparedRevision}`);
-  await bringUsers(follower, signal);
-  await follower.bringLeases();
-  // Writers wait for what is missing now.
-  await follower.reached((await follower.source.position()).revision);
-  const beganMs = performance.now();
+export async function switchOver(replicator: Replicator, fence: Fence | null): Promise<Switched> {
+  const { session } = replicator;
+  const { clock, onMessage } = session.context;
+  // In data format 5, a promoted cluster at revision 1 would look like one that has never followed.
+  if ((await replicator.catchUp()) === 1) throw new FollowError('the source is empty: there is nothing to take over');
+  onMessage(`both clusters hold the same keys at revision ${await replicator.compare()}`);
+  await replicator.sync();
+  await replicator.catchUp();
+  session.signal.throwIfAborted();
+  const startMs = clock.nowMs();
   let revision: number;
   try {
-    await freezer?.freeze();
-    ({ revision } = await follower.source.position());
-    await inTime(follower.reached(revision), `revision ${revision} does not arrive`);
-    await follower.bringLeases();
-    if (!(await haveSameUsers(follower)))
-      throw new FollowError('users or roles were changed at this moment: try again');
+    await fence?.raise();
+    revision = await catchUpInTime(replicator);
+    await replicator.syncLeases();
+    if (!(await replicator.hasSameUsers())) {
+      throw new FollowError('users or roles changed during the switchover, which was aborted: try again');
+    }
   } catch (error) {
-    await thaw(freezer);
+    await lift(fence);
     throw error;
   }
-  await letGo(follower, freezer, revision);
-  return { revision, comparedRevision, pauseMs: performance.now() - beganMs };
+  await promote(session, fence, revision);
+  return { revision, pauseMs: clock.nowMs() - startMs };
 }
 
-/**
- * The last step. Once it is on its way, the source may only go on if it is certain that the cluster does not: both would give the same
- * revisions to different writes.
- */
-async function letGo({ cluster }: Follower, freezer: Freezer | null, revision: number): Promise<void> {
+async function catchUpInTime(replicator: Replicator): Promise<number> {
+  const done = new AbortController();
+  const timeout = async (): Promise<never> => {
+    await replicator.session.context.clock.sleep(CATCH_UP_TIMEOUT_MS, done.signal);
+    throw new FollowError(
+      `the standby did not catch up within ${CATCH_UP_TIMEOUT_MS / 1000} s, and the switchover was aborted: try again`,
+    );
+  };
   try {
-    await cluster.followCluster({ source: null, revision });
+    return await Promise.race([replicator.catchUp(), timeout()]);
+  } finally {
+    done.abort();
+  }
+}
+
+/** Once the request is sent, the fence is lifted only if the promotion can no longer happen. Otherwise both clusters would accept writes. */
+async function promote(session: Session, fence: Fence | null, revision: number): Promise<void> {
+  try {
+    await session.change({ kind: 'Promote', revision });
   } catch (error) {
-    if (!isRefusal(error)) {
-      const why = (error as Error).message;
+    const outcome = await settle(session, error).catch(() => 'Unknown' as const);
+    if (outcome === 'Promoted') return;
+    if (outcome === 'Unknown') {
       throw new FollowError(
-        `nobody knows whether the cluster has taken over (${why}), so the source stays frozen. Once the cluster answers, switch again`,
+        `it is unknown whether the standby was promoted (${(error as Error).message}), so the source stays fenced. Check quorate status of the standby, and switch again if it still follows`,
       );
     }
-    await thaw(freezer);
+    await lift(fence);
     throw error;
   }
 }
 
-async function thaw(freezer: Freezer | null): Promise<void> {
-  try {
-    await freezer?.thaw();
-  } catch (error) {
-    throw new FollowError(`the source still takes no writes (${(error as Error).message}): ${freezer!.remedy}`);
-  }
+/** Finds out what became of a failed promotion. Starting a new epoch cancels a request that is still in flight. */
+async function settle(session: Session, error: unknown): Promise<'Promoted' | 'Canceled' | 'Unknown'> {
+  const { epoch, sourceId: source } = session;
+  const { standby } = session.context;
+  if (epoch === null) return isRefusal(error) ? 'Canceled' : 'Unknown';
+  await standby.changeReplication({ kind: 'Attach', source, epoch: epoch + 1 }).catch((refusal: unknown) => {
+    if (!isSessionOver(refusal)) throw refusal;
+  });
+  const followed = await standby.followed();
+  const now = replicationOf(followed);
+  if (now.promotion?.epoch === epoch) return 'Promoted';
+  return followed.source === source && now.state !== 'Fenced' && now.epoch > epoch ? 'Canceled' : 'Unknown';
 }
 
-async function inTime<T>(promise: Promise<T>, otherwise: string): Promise<T> {
-  let timer: NodeJS.Timeout | undefined;
-  const late = new Promise<never>((_, reject) => {
-    timer = setTimeout(() => reject(new FollowError(`${otherwise}: the source goes on`)), STEP_TIMEOUT_MS);
-  });
+async function lift(fence: Fence | null): Promise<void> {
   try {
-    return await Promise.race([promise, late]);
-  } finally {
-    clearTimeout(timer);
+    await fence?.lift();
+  } catch (error) {
+    throw new FollowError(
+      `the switchover was aborted, but the source may still refuse writes (${(error as Error).message}). Switch again, or ${fence!.remedy}`,
+    );
   }
 }

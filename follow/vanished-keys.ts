@@ -1,50 +1,30 @@
-/** Finds keys that were deleted where the source has no history any more: nothing else tells that they are gone. */
-import type { Client } from '../client/client.ts';
-import type { KeyValue } from '../node/store/types.ts';
-import { FollowError } from './error.ts';
-import type { Source } from './source.ts';
+/** Finds keys whose deletion the source has compacted. Only their absence shows that they were deleted. */
+import type { Standby } from './cluster.ts';
+import { HistoriesDiffer } from './error.ts';
+import { keyPairs, quoted } from './key-pairs.ts';
+import type { SourceConnection } from './source.ts';
 
 /**
- * The keys of the cluster that the source has deleted since, even where it has them again.
+ * The standby's keys that the source deleted between the two revisions, including keys that it created again.
  *
- * @param reached the cluster's revision
- * @param revision a later one, which can still be read at the source
- * @throws FollowError where the cluster has written by itself meanwhile, as a former source does that was away: what the source has
- *   done through the cluster's revision is not sent again
+ * @throws HistoriesDiffer if the source has a write from before `standbyRevision` that the standby lacks
  */
-export async function findVanished(
-  cluster: Pick<Client, 'pages'>,
-  source: Pick<Source, 'pages'>,
-  reached: number,
-  revision: number,
-): Promise<readonly Buffer[]> {
-  const vanished: Buffer[] = [];
-  const there = each(source.pages(revision, true));
-  let next = await there.next();
-  const passOver = async (item: KeyValue, isHere: boolean): Promise<void> => {
-    if (!isHere && item.modRevision <= reached) throw diverged(item.key);
-    next = await there.next();
-  };
-  // Both are in order of key, so one look at each is enough, and neither is held in memory.
-  for await (const { items } of cluster.pages({ keysOnly: true })) {
-    for (const { keyBytes, createRevision, modRevision } of items) {
-      const key = Buffer.from(keyBytes);
-      while (!next.done && next.value.key.compare(key) < 0) await passOver(next.value, false);
-      const same = !next.done && next.value.key.equals(key) ? next.value : null;
-      if (same?.createRevision !== createRevision) vanished.push(key);
-      if (same !== null) await passOver(same, same.modRevision === modRevision);
+export async function* vanishedKeys(
+  standby: Pick<Standby, 'pages'>,
+  source: Pick<SourceConnection, 'range'>,
+  standbyRevision: number,
+  sourceRevision: number,
+): AsyncGenerator<readonly Buffer[], void, undefined> {
+  for await (const pairs of keyPairs(standby, source, { standbyRevision, sourceRevision, withSourceValues: false })) {
+    const vanished: Buffer[] = [];
+    for (const { key, standby: own, source: theirs } of pairs) {
+      if (theirs !== null && theirs.modRevision <= standbyRevision && theirs.modRevision !== own?.modRevision) {
+        throw new HistoriesDiffer(
+          `the source wrote key ${quoted(key)} at revision ${theirs.modRevision}, and the standby did not`,
+        );
+      }
+      if (own !== null && own.createRevision !== theirs?.createRevision) vanished.push(key);
     }
+    yield vanished;
   }
-  while (!next.done) await passOver(next.value, false);
-  return vanished;
-}
-
-function diverged(key: Buffer): FollowError {
-  return new FollowError(
-    `the cluster has gone its own way: its key ${JSON.stringify(key.toString())} is not what the source had. Follow with an empty cluster`,
-  );
-}
-
-async function* each(pages: AsyncIterable<readonly KeyValue[]>): AsyncGenerator<KeyValue, void, undefined> {
-  for await (const page of pages) yield* page;
 }

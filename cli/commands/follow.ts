@@ -4,6 +4,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import type { Client } from '../../client/client.ts';
+import { systemClock } from '../../follow/clock.ts';
+import type { Source } from '../../follow/source.ts';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
 import { isConsentTyped } from '../consent.ts';
 import { formerSource } from '../follow/former-source.ts';
@@ -11,7 +13,6 @@ import {
   addSourceOptions,
   connectionTo,
   credentialsOf,
-  type SourceAccess,
   type SourceAccessOptions,
   sourceAccessOf,
 } from '../follow/source-access.ts';
@@ -21,106 +22,126 @@ import { UserError } from '../user-error.ts';
 import { parseEndpoints } from '../values.ts';
 
 type FollowOptions = ConnectionOptions &
-  SourceAccessOptions & { switch?: true; frozen?: true; withoutSource?: true; yes?: true };
+  SourceAccessOptions & { switch?: true; frozen?: true; withoutSource?: true; acceptIncomplete?: true; yes?: true };
+
+type Run = {
+  readonly standby: Client;
+  readonly options: FollowOptions;
+  readonly progress: Progress;
+  readonly onMessage: (text: string) => void;
+  readonly signal: AbortSignal;
+};
 
 export function define(command: Command): void {
   command
-    .argument('[SOURCE]', 'client URLs of the etcd, or of the other cluster: http://10.0.1.1:2379,…', parseEndpoints)
-    .option('--switch', 'once it has caught up: compare all keys, stop writes to the source, and take over')
-    .option('--frozen', 'with --switch: nobody writes to the source any more')
-    .option('--without-source', 'the source is lost: go on with what has come of it')
-    .option('--yes', 'do not ask');
+    .argument(
+      '[SOURCE]',
+      'client URLs of the etcd or Quorate cluster to follow: http://10.0.1.1:2379,…',
+      parseEndpoints,
+    )
+    .option('--switch', 'switch over: catch up, compare all keys, stop writes to the source, and promote the standby')
+    .option('--frozen', 'with --switch: do not fence the source, because you have stopped all its writers')
+    .option('--without-source', 'fail over: promote the standby although its source is lost')
+    .option('--accept-incomplete', 'with --without-source: promote a standby that has no complete copy')
+    .option('--yes', 'do not ask for confirmation');
   addSourceOptions(command);
   addConnectionOptions(command, '60s').addHelpText(
     'after',
     `
 Examples:
-  quorate follow http://10.0.1.1:2379 --endpoints http://10.0.0.1:2379             copy, and stay up to date
-  quorate follow http://10.0.1.1:2379 --endpoints http://10.0.0.1:2379 --switch    take over, with a pause of a second
+  quorate follow http://10.0.1.1:2379 --endpoints http://10.0.0.1:2379             copy the source and stay up to date
+  quorate follow http://10.0.1.1:2379 --endpoints http://10.0.0.1:2379 --switch    switch over; writes pause for about a second
 
-The cluster must be a new one. It takes no other writes until it has taken over. What was begun goes on when this is run again. A copy
-needs room for a snapshot of the source in TMPDIR.`,
+The cluster at --endpoints must be empty. It refuses writes until it is promoted. If you interrupt the command, run it again to resume.
+A copy needs free space for a snapshot of the source in TMPDIR.`,
   );
-  command.action(follow);
+  command.action(run);
 }
 
-async function follow(endpoints: readonly string[] | undefined, options: FollowOptions): Promise<void> {
-  const cluster = await connect(options);
-  const news = (text: string): void => (options.json ? printJson({ message: text }) : printLines([text]));
-  const signal = interruption();
-  if (options.withoutSource) return goOnAlone(cluster, endpoints, options, news, signal);
+async function run(endpoints: readonly string[] | undefined, options: FollowOptions): Promise<void> {
+  if (options.frozen && !options.switch) throw new UserError('--frozen requires --switch', 2);
+  if (options.acceptIncomplete && !options.withoutSource)
+    throw new UserError('--accept-incomplete requires --without-source', 2);
+  if (options.switch && options.withoutSource)
+    throw new UserError('--switch and --without-source exclude each other', 2);
+  const context: Run = {
+    standby: await connect(options),
+    options,
+    progress: new Progress(),
+    onMessage: (text) => (options.json ? printJson({ message: text }) : printLines([text])),
+    signal: interruption(),
+  };
+  if (options.withoutSource) {
+    return endpoints === undefined
+      ? failOver(context, null)
+      : withSource(context, endpoints, (source) => failOver(context, source));
+  }
   if (endpoints === undefined) throw new UserError('name the source: quorate follow http://10.0.1.1:2379', 2);
-  if (options.frozen && !options.switch) throw new UserError('--frozen goes with --switch', 2);
+  await withSource(context, endpoints, (source) => follow(context, source, endpoints));
+}
 
-  const [{ Source }, { follow: followSource }, { byAlarm, byFollowing }] = await Promise.all([
-    import('../../follow/source.ts'),
-    import('../../follow/follow.ts'),
-    import('../../follow/freezers.ts'),
-  ]);
+async function follow(
+  { standby, options, progress, onMessage, signal }: Run,
+  source: Source,
+  endpoints: readonly string[],
+): Promise<void> {
+  const { follow: followSource } = await import('../../follow/follow.ts');
+  const switched = await followSource({
+    source,
+    standby,
+    mode: options.frozen ? 'SwitchFrozen' : options.switch ? 'Switch' : 'Follow',
+    connectTimeoutMs: options.timeout,
+    clock: systemClock,
+    onMessage,
+    onWarning: (text) => void process.stderr.write(`warning: ${text}\n`),
+    onProgress: (text) => progress.show(text),
+    signal,
+  });
+  if (switched === null) return;
+  const { revision, pauseMs, isSourceQuorate } = switched;
+  const kind = options.frozen ? 'LeftAlone' : isSourceQuorate ? 'Quorate' : 'Etcd';
+  const advice = formerSource(kind, endpoints, options.endpoints);
+  if (options.json) {
+    if (kind !== 'Quorate') process.stderr.write(`warning: ${advice}\n`);
+    return printJson({ revision, pause_ms: Math.round(pauseMs) });
+  }
+  onMessage(
+    `the cluster has taken over at revision ${revision}, after a pause of ${Math.round(pauseMs)} ms for writers`,
+  );
+  onMessage(advice);
+}
+
+async function failOver({ standby, options, onMessage, signal }: Run, source: Source | null): Promise<void> {
+  const { failOver: promote } = await import('../../follow/failover.ts');
+  const confirm = async (question: string): Promise<void> => {
+    if (!options.yes && !(await isConsentTyped(question))) throw new UserError('nothing was changed');
+  };
+  const acceptsIncomplete = options.acceptIncomplete === true;
+  await promote({ standby, source, acceptsIncomplete, confirm, clock: systemClock, onMessage, signal });
+}
+
+async function withSource(
+  { options, progress }: Run,
+  endpoints: readonly string[],
+  use: (source: Source) => Promise<void>,
+): Promise<void> {
+  const { grpcSource } = await import('../../follow/grpc-source.ts');
   const access = await sourceAccessOf(options);
-  const source = new Source({ endpoints, credentials: () => credentialsOf(access), user: access.user });
-  const other = await quorateAt(endpoints, options.timeout, access);
-  const freezer = other === null ? byAlarm(source) : byFollowing(other, await idOf(cluster));
-  const progress = new Progress();
+  const admin = await connect(connectionTo(endpoints, options.timeout, access));
   const directory = await mkdtemp(join(tmpdir(), 'quorate-follow-'));
   try {
-    const switched = await followSource({
-      source,
-      cluster,
-      directory,
-      takeOver: options.switch ? { freezer: options.frozen ? null : freezer } : null,
-      news,
-      onProgress: (text) => progress.show(text),
-      signal,
-    });
-    if (switched === null) return;
-    const { revision, pauseMs } = switched;
-    if (options.json) return printJson({ revision, pause_ms: Math.round(pauseMs) });
-    news(`the cluster has taken over at revision ${revision}, after a pause of ${Math.round(pauseMs)} ms for writers`);
-    const kind = options.frozen ? 'LeftAlone' : other === null ? 'Etcd' : 'Quorate';
-    news(formerSource(kind, endpoints, options.endpoints));
+    await use(
+      grpcSource({
+        endpoints,
+        admin,
+        credentials: () => credentialsOf(access),
+        user: access.user,
+        usesClientCertificate: access.cert !== undefined,
+        directory,
+        onProgress: (text) => progress.show(text),
+      }),
+    );
   } finally {
-    source.close();
     await rm(directory, { recursive: true, force: true });
   }
-}
-
-/** Takes over from a source that is lost. Where that comes back, it must not go on beside this cluster: it is told as soon as it answers. */
-async function goOnAlone(
-  cluster: Client,
-  endpoints: readonly string[] | undefined,
-  options: FollowOptions,
-  news: (text: string) => void,
-  signal: AbortSignal,
-): Promise<void> {
-  const question = 'What the source did last may be missing, and is lost then. Let the cluster go on without it?';
-  if (!options.yes && !(await isConsentTyped(question))) throw new UserError('nothing was changed');
-  const { takeOverAlone, fence } = await import('../../follow/without-source.ts');
-  const { revision, lastRevision } = await takeOverAlone(cluster);
-  news(
-    lastRevision === null
-      ? 'the cluster has gone on without its source already'
-      : `the cluster goes on from revision ${lastRevision} of the source, and its own begin after ${revision}`,
-  );
-  if (endpoints === undefined) return;
-  const other = await connect(connectionTo(endpoints, options.timeout, await sourceAccessOf(options)));
-  news(
-    'waiting for the source, which must not take writes when it comes back: end this with Ctrl-C where it never will',
-  );
-  const reached = await fence(other, await idOf(cluster), signal);
-  if (reached === null) return;
-  const lost =
-    lastRevision === null ? '' : `. ${Math.max(0, reached - lastRevision)} of its revisions are not in this cluster`;
-  news(`the former source is back, and takes no writes any more${lost}`);
-}
-
-async function idOf(cluster: Client): Promise<string> {
-  return (await cluster.cluster()).cluster_id;
-}
-
-/** A client of the source where that is a Quorate, which says so; null for an etcd. */
-async function quorateAt(endpoints: readonly string[], timeout: number, access: SourceAccess): Promise<Client | null> {
-  const client = await connect(connectionTo(endpoints, timeout, access));
-  const version = await client.version();
-  return version.quorate === undefined ? null : client;
 }

@@ -2,12 +2,12 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formerSource } from './former-source.ts';
 
-test('a source that nobody has frozen is not said to refuse writes', () => {
+test('the message says whether the former source still accepts writes or renews leases', () => {
   const [source, cluster] = [['http://10.0.1.1:2379'], ['http://10.0.0.1:2379']];
-  assert.match(formerSource('Etcd', source, cluster), /takes no writes any more/);
+  assert.match(formerSource('Etcd', source, cluster), /accepts no more writes.*still renews leases, so stop it now/);
   assert.match(
     formerSource('Quorate', source, cluster),
     /follow http:\/\/10\.0\.0\.1:2379 --endpoints http:\/\/10\.0\.1\.1:2379$/,
   );
-  assert.match(formerSource('LeftAlone', source, cluster), /What it takes from now on is lost: stop it/);
+  assert.match(formerSource('LeftAlone', source, cluster), /any further write to it is lost: stop it/);
 });

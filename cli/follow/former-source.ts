@@ -1,15 +1,18 @@
-/** What whoever has had a cluster take over is told of the former source. */
+/** What the user needs to know about the former source after a switchover. */
 
-/** `LeftAlone`: nobody has stopped it, since its writers were said to be gone. */
+/** `LeftAlone`: it was not fenced, because the user passed `--frozen`. */
 export type FormerSource = 'Etcd' | 'Quorate' | 'LeftAlone';
 
 export function formerSource(kind: FormerSource, source: readonly string[], cluster: readonly string[]): string {
   switch (kind) {
     case 'Etcd':
-      return 'the etcd takes no writes any more: give its clients the endpoints of the cluster';
+      return (
+        "etcd accepts no more writes and fails its health probes: point its clients at this cluster's endpoints. " +
+        'etcd still renews leases, so stop it now: a client that stays connected for longer than its lease TTL keeps a lock that this cluster gives to another'
+      );
     case 'Quorate':
-      return `the other cluster takes no writes any more, and can follow: quorate follow ${cluster.join()} --endpoints ${source.join()}`;
+      return `the former source accepts no more writes or lease renewals. To make it a standby, run: quorate follow ${cluster.join()} --endpoints ${source.join()}`;
     case 'LeftAlone':
-      return 'the source was left as it is. What it takes from now on is lost: stop it, and give its clients the endpoints of the cluster';
+      return "the source was not fenced, and any further write to it is lost: stop it, and point its clients at this cluster's endpoints";
   }
 }

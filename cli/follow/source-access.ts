@@ -2,7 +2,7 @@
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Command, Option } from 'commander';
-import type { SourceCredentials } from '../../follow/source.ts';
+import type { SourceCredentials } from '../../follow/grpc-source.ts';
 import { type ConnectionOptions, readToken } from '../connection.ts';
 import { readDocument } from '../input.ts';
 import { askPassword, readPassword } from '../password.ts';

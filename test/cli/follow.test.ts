@@ -43,7 +43,7 @@ test('two regions change places without loss, and the former one takes no writes
   const after = await ours.put('counted', 'alone');
   assert.ok(after.revision > GAP);
   there.restart(lost!);
-  await alone.printed(/the former source is back, and takes no writes any more\. 1 of its revisions/);
+  await alone.printed(/the former source is back, and accepts no more writes\. 1 of its revisions/);
   assert.equal((await alone.ended).code, 0);
   await assert.rejects(theirs.put('a', 'stale'), { code: 'follower' });
 });

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
 import { run, start } from '../cli/testing/program.ts';
 import fc from '../fast-check.ts';
+import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { RealEtcd } from '../harness/real-etcd.ts';
 import { until } from '../harness/until.ts';
@@ -111,7 +112,7 @@ test('what was begun goes on, even where etcd has compacted meanwhile, and until
   for (const key of ['stays', 'goes', 'comes back', 'changes']) await put(key);
   {
     await using following = start(args);
-    await following.printed(/following from revision \d+ on/);
+    await following.printed(/following from revision \d+/);
     await put('stays');
     await until('the write to arrive', async () =>
       (await revisionOf(ours)) === (await revisionOf(theirs)) ? true : null,
@@ -132,7 +133,7 @@ test('what was begun goes on, even where etcd has compacted meanwhile, and until
 
   {
     await using following = start(args);
-    await following.printed(/copying what has changed since(?:.|\n)*following from revision \d+ on/);
+    await following.printed(/copying what has changed since(?:.|\n)*following from revision \d+/);
     await until('the last write to arrive', async () =>
       (await revisionOf(ours)) === (await revisionOf(theirs)) ? true : null,
     );
@@ -149,8 +150,56 @@ test('what was begun goes on, even where etcd has compacted meanwhile, and until
   try {
     await other.client().put('own', 'x');
     const own = await run(['follow', world.etcd.url, `--endpoints=${other.members[0]!.url}`]);
-    assert.match(own.stderr, /only one in which nothing was ever written can begin to follow/);
+    assert.match(own.stderr, /only an empty cluster can become a standby/);
   } finally {
     await other.remove();
   }
+});
+
+test('a delete of more than 32 MiB of keys arrives as one revision', async () => {
+  await using world = await setUp(1);
+  const { theirs, ours, args } = world;
+  for (let start = 0; start < 3500; start += 100) {
+    const success = Array.from({ length: 100 }, (_, n) => ({
+      request_put: { key: bytes(`big/${start + n}/`.padEnd(10_000, '.')) },
+    }));
+    await theirs.raw('KV/Txn', 'TxnRequest', { success });
+  }
+  await using following = start(args);
+  await following.printed(/following from revision \d+/);
+  await theirs.raw('KV/DeleteRange', 'DeleteRangeRequest', { key: bytes('big/'), range_end: bytes('big0') });
+  const revision = await revisionOf(theirs);
+  await until('the delete to arrive', async () => (await revisionOf(ours)) === revision);
+  const countAt = async (at: bigint) =>
+    (await ours.raw('KV/Range', 'RangeRequest', { ...ALL, revision: at, count_only: true }))['count'];
+  assert.deepEqual([await countAt(revision - 1n), await countAt(revision)], [3500n, 0n]);
+});
+
+test('an etcd that serves gRPC and HTTP on separate ports is followed, and fenced after a failover', async (t) => {
+  const port = await freePorts(2);
+  const [grpc, http] = [`http://127.0.0.1:${port}`, `http://127.0.0.1:${port + 1}`];
+  const etcd = await RealEtcd.start([`--listen-client-urls=${grpc}`, `--listen-client-http-urls=${http}`], http);
+  t.after(() => etcd.remove());
+  const cluster = await LocalCluster.form(1);
+  t.after(() => cluster.remove());
+  const theirs = await Side.connect(grpc);
+  t.after(() => theirs.close());
+  const put = () => theirs.ask({ path: 'KV/Put', type: 'PutRequest', message: { key: bytes('a'), value: ZERO } });
+  await theirs.raw('Lease/LeaseGrant', 'LeaseGrantRequest', { ID: -5n, TTL: 600n });
+  await theirs.raw('KV/Put', 'PutRequest', { key: bytes('leased'), value: ZERO, lease: -5n });
+  const args = ['follow', `${http},${grpc}`, `--endpoints=${cluster.members[0]!.url}`, '--source-user=unused:secret'];
+  const following = start(args);
+  t.after(() => following[Symbol.asyncDispose]());
+  await until(
+    'the standby to be in sync',
+    async () => (await cluster.client().followed()).replication?.state === 'Following',
+  );
+  following.child.kill('SIGTERM');
+  const { stderr } = await following.ended;
+  assert.match(stderr, /warning: .*fails its \/health and \/readyz probes, and it still renews leases/);
+  assert.match(stderr, /warning: key "leased" has lease -5/);
+  const failedOver = await run([...args, '--without-source', '--yes']);
+  assert.equal(failedOver.code, 0, failedOver.stderr);
+  assert.match(failedOver.stdout, /accepts no more writes.*etcd still renews leases/);
+  assert.match(JSON.stringify(await put()), /corrupt cluster/);
 });

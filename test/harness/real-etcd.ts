@@ -7,13 +7,18 @@ export class RealEtcd {
   readonly url: string;
   readonly #cluster: ProcessCluster;
 
-  /** @param flags override the defaults, for example `--data-dir` */
-  static async start(flags: readonly string[] = []): Promise<RealEtcd> {
+  /**
+   * @param flags override the defaults, for example `--data-dir`
+   * @param httpUrl where etcd serves HTTP, if the flags have moved it
+   */
+  static async start(flags: readonly string[] = [], httpUrl?: string): Promise<RealEtcd> {
     const cluster = new ProcessCluster(await makeClusterDirectory());
     await cluster.bootstrap(1, (member, all) => etcdCommand(member, all, ['--log-level=panic', ...flags]));
     const etcd = new RealEtcd(cluster);
     try {
-      await until('etcd to serve', async () => (await fetch(`${etcd.url}/health`)).ok, { retryOnError: true });
+      await until('etcd to serve', async () => (await fetch(`${httpUrl ?? etcd.url}/health`)).ok, {
+        retryOnError: true,
+      });
     } catch (error) {
       await cluster.remove();
       throw error;

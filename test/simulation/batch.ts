@@ -5,7 +5,11 @@ import { join } from 'node:path';
 import type { Outcome } from './serve-seeds.ts';
 
 /** The program that simulates each subject, below the root of the tree. */
-const workers = { Members: 'test/simulation/worker.ts', Operator: 'test/operator/simulation/worker.ts' } as const;
+const workers = {
+  Members: 'test/simulation/worker.ts',
+  Operator: 'test/operator/simulation/worker.ts',
+  Standby: 'test/standby/worker.ts',
+} as const;
 export type Subject = keyof typeof workers;
 
 /**

@@ -109,7 +109,13 @@ test('a fenced cluster refuses lease renewals on every member until the fence is
     await scene.ask(leader, (member) => member.propose({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 }, options));
     await scene.ask(leader, (member) => member.raiseFormat(5, options));
     await follow('00000000000000c2');
-    assert.deepEqual(await renewals(), new Array(3).fill({ code: 'follower' }));
+    assert.deepEqual(
+      await renewals(),
+      Array.from({ length: 3 }, () => ({ code: 'follower' })),
+    );
     await follow(null);
-    assert.deepEqual(await renewals(), new Array(3).fill({ answer: { ttlSeconds: 60 } }));
+    assert.deepEqual(
+      await renewals(),
+      Array.from({ length: 3 }, () => ({ answer: { ttlSeconds: 60 } })),
+    );
   }));

@@ -2,6 +2,7 @@
 import { writeSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { SimulationFailure, simulate as simulateOperator } from '../operator/simulation/run.ts';
+import { simulateStandby } from '../standby/simulate.ts';
 import { runBatch, type Subject } from './batch.ts';
 import { replayCommand } from './replay-command.ts';
 import { readSimArguments, type SimArguments, usage } from './sim-arguments.ts';
@@ -11,6 +12,7 @@ const asked = read();
 if (asked === null) process.exitCode = 2;
 else if (asked.kind === 'Many') await many(asked.subject, asked.from, asked.count);
 else if (asked.subject === 'Operator') await singleOfOperator(Number(asked.seed), asked.withTrace);
+else if (asked.subject === 'Standby') await singleOfStandby(asked.seed, asked.withTrace);
 else await single(asked.seed, asked.withTrace);
 
 /** The arguments; null when they cannot be used, which the user has been told then. */
@@ -47,6 +49,13 @@ async function singleOfOperator(seed: number, withTrace: boolean): Promise<void>
   if (withTrace) console.log(trace.join('\n'));
   else if (failure !== null) console.log(trace.slice(-80).join('\n'));
   console.log(`seed ${seed}: ${failure ?? 'nothing was broken'}`);
+  if (failure !== null) process.exitCode = 1;
+}
+
+async function singleOfStandby(seed: string, withTrace: boolean): Promise<void> {
+  const { failure, trace } = await simulateStandby(seed);
+  if (withTrace || failure !== null) console.log(trace.slice(withTrace ? 0 : -80).join('\n'));
+  console.log(`seed ${seed}: ${failure ?? 'no invariant was violated'}`);
   if (failure !== null) process.exitCode = 1;
 }
 

@@ -2,5 +2,5 @@ import type { Subject } from './batch.ts';
 
 /** The command that shows a run again. */
 export function replayCommand(seed: string, subject: Subject = 'Members'): string {
-  return `npm run sim -- ${subject === 'Operator' ? '--operator ' : ''}--seed ${seed} --trace`;
+  return `npm run sim -- ${subject === 'Members' ? '' : `--${subject.toLowerCase()} `}--seed ${seed} --trace`;
 }

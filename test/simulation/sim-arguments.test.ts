@@ -43,3 +43,13 @@ test('what does not go together is refused, and not passed over', () => {
   assert.throws(() => readSimArguments(['--seed', '1', '--from', '10']), /--seed goes without --seeds/);
   assert.throws(() => readSimArguments(['--seed', '']), /--seed is empty/);
 });
+
+test('--standby selects the simulation of two clusters', () => {
+  assert.deepEqual(readSimArguments(['--standby', '--seeds', '5']), {
+    kind: 'Many',
+    subject: 'Standby',
+    from: 1,
+    count: 5,
+  });
+  assert.throws(() => readSimArguments(['--standby', '--operator']), /exclude each other/);
+});

@@ -4,7 +4,8 @@ import type { Subject } from './batch.ts';
 
 export const usage = `npm run sim -- --seeds 10000 [--from 1]    prints what fails, and how to see it again
 npm run sim -- --seed 17 [--trace]         one run, with every event
-With --operator the Kubernetes operator is simulated, and not the members.`;
+With --operator the Kubernetes operator is simulated, and not the members.
+With --standby two clusters and quorate follow are simulated.`;
 
 export type SimArguments =
   | { readonly kind: 'Many'; readonly subject: Subject; readonly from: number; readonly count: number }
@@ -19,14 +20,16 @@ export function readSimArguments(args: readonly string[]): SimArguments {
     args: [...args],
     options: {
       operator: { type: 'boolean' },
+      standby: { type: 'boolean' },
       seeds: { type: 'string' },
       from: { type: 'string' },
       seed: { type: 'string' },
       trace: { type: 'boolean' },
     },
   });
-  const { operator, seeds, from, seed, trace } = values;
-  const subject = operator === true ? 'Operator' : 'Members';
+  const { operator, standby, seeds, from, seed, trace } = values;
+  if (operator && standby) throw new Error('--operator and --standby exclude each other');
+  const subject = operator ? 'Operator' : standby ? 'Standby' : 'Members';
   if (seed !== undefined) {
     if (seed === '') throw new Error('--seed is empty; it must be the name of a seed');
     if (seeds !== undefined || from !== undefined) throw new Error('--seed goes without --seeds and --from');

@@ -18,6 +18,7 @@ const core: Readonly<Record<string, readonly []>> = {
   'test/harness/': [],
   'test/operator/': [],
   'test/simulation/': [],
+  'test/standby/': [],
   'test/processes/kill.test.ts': [],
   'test/docs/readme.test.ts': [],
 };
@@ -34,6 +35,7 @@ const integration: Suite = {
   'test/processes/': [],
   'test/processes/lost-data.test.ts': ['mount'],
   'test/simulation/bugs/': [],
+  'test/standby/bugs/': [],
   'test/ui/': ['chromium'],
 };
 

@@ -73,7 +73,7 @@ function refuseForeign(draft: Draft, { revision, session }: Replay, key: Buffer)
 function noteProgress(draft: Draft, { compactedRevision }: Replay): void {
   const { role, follower } = draft.replication;
   if (compactedRevision > draft.revision && (role.state === 'Following' || role.state === 'Unverified')) {
-    draft.replication = { role: { ...role, state: 'Copying' }, follower };
+    draft.replication = { ...draft.replication, role: { ...role, state: 'Copying' } };
   }
   if (follower.problem !== null) draft.replication = { ...draft.replication, follower: { ...follower, problem: null } };
 }

@@ -54,7 +54,7 @@ export function executeFollow(draft: Draft, { source, revision, mayLack, auth }:
   if (!isSameSource) {
     const role =
       source === null ? ({ state: 'Primary' } as const) : ({ state: 'Unverified', source, synced: null } as const);
-    draft.replication = { role, follower: { ...before.follower, problem: null } };
+    draft.replication = { ...before, role, follower: { ...before.follower, problem: null } };
   }
   if (auth !== null) draft.auth = auth;
   if (source === null) resumeWrites(draft, mayLack);

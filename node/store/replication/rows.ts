@@ -18,7 +18,10 @@ export async function readReplication(reader: EngineReader): Promise<Replication
 export function putReplication(replication: Replication): EngineOperation[] {
   const { role, follower } = replication;
   const isFormat5 =
-    (role.state === 'Primary' || role.state === 'Unverified') && follower.epoch === 0 && follower.problem === null;
+    (role.state === 'Primary' || role.state === 'Unverified') &&
+    follower.epoch === 0 &&
+    follower.problem === null &&
+    replication.lastFence === undefined;
   return [
     isFormat5 && role.state === 'Unverified'
       ? { kind: 'Put', key: SOURCE_ROW, value: Buffer.from(role.source) }

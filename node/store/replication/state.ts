@@ -51,7 +51,12 @@ export type FollowerStatus = {
   readonly problem: string | null;
 };
 
-export type Replication = { readonly role: Role; readonly follower: FollowerStatus };
+export type Replication = {
+  readonly role: Role;
+  readonly follower: FollowerStatus;
+  /** The latest attempt to fence this cluster. Once its fence is gone, a delayed request of that attempt must not raise it again. */
+  readonly lastFence?: { readonly successor: string; readonly attempt: number };
+};
 
 /** Changes that only the current follower session can make. */
 export type SessionChange = { readonly epoch: number } & (

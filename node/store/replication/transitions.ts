@@ -33,9 +33,9 @@ export function transition(current: Replication, change: ReplicationChange, stor
     case 'FailOver':
       return failOver(current, change, store);
     case 'Fence':
-      return fence(current, change, store);
+      return withAttempt(fence(current, change, store), change);
     case 'Unfence':
-      return unfence(current, change);
+      return withAttempt(unfence(current, change), change);
     default:
       return inSession(current, change, store);
   }
@@ -49,12 +49,17 @@ export function refuseSession(current: Replication, epoch: number): Failed | nul
 }
 
 /** The state after the source turned out to have another history. It ends the session, so that no delayed request undoes it. */
-export function diverged({ role, follower }: Replication, reason: string): Replication {
+export function diverged(current: Replication, reason: string): Replication {
+  const { role, follower } = current;
   const ended = { ...follower, epoch: follower.epoch + 1 };
   if (role.state !== 'Copying' && role.state !== 'Following' && role.state !== 'Unverified')
-    return { role, follower: ended };
+    return { ...current, role, follower: ended };
   const { source, synced } = role;
-  return { role: { state: 'Diverged', source, synced, reason, isComplete: role.state !== 'Copying' }, follower: ended };
+  return {
+    ...current,
+    role: { state: 'Diverged', source, synced, reason, isComplete: role.state !== 'Copying' },
+    follower: ended,
+  };
 }
 
 function attach(current: Replication, { source, epoch }: Change<'Attach'>, store: StoreFacts): Replication | Failed {
@@ -62,10 +67,10 @@ function attach(current: Replication, { source, epoch }: Change<'Attach'>, store
     return failed('revision_mismatch', `follower session ${epoch} cannot succeed session ${current.follower.epoch}`);
   }
   const follower = { ...current.follower, epoch, activeMs: store.wallMs };
-  if (sourceOf(current) === source) return { role: current.role, follower };
+  if (sourceOf(current) === source) return { ...current, role: current.role, follower };
   const { state } = current.role;
   if (store.revision === EMPTY_REVISION && (state === 'Primary' || state === 'AwaitingSource' || state === 'Copying')) {
-    return { role: { state: 'Copying', source, synced: null }, follower };
+    return { ...current, role: { state: 'Copying', source, synced: null }, follower };
   }
   return failed('follower', `this cluster is not empty and does not follow cluster ${source}`);
 }
@@ -81,13 +86,17 @@ function inSession(current: Replication, change: SessionChange, store: StoreFact
   const isReplicating = role.state !== 'Diverged' && role.state !== 'Fenced';
   switch (change.kind) {
     case 'Heartbeat':
-      return { role, follower };
+      return { ...current, role, follower };
     case 'Diverge':
       return diverged(current, change.reason);
     case 'Resume':
       // A delayed duplicate must not end a copy that the same session has started since.
       if (role.state === 'Copying') return current;
-      return { role: { state: 'Following', source, synced: 'synced' in role ? role.synced : null }, follower };
+      return {
+        ...current,
+        role: { state: 'Following', source, synced: 'synced' in role ? role.synced : null },
+        follower,
+      };
     case 'SetUsers':
     case 'StageDeletes':
       return isReplicating ? current : wrongState(role);
@@ -95,14 +104,14 @@ function inSession(current: Replication, change: SessionChange, store: StoreFact
       if (!isReplicating) return wrongState(role);
       if (change.revision > store.revision) return wrongRevision(store, change.revision);
       const synced = { revision: change.revision, wallMs: store.wallMs };
-      return { role: { state: 'Following', source, synced }, follower: { ...follower, problem: null } };
+      return { ...current, role: { state: 'Following', source, synced }, follower: { ...follower, problem: null } };
     }
     case 'Promote': {
       if (role.state !== 'Following') return wrongState(role);
       if (change.revision !== store.revision) return wrongRevision(store, change.revision);
       const { revision: lastRevision, authRevision } = store;
       const promotion = { source, lastRevision, authRevision, isForced: false, epoch: change.epoch };
-      return { role: { state: 'Promoted', promotion }, follower: { ...follower, problem: null } };
+      return { ...current, role: { state: 'Promoted', promotion }, follower: { ...follower, problem: null } };
     }
   }
 }
@@ -118,10 +127,10 @@ function failOver(current: Replication, change: Change<'FailOver'>, store: Store
   }
   const epoch = current.follower.epoch + 1;
   const follower = { epoch, activeMs: null, problem: null };
-  if (source === null) return { role: { state: 'Primary' }, follower };
+  if (source === null) return { ...current, role: { state: 'Primary' }, follower };
   const lastRevision = role.state === 'Copying' || role.state === 'Diverged' ? null : store.revision;
   const promotion = { source, lastRevision, authRevision: store.authRevision, isForced: true, epoch };
-  return { role: { state: 'Promoted', promotion }, follower };
+  return { ...current, role: { state: 'Promoted', promotion }, follower };
 }
 
 function fence(current: Replication, change: Change<'Fence'>, { clusterId }: StoreFacts): Replication | Failed {
@@ -131,22 +140,39 @@ function fence(current: Replication, change: Change<'Fence'>, { clusterId }: Sto
     return failed('follower', `this is cluster ${clusterId}, not cluster ${change.cluster}: it was not fenced`);
   }
   if (acceptsWrites(current)) {
+    // A standby of data format 5 has no epochs, and always sends attempt 0.
+    if (attempt > 0 && attempt <= lastAttemptOf(current, source)) {
+      return failed('follower', `the fence of attempt ${attempt} has already been lifted`);
+    }
     const promotion = role.state === 'Promoted' ? role.promotion : null;
-    return { role: { state: 'Fenced', source, attempt, promotion }, follower };
+    return { ...current, role: { state: 'Fenced', source, attempt, promotion }, follower };
   }
   if (sourceOf(current) !== source) {
     return failed('follower', `the source is itself a standby or is fenced, and not in favor of cluster ${source}`);
   }
-  if (role.state === 'Fenced') return { role: { ...role, attempt: Math.max(role.attempt, attempt) }, follower };
+  if (role.state === 'Fenced')
+    return { ...current, role: { ...role, attempt: Math.max(role.attempt, attempt) }, follower };
   // Already a standby of the successor. Ending its session keeps a switchover in the opposite direction from completing.
-  return { role, follower: { ...follower, epoch: follower.epoch + 1 } };
+  return { ...current, role, follower: { ...follower, epoch: follower.epoch + 1 } };
 }
 
 function unfence(current: Replication, { successor, attempt }: Change<'Unfence'>): Replication {
   const { role, follower } = current;
   if (role.state !== 'Fenced' || role.source !== successor || role.attempt > attempt) return current;
   const { promotion } = role;
-  return { role: promotion === null ? { state: 'Primary' } : { state: 'Promoted', promotion }, follower };
+  return { ...current, role: promotion === null ? { state: 'Primary' } : { state: 'Promoted', promotion }, follower };
+}
+
+function withAttempt(
+  next: Replication | Failed,
+  { successor, attempt }: Change<'Fence' | 'Unfence'>,
+): Replication | Failed {
+  if ('kind' in next) return next;
+  return { ...next, lastFence: { successor, attempt: Math.max(attempt, lastAttemptOf(next, successor)) } };
+}
+
+function lastAttemptOf({ lastFence }: Replication, successor: string): number {
+  return lastFence?.successor === successor ? lastFence.attempt : 0;
 }
 
 function notAStandby(): Failed {

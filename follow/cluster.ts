@@ -1,0 +1,33 @@
+/** The part of a Quorate cluster's HTTP API that replication uses. */
+import type { Client } from '../client/client.ts';
+import { QuorateError } from '../client/errors.ts';
+import type { ApiFollowed, ApiReplication, ApiReplicationChange } from '../client/types.ts';
+
+/** What is needed to read a cluster's replication state and to fence it. */
+export type ClusterAdmin = Pick<Client, 'cluster' | 'followed' | 'followCluster' | 'changeReplication' | 'limits'>;
+
+export type Standby = ClusterAdmin & Pick<Client, 'replay' | 'leases' | 'pages' | 'get' | 'keysHash'>;
+
+/** The replication state, also of a cluster that reports only its source. */
+export function replicationOf({ source, replication }: ApiFollowed): ApiReplication {
+  return replication ?? { state: source === null ? 'Primary' : 'Unverified', complete: true, epoch: 0 };
+}
+
+/** Returns null if a member runs a release without data format 6. The caller then falls back to `followCluster`. */
+export async function changeIfSupported(
+  cluster: ClusterAdmin,
+  change: ApiReplicationChange,
+): Promise<ApiFollowed | null> {
+  try {
+    return await cluster.changeReplication(change);
+  } catch (error) {
+    if (!(error instanceof QuorateError)) throw error;
+    if (error.code === 'not_found' || (error.code === 'invalid_request' && /\bformat\b/.test(error.message)))
+      return null;
+    throw error;
+  }
+}
+
+export async function clusterIdOf(cluster: ClusterAdmin): Promise<string> {
+  return (await cluster.cluster()).cluster_id;
+}

@@ -1,0 +1,61 @@
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { Code, GrpcError } from '../node/etcd/grpc/status.ts';
+import { GrpcConnection, type Method } from './grpc-connection.ts';
+import { type GrpcSourceOptions, grpcSource } from './grpc-source.ts';
+
+const ROOT = { name: 'root', password: 'secret' };
+const REPLY = { header: { cluster_id: 1n, revision: 5n }, TTL: 9n, grantedTTL: 60n };
+
+/** Connects to a server whose unary calls `serve` answers. */
+function connectTo(t: TestContext, user: GrpcSourceOptions['user'], serve: (name: string, token?: string) => object) {
+  const call = async ({ path }: Method, _: object, headers: { token?: string }) =>
+    serve(path.split('/')[1]!, headers.token);
+  t.mock.method(GrpcConnection, 'open', async () => ({ call, close: () => {} }) as unknown as GrpcConnection);
+  const credentials = async () => ({ tls: {}, adminToken: null });
+  return grpcSource({ endpoints: ['http://127.0.0.1:1'], credentials, user } as unknown as GrpcSourceOptions).connect();
+}
+
+const fail = (code: Code, message: string): never => {
+  throw new GrpcError(code, message);
+};
+
+test('an etcd that is too old to be followed is reported as such', async (t) => {
+  const connection = await connectTo(t, null, (name) =>
+    name === 'AuthStatus' ? fail(Code.Unimplemented, 'unknown method AuthStatus for service etcdserverpb.Auth') : REPLY,
+  );
+  await assert.rejects(connection.authRevision(), { name: 'FollowError', message: /older than 3\.5/ });
+});
+
+test('concurrent calls that meet an expired token share one login, and all succeed', async (t) => {
+  let logins = 0;
+  let valid = 'token 1';
+  const connection = await connectTo(t, ROOT, (name, token) => {
+    if (name === 'Authenticate') return { token: `token ${++logins}` };
+    return token === valid ? REPLY : fail(Code.Unauthenticated, 'etcdserver: invalid auth token');
+  });
+  valid = 'token 2';
+  assert.deepEqual(await Promise.all([1n, 2n, 3n].map((id) => connection.ttlSecondsOf(id))), [60, 60, 60]);
+  assert.equal(logins, 2);
+});
+
+test('a user is ignored if the source has authentication disabled', async (t) => {
+  const connection = await connectTo(t, ROOT, (name) =>
+    name === 'Authenticate' ? fail(Code.FailedPrecondition, 'etcdserver: authentication is not enabled') : REPLY,
+  );
+  assert.equal((await connection.position()).revision, 5);
+});
+
+test('wrong or missing credentials are errors for the user that name the flag', async (t) => {
+  const expected = { name: 'FollowError', message: /--source-user/ };
+  const wrong = () => fail(Code.InvalidArgument, 'etcdserver: authentication failed, invalid user ID or password');
+  await assert.rejects(connectTo(t, ROOT, wrong), expected);
+  await assert.rejects(
+    connectTo(t, null, () => fail(Code.InvalidArgument, 'etcdserver: user name is empty')),
+    expected,
+  );
+  await assert.rejects(
+    connectTo(t, null, () => fail(Code.PermissionDenied, 'etcdserver: permission denied')),
+    expected,
+  );
+});

@@ -1,0 +1,322 @@
+/** Reads the source through the etcd v3 gRPC API, which etcd and Quorate both serve. */
+import { randomUUID } from 'node:crypto';
+import { open, rm } from 'node:fs/promises';
+import type { SecureClientSessionOptions } from 'node:http2';
+import { join } from 'node:path';
+import { Code, GrpcError } from '../node/etcd/grpc/status.ts';
+import type { KeyEvent, KeyValue, LeaseId } from '../node/store/types.ts';
+import { FollowError, SourceCompacted, SourceUnavailable } from './error.ts';
+import { GrpcConnection, type Method, type Stream } from './grpc-connection.ts';
+import { withSnapshotFile } from './snapshot-file.ts';
+import type { RangeRequest, Source, SourceBatch, SourceConnection, SourceSnapshot } from './source.ts';
+
+export type GrpcSourceOptions = Pick<Source, 'admin' | 'usesClientCertificate'> & {
+  readonly endpoints: readonly string[];
+  /** Called for each connection, because a standby outlives certificates and tokens. */
+  readonly credentials: () => Promise<SourceCredentials>;
+  readonly user: { readonly name: string; readonly password: string } | null;
+  /** Holds a snapshot of the source during a copy. */
+  readonly directory: string;
+  readonly onProgress: (text: string) => void;
+};
+
+export type SourceCredentials = {
+  readonly tls: SecureClientSessionOptions;
+  /** The admin token of a Quorate source. */
+  readonly adminToken: string | null;
+};
+
+type WireKeyValue = {
+  readonly key: Buffer;
+  readonly create_revision: bigint;
+  readonly mod_revision: bigint;
+  readonly version: bigint;
+  readonly value: Buffer;
+  readonly lease: bigint;
+};
+type RangeReply = {
+  readonly header: { readonly cluster_id: bigint; readonly revision: bigint };
+  readonly kvs: readonly WireKeyValue[];
+  readonly more: boolean;
+};
+type AlarmReply = { readonly alarms: readonly { readonly memberID: bigint; readonly alarm: number }[] };
+type WatchReply = {
+  readonly canceled: boolean;
+  readonly compact_revision: bigint;
+  readonly cancel_reason: string;
+  readonly fragment: boolean;
+  readonly events: readonly { readonly type: number; readonly kv: WireKeyValue }[];
+};
+type Headers = Readonly<Record<string, string>>;
+
+const ZERO = Buffer.from([0]);
+const DELETE = 1;
+const CORRUPT = 2;
+const [ACTIVATE, DEACTIVATE] = [1, 2];
+const TIMEOUT_MS = 5_000;
+
+const method = (service: string, name: string): Method => ({
+  path: `etcdserverpb.${service}/${name}`,
+  request: `etcdserverpb.${name}Request`,
+  reply: `etcdserverpb.${name}Response`,
+});
+const RANGE = method('KV', 'Range');
+const WATCH = method('Watch', 'Watch');
+const SNAPSHOT = method('Maintenance', 'Snapshot');
+const ALARM = method('Maintenance', 'Alarm');
+const LEASES = method('Lease', 'LeaseLeases');
+const TIME_TO_LIVE = method('Lease', 'LeaseTimeToLive');
+const AUTH_STATUS = method('Auth', 'AuthStatus');
+const AUTHENTICATE = method('Auth', 'Authenticate');
+
+export function grpcSource(options: GrpcSourceOptions): Source {
+  const { endpoints, admin, usesClientCertificate } = options;
+  let preferred = 0;
+  const connectTo = async (endpoint: string): Promise<SourceConnection> => {
+    const { tls } = await options.credentials();
+    const grpc = await GrpcConnection.open(endpoint, tls).catch((error: unknown) => Promise.reject(translated(error)));
+    const connection = new MemberConnection(grpc, options);
+    try {
+      await connection.position();
+      return connection;
+    } catch (error) {
+      connection.close();
+      throw error;
+    }
+  };
+  return {
+    admin,
+    usesClientCertificate,
+    async connect() {
+      for (let attempt = 1; ; attempt += 1) {
+        try {
+          return await connectTo(endpoints[preferred]!);
+        } catch (error) {
+          if (!(error instanceof SourceUnavailable)) throw error;
+          preferred = (preferred + 1) % endpoints.length;
+          if (attempt === endpoints.length) throw error;
+        }
+      }
+    },
+  };
+}
+
+class MemberConnection implements SourceConnection {
+  readonly #grpc: GrpcConnection;
+  readonly #options: GrpcSourceOptions;
+  /** Shared by concurrent calls, so that an expired token causes one login. */
+  #login: Promise<Headers> | null = null;
+
+  constructor(grpc: GrpcConnection, options: GrpcSourceOptions) {
+    this.#grpc = grpc;
+    this.#options = options;
+  }
+
+  async position(): Promise<{ readonly clusterId: string; readonly revision: number }> {
+    // A single key, because etcd counts all keys of a range.
+    const { header } = await this.#call<RangeReply>(RANGE, { key: ZERO });
+    return { clusterId: header.cluster_id.toString(16).padStart(16, '0'), revision: Number(header.revision) };
+  }
+
+  /** Quorate serves `/version` on every client connection. An etcd with `--listen-client-http-urls` rejects the request. */
+  async isQuorate(): Promise<boolean> {
+    const body = await this.#grpc
+      .get('/version', TIMEOUT_MS)
+      .catch((error: unknown) => Promise.reject(translated(error)));
+    return body?.includes('"quorate"') ?? false;
+  }
+
+  async authRevision(): Promise<number> {
+    return Number((await this.#call<{ authRevision: bigint }>(AUTH_STATUS, {})).authRevision);
+  }
+
+  async *watch(fromRevision: number, signal: AbortSignal): AsyncGenerator<SourceBatch, void, undefined> {
+    const stream = await this.#open<WatchReply>(WATCH);
+    const end = (): void => stream.close();
+    signal.addEventListener('abort', end, { once: true });
+    try {
+      if (signal.aborted) return;
+      stream.send({
+        create_request: { key: ZERO, range_end: ZERO, start_revision: BigInt(fromRevision), fragment: true },
+      });
+      for await (const reply of stream.replies) {
+        if (reply.compact_revision > 0n) throw new SourceCompacted(fromRevision);
+        if (reply.canceled) throw new SourceUnavailable(`the source canceled the watch: ${reply.cancel_reason}`);
+        if (reply.events.length > 0) yield { events: reply.events.map(eventOf), isContinued: reply.fragment };
+      }
+      throw new SourceUnavailable('the source ended the watch');
+    } catch (error) {
+      if (!signal.aborted) throw translated(error);
+    } finally {
+      signal.removeEventListener('abort', end);
+      stream.close();
+    }
+  }
+
+  async range({ from, to, revision, limit, keysOnly }: RangeRequest): ReturnType<SourceConnection['range']> {
+    const request = {
+      key: from,
+      range_end: to ?? ZERO,
+      revision: BigInt(revision),
+      limit: BigInt(limit),
+      keys_only: keysOnly,
+    };
+    const { kvs, more } = await this.#call<RangeReply>(RANGE, request).catch((error: Error) => {
+      throw /has been compacted/.test(error.message) ? new SourceCompacted(revision) : error;
+    });
+    return { items: kvs.map(itemOf), hasMore: more };
+  }
+
+  async leases(): Promise<readonly LeaseId[]> {
+    return (await this.#call<{ leases: readonly { ID: bigint }[] }>(LEASES, {})).leases.map(({ ID }) => ID);
+  }
+
+  async ttlSecondsOf(ID: LeaseId): Promise<number | null> {
+    const { grantedTTL, TTL } = await this.#call<{ grantedTTL: bigint; TTL: bigint }>(TIME_TO_LIVE, { ID });
+    return TTL === -1n || grantedTTL <= 0n ? null : Number(grantedTTL);
+  }
+
+  async withSnapshot<T>(use: (snapshot: SourceSnapshot) => Promise<T>, signal: AbortSignal): Promise<T> {
+    const path = join(this.#options.directory, `${randomUUID()}.snapshot`);
+    try {
+      await this.#saveSnapshot(path, signal);
+      return await withSnapshotFile(path, use);
+    } finally {
+      await rm(path, { force: true });
+    }
+  }
+
+  async corruptAlarms(): Promise<readonly bigint[]> {
+    const { alarms } = await this.#call<AlarmReply>(ALARM, {});
+    return alarms.filter(({ alarm }) => alarm === CORRUPT).map(({ memberID }) => memberID);
+  }
+
+  async setCorruptAlarm(memberID: bigint, isActive: boolean): Promise<void> {
+    await this.#call(ALARM, { action: isActive ? ACTIVATE : DEACTIVATE, memberID, alarm: CORRUPT });
+  }
+
+  close(): void {
+    this.#grpc.close();
+  }
+
+  async #saveSnapshot(path: string, signal: AbortSignal): Promise<void> {
+    const { adminToken } = await this.#options.credentials();
+    await using file = await open(path, 'wx', 0o600);
+    const stream = await this.#open<{ blob: Buffer }>(
+      SNAPSHOT,
+      adminToken === null ? {} : { authorization: `Bearer ${adminToken}` },
+    );
+    try {
+      stream.send({});
+      stream.endRequests();
+      let savedBytes = 0;
+      for await (const { blob } of stream.replies) {
+        signal.throwIfAborted();
+        await file.writeFile(blob);
+        savedBytes += blob.length;
+        this.#options.onProgress(`saved ${Math.round(savedBytes / 2 ** 20)} MiB`);
+      }
+    } catch (error) {
+      throw translated(error);
+    } finally {
+      stream.close();
+    }
+  }
+
+  /** Makes an idempotent call. If the source rejects the token, it logs in again and retries once. */
+  async #call<Reply extends object>(called: Method, request: object): Promise<Reply> {
+    for (let attempt = 1; ; attempt += 1) {
+      const login = this.#loggedIn();
+      const headers = await login;
+      try {
+        return await this.#grpc.call<object, Reply>(called, request, headers, TIMEOUT_MS);
+      } catch (error) {
+        if (this.#options.user === null || !needsLogin(error)) throw translated(error);
+        if (attempt === 2) throw new SourceUnavailable(`the source rejected a new token: ${error.message}`);
+        if (this.#login === login) this.#login = null;
+      }
+    }
+  }
+
+  async #open<Reply extends object>(called: Method, headers: Headers = {}): Promise<Stream<object, Reply>> {
+    // A stream cannot be retried, so a unary call renews the token first.
+    await this.#call(RANGE, { key: ZERO, serializable: true });
+    const token = await this.#loggedIn();
+    try {
+      return this.#grpc.stream<object, Reply>(called, { ...headers, ...token });
+    } catch (error) {
+      throw translated(error);
+    }
+  }
+
+  #loggedIn(): Promise<Headers> {
+    this.#login ??= this.#logIn();
+    return this.#login;
+  }
+
+  async #logIn(): Promise<Headers> {
+    const { user } = this.#options;
+    if (user === null) return {};
+    try {
+      const { token } = await this.#grpc.call<object, { token: string }>(AUTHENTICATE, user, {}, TIMEOUT_MS);
+      return { token };
+    } catch (error) {
+      // etcd's own client continues without a token, too.
+      if (error instanceof GrpcError && /authentication is not enabled/.test(error.message)) return {};
+      throw translated(error);
+    }
+  }
+}
+
+function needsLogin(error: unknown): error is GrpcError {
+  return error instanceof GrpcError && /auth token|auth store is old|user name is empty/.test(error.message);
+}
+
+/** Turns a gRPC error into a transient error or into a message for the user. */
+function translated(error: unknown): unknown {
+  if (!(error instanceof GrpcError)) return error;
+  const { code, message } = error;
+  if (TRANSIENT.has(code)) return new SourceUnavailable(message);
+  if (code === Code.Unimplemented && /AuthStatus/.test(message)) {
+    return new FollowError(
+      'the source is an etcd older than 3.5, which cannot be followed: restore a snapshot of it instead',
+    );
+  }
+  if (/authentication failed/.test(message)) {
+    return new FollowError(
+      'the source rejected the user name or password: check --source-user and --source-password-file, or username and password in --source-credentials',
+    );
+  }
+  if (
+    code === Code.Unauthenticated ||
+    code === Code.PermissionDenied ||
+    /user name is empty|permission denied/.test(message)
+  ) {
+    return new FollowError(
+      `the source denied access (${message}): name a user with the root role in --source-user, and pass a Quorate source's admin token in --source-token-file`,
+    );
+  }
+  return new FollowError(`the source returned an error: ${message}`);
+}
+
+const TRANSIENT: ReadonlySet<Code> = new Set([
+  Code.Unavailable,
+  Code.DeadlineExceeded,
+  Code.Canceled,
+  Code.ResourceExhausted,
+]);
+
+function eventOf({ type, kv }: WatchReply['events'][number]): KeyEvent {
+  return { kind: type === DELETE ? 'Delete' : 'Put', item: itemOf(kv) };
+}
+
+function itemOf({ key, value, create_revision, mod_revision, version, lease }: WireKeyValue): KeyValue {
+  return {
+    key,
+    value,
+    createRevision: Number(create_revision),
+    modRevision: Number(mod_revision),
+    version: Number(version),
+    lease,
+  };
+}

@@ -1,0 +1,68 @@
+/** Reads the keys of the standby and of the source side by side, one page at a time. */
+import type { KeyValue as StandbyKey } from '../client/key-value.ts';
+import type { KeyValue } from '../node/store/types.ts';
+import type { Standby } from './cluster.ts';
+import type { SourceConnection } from './source.ts';
+
+/** A key as each side has it. The standby's has no value. */
+export type KeyPair = { readonly key: Buffer; readonly standby: StandbyKey | null; readonly source: KeyValue | null };
+
+export type KeyPairOptions = {
+  readonly standbyRevision: number;
+  readonly sourceRevision: number;
+  readonly withSourceValues: boolean;
+};
+
+const ZERO = Buffer.from([0]);
+/** The target size of a page. The first page is short because the size of the values is unknown. */
+const PAGE_BYTES = 4 << 20;
+const FIRST_PAGE_KEYS = 16;
+const MAX_PAGE_KEYS = 5_000;
+
+/**
+ * Each range request to the source ends where a page of the standby ends. etcd walks all keys of a range whatever the limit, and blocks
+ * writes meanwhile, so open-ended ranges would take quadratic time.
+ *
+ * @throws SourceCompacted
+ */
+export async function* keyPairs(
+  standby: Pick<Standby, 'pages'>,
+  source: Pick<SourceConnection, 'range'>,
+  { standbyRevision, sourceRevision: revision, withSourceValues }: KeyPairOptions,
+): AsyncGenerator<readonly KeyPair[], void, undefined> {
+  let from: Buffer = ZERO;
+  let limit = FIRST_PAGE_KEYS;
+  for await (const page of standby.pages({ keysOnly: true, revision: standbyRevision })) {
+    if (page.more && page.items.length === 0) continue;
+    const to = page.more ? keyAfter(page.items.at(-1)!.keyBytes) : null;
+    const unmatched = new Map(page.items.map((item) => [Buffer.from(item.keyBytes).toString('latin1'), item]));
+    const pairOf = (item: KeyValue): KeyPair => {
+      const keyText = item.key.toString('latin1');
+      const match = unmatched.get(keyText) ?? null;
+      unmatched.delete(keyText);
+      return { key: item.key, standby: match, source: item };
+    };
+    for (;;) {
+      const { items, hasMore } = await source.range({ from, to, revision, limit, keysOnly: !withSourceValues });
+      yield items.map(pairOf);
+      if (!hasMore) break;
+      from = keyAfter(items.at(-1)!.key);
+      limit = nextLimit(limit, items);
+    }
+    yield [...unmatched.values()].map((item) => ({ key: Buffer.from(item.keyBytes), standby: item, source: null }));
+    if (to !== null) from = to;
+  }
+}
+
+function nextLimit(limit: number, items: readonly KeyValue[]): number {
+  const bytes = items.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
+  return Math.max(1, Math.min(MAX_PAGE_KEYS, 4 * limit, Math.floor((PAGE_BYTES / bytes) * items.length)));
+}
+
+function keyAfter(key: Uint8Array): Buffer {
+  return Buffer.concat([key, ZERO]);
+}
+
+export function quoted(key: Buffer): string {
+  return JSON.stringify(key.toString());
+}

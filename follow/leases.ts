@@ -1,0 +1,69 @@
+/** Replicates leases. They have no revisions and no watch reports them, so the follower polls the source. */
+import type { LeaseId } from '../node/store/types.ts';
+import type { Session } from './session.ts';
+import type { GrantedLease, SourceConnection } from './source.ts';
+
+/**
+ * The TTL given to a lease that had already ended when the follower asked for it. Its keys keep their lease ID, and they expire after a
+ * failover even if their deletion never arrives.
+ */
+export const ENDED_LEASE_TTL_SECONDS = 1;
+const CONCURRENT_LOOKUPS = 64;
+const LEASES_PER_REQUEST = 1000;
+
+/** Caches the TTLs of the source's leases. */
+export class LeaseTtls {
+  readonly #source: Pick<SourceConnection, 'ttlSecondsOf'>;
+  readonly #known = new Map<LeaseId, number>();
+
+  constructor(source: Pick<SourceConnection, 'ttlSecondsOf'>) {
+    this.#source = source;
+  }
+
+  /** The TTLs of those leases that have not ended. */
+  async of(ids: Iterable<LeaseId>): Promise<ReadonlyMap<LeaseId, number>> {
+    const ttls = new Map<LeaseId, number>();
+    const unknown: LeaseId[] = [];
+    for (const id of ids) {
+      const known = this.#known.get(id);
+      if (known === undefined) unknown.push(id);
+      else ttls.set(id, known);
+    }
+    const lookUp = async (id: LeaseId): Promise<void> => {
+      const ttlSeconds = await this.#source.ttlSecondsOf(id);
+      if (ttlSeconds === null) return;
+      ttls.set(id, ttlSeconds);
+      this.#known.set(id, ttlSeconds);
+    };
+    for (let start = 0; start < unknown.length; start += CONCURRENT_LOOKUPS) {
+      await Promise.all(unknown.slice(start, start + CONCURRENT_LOOKUPS).map(lookUp));
+    }
+    return ttls;
+  }
+
+  retain(living: ReadonlySet<LeaseId>): void {
+    for (const id of this.#known.keys()) if (!living.has(id)) this.#known.delete(id);
+  }
+}
+
+/** Gives the standby the source's leases and ends the others. Returns the number of leases. */
+export async function syncLeases(session: Session, ttls: LeaseTtls): Promise<number> {
+  const { connection, context } = session;
+  // The standby is read first: a lease that is granted in between must not look as if it had ended.
+  const present = new Map((await context.standby.leases()).map(({ id, ttl_seconds }) => [BigInt(id), ttl_seconds]));
+  const living = new Set((await connection.leases()).filter((id) => id > 0n));
+  ttls.retain(living);
+  const missing = [...living].filter((id) => (present.get(id) ?? ENDED_LEASE_TTL_SECONDS) === ENDED_LEASE_TTL_SECONDS);
+  const granted = [...(await ttls.of(missing))]
+    .filter(([id, ttlSeconds]) => present.get(id) !== ttlSeconds)
+    .map(([id, ttlSeconds]): GrantedLease => ({ id, ttlSeconds }));
+  const ended = [...present.keys()].filter((id) => !living.has(id));
+  // The standby keeps a lease that has keys, so the revision that deletes them must arrive first.
+  if (ended.length > 0) await session.reached((await connection.position()).revision);
+  for (let start = 0; start < Math.max(granted.length, ended.length); start += LEASES_PER_REQUEST) {
+    const end = start + LEASES_PER_REQUEST;
+    const changes = { leases: granted.slice(start, end), endedLeases: ended.slice(start, end) };
+    await session.replay([{ ...session.emptyReplay(session.revision), ...changes }]);
+  }
+  return living.size;
+}

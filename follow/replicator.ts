@@ -1,0 +1,105 @@
+/** Keeps the standby up to date during a session: it streams revisions, and polls what no watch reports. */
+import { compareLatest } from './compare.ts';
+import { EventQueue } from './event-queue.ts';
+import { LeaseTtls, syncLeases } from './leases.ts';
+import { RevisionWriter } from './revision-writer.ts';
+import type { Session } from './session.ts';
+
+const MIN_SYNC_INTERVAL_MS = 5_000;
+const MAX_SYNC_INTERVAL_MS = 30_000;
+/** Each sync lists all leases on both sides, so many leases lengthen the interval. */
+const INTERVAL_MS_PER_LEASE = 0.5;
+
+export class Replicator {
+  readonly session: Session;
+  readonly #ttls: LeaseTtls;
+  #isVerified: boolean;
+  #leaseCount = 0;
+
+  /** @param isVerified false if the standby's keys must be compared with the source's before it counts as in sync */
+  constructor(session: Session, isVerified: boolean) {
+    this.session = session;
+    this.#ttls = new LeaseTtls(session.connection);
+    this.#isVerified = isVerified;
+  }
+
+  /** Replays the source's revisions. A failure ends the session, and this resolves when the session has ended. */
+  async stream(): Promise<void> {
+    const { session } = this;
+    const queue = new EventQueue();
+    const writer = new RevisionWriter(session, (ids) => this.#ttls.of(ids));
+    const reading = this.#read(queue);
+    try {
+      for (;;) {
+        const { events, isContinued } = await queue.take();
+        await writer.add(events);
+        if (!isContinued) await writer.flush();
+      }
+    } catch (error) {
+      session.end(error);
+      queue.end(error);
+    }
+    await reading;
+  }
+
+  /** Syncs periodically while `stream` runs. @throws the error that ends the session */
+  async syncForever(): Promise<never> {
+    const { context, signal } = this.session;
+    for (;;) {
+      await this.sync();
+      const intervalMs = Math.max(MIN_SYNC_INTERVAL_MS, this.#leaseCount * INTERVAL_MS_PER_LEASE);
+      await context.clock.sleep(Math.min(MAX_SYNC_INTERVAL_MS, intervalMs), signal);
+      signal.throwIfAborted();
+    }
+  }
+
+  /** Waits until the standby has the keys, users and leases that the source has now, and records that it is in sync. */
+  async sync(): Promise<void> {
+    const { session } = this;
+    const { clock } = session.context;
+    if (!this.#isVerified) await this.compare();
+    const startMs = clock.nowMs();
+    const revision = await this.catchUp();
+    if (!(await this.hasSameUsers())) {
+      await session.setUsers(await session.connection.withSnapshot((snapshot) => snapshot.users(), session.signal));
+    }
+    await this.syncLeases();
+    await session.change({ kind: 'Synced', revision, age_ms: Math.ceil(clock.nowMs() - startMs) });
+  }
+
+  /** Waits until the standby has the source's current revision, and returns that revision. */
+  async catchUp(): Promise<number> {
+    const { revision } = await this.session.connection.position();
+    await this.session.reached(revision);
+    return revision;
+  }
+
+  /** Compares all keys and returns the revision of the comparison. @throws HistoriesDiffer */
+  async compare(): Promise<number> {
+    const revision = await compareLatest(this.session, () => this.catchUp());
+    this.#isVerified = true;
+    return revision;
+  }
+
+  async syncLeases(): Promise<void> {
+    this.#leaseCount = await syncLeases(this.session, this.#ttls);
+  }
+
+  async hasSameUsers(): Promise<boolean> {
+    const { context, connection } = this.session;
+    const [standby, sourceRevision] = await Promise.all([context.standby.followed(), connection.authRevision()]);
+    return standby.auth_revision === sourceRevision;
+  }
+
+  async #read(queue: EventQueue): Promise<void> {
+    const { connection, signal, revision } = this.session;
+    try {
+      // The watch starts at a revision that the standby already has. Before 3.5.18, etcd can drop a delete at the compacted revision
+      // without reporting the compaction to a watch that starts there (etcd issue 18089).
+      for await (const batch of connection.watch(revision, signal)) await queue.add(batch);
+      queue.end(signal.reason);
+    } catch (error) {
+      queue.end(error);
+    }
+  }
+}

@@ -1,0 +1,80 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { ApiReplicationChange } from '../client/types.ts';
+import { decodeReplays } from '../node/store/codec/replays-codec.ts';
+import { deletionOf } from '../node/store/rows/row-values.ts';
+import type { KeyEvent, Replay } from '../node/store/types.ts';
+import { RevisionWriter } from './revision-writer.ts';
+import { TUNING } from './session.ts';
+import { fakeSession } from './testing/fake-session.ts';
+import { Warnings } from './warnings.ts';
+
+const putAt = (modRevision: number, key: string, lease = 0n, value = Buffer.from('x')): KeyEvent => ({
+  kind: 'Put',
+  item: { key: Buffer.from(key), value, createRevision: modRevision, modRevision, version: 1, lease },
+});
+
+async function setUp(requestBytes = TUNING.requestBytes) {
+  const replays: Replay[] = [];
+  const staged: string[][] = [];
+  const warnings: string[] = [];
+  const session = await fakeSession({
+    standby: {
+      replay: async (body: Buffer) => ({ revision: replays[replays.push(...decodeReplays(body)) - 1]!.revision }),
+      changeReplication: async (change: ApiReplicationChange) =>
+        change.kind === 'StageDeletes' && staged.push(change.keys.map(atob)),
+    },
+    context: { tuning: { ...TUNING, requestBytes }, warnings: new Warnings((text) => void warnings.push(text)) },
+  });
+  return { replays, staged, warnings, writer: new RevisionWriter(session, async () => new Map([[7n, 60]])) };
+}
+
+test('a revision that arrives in parts is sent whole, and known revisions are skipped', async () => {
+  const { replays, writer } = await setUp();
+  await writer.add([putAt(7, 'known'), putAt(8, 'a'), putAt(9, 'b')]);
+  await writer.add([putAt(9, 'c')]);
+  await writer.flush();
+  assert.deepEqual(
+    replays.map(({ previous, revision, events }) => [previous, revision, events.length]),
+    [
+      [7, 8, 1],
+      [8, 9, 2],
+    ],
+  );
+});
+
+test('every revision carries the leases of its keys, even those that have ended', async () => {
+  const { replays, writer } = await setUp();
+  await writer.add([putAt(8, 'a', 7n), putAt(9, 'b', 7n), putAt(9, 'c', 8n)]);
+  await writer.flush();
+  const living = { id: 7n, ttlSeconds: 60 };
+  assert.deepEqual(
+    replays.map(({ leases }) => leases),
+    [[living], [living, { id: 8n, ttlSeconds: 1 }]],
+  );
+});
+
+test('the deletes of a large revision are staged in pieces, except those that follow a put of their key', async () => {
+  const { replays, staged, writer } = await setUp(50);
+  await writer.add([putAt(8, 'c'), ...'abcdef'.split('').map((key) => deletionOf(Buffer.from(key), 8))]);
+  assert.equal(replays.length, 0);
+  await writer.flush();
+  assert.deepEqual(staged, [['a', 'b'], ['d', 'e'], ['f']]);
+  assert.deepEqual(
+    replays[0]!.events.map(({ kind, item }) => `${kind} ${item.key}`),
+    ['Put c', 'Delete c'],
+  );
+  assert.equal(replays[0]!.session?.hasStagedDeletes, true);
+});
+
+test('the user is warned once about negative lease IDs and about writes above the default limits', async () => {
+  const { replays, warnings, writer } = await setUp();
+  await writer.add([putAt(8, 'a', -5n), putAt(9, 'b', -6n), putAt(10, 'large', 0n, Buffer.alloc(1_900_000))]);
+  await writer.add(Array.from({ length: 200 }, (_, n) => putAt(11, `k${n}`)));
+  await writer.flush();
+  assert.equal(replays[0]!.events[0]!.item.lease, 0n);
+  assert.equal(warnings.length, 3);
+  assert.match(warnings[0]!, /key "a" has lease -5.*do not expire/);
+  assert.match(warnings[1]!, /revision 10 .*--max-request-size/);
+  assert.match(warnings[2]!, /200 puts.*--max-txn-operations/);
+});

@@ -1,0 +1,163 @@
+/**
+ * A follower session: one connection to the source and one epoch on the standby. Any failure ends the session, and the next one verifies
+ * the source's history again before it replays anything.
+ */
+import type { ApiFollowed, ApiReplicationChange, ApiUsers } from '../client/types.ts';
+import { encodeReplays } from '../node/store/codec/replays-codec.ts';
+import type { Replay } from '../node/store/types.ts';
+import type { Clock } from './clock.ts';
+import { changeIfSupported, replicationOf, type Standby } from './cluster.ts';
+import { FollowError, isSessionOver } from './error.ts';
+import type { Source, SourceConnection } from './source.ts';
+import type { Warnings } from './warnings.ts';
+
+/** Sizes that tests and the simulation reduce. */
+export type Tuning = {
+  /** The approximate size of one request to the standby. */
+  readonly requestBytes: number;
+  /** How many recent revisions identify the source's history. */
+  readonly recentRevisions: number;
+};
+
+export const TUNING: Tuning = { requestBytes: 1 << 20, recentRevisions: 1000 };
+
+export type SessionContext = {
+  readonly source: Source;
+  readonly standby: Standby;
+  readonly clock: Clock;
+  readonly tuning: Tuning;
+  readonly warnings: Warnings;
+  readonly onMessage: (text: string) => void;
+  readonly onProgress: (text: string) => void;
+};
+
+type WithoutEpoch<C> = C extends { readonly epoch: number } ? Omit<C, 'epoch'> : never;
+type Change = WithoutEpoch<Exclude<ApiReplicationChange, { kind: 'Attach' }>>;
+
+const HEARTBEAT_INTERVAL_MS = 5_000;
+
+export class Session {
+  readonly context: SessionContext;
+  readonly connection: SourceConnection;
+  readonly sourceId: string;
+  /** Null while a member of the standby lacks data format 6. The session then uses the requests of format 5. */
+  readonly epoch: number | null;
+  /** The standby's state when the session began. */
+  readonly initial: ApiFollowed;
+  readonly #ended = new AbortController();
+  #revision: number;
+  #changed = Promise.withResolvers<void>();
+
+  /** Ends any earlier session. An empty cluster becomes a standby and refuses writes from here on. */
+  static async attach(
+    context: SessionContext,
+    connection: SourceConnection,
+    source: string,
+    before: ApiFollowed,
+  ): Promise<Session> {
+    const { standby } = context;
+    const epoch = replicationOf(before).epoch + 1;
+    const attached = await changeIfSupported(standby, { kind: 'Attach', source, epoch });
+    if (attached !== null) return new Session(context, connection, source, epoch, attached);
+    const initial = before.source === null ? await standby.followCluster({ source, revision: 1 }) : before;
+    return new Session(context, connection, source, null, initial);
+  }
+
+  private constructor(
+    context: SessionContext,
+    connection: SourceConnection,
+    sourceId: string,
+    epoch: number | null,
+    initial: ApiFollowed,
+  ) {
+    this.context = context;
+    this.connection = connection;
+    this.sourceId = sourceId;
+    this.epoch = epoch;
+    this.initial = initial;
+    this.#revision = initial.revision;
+  }
+
+  /** The standby's revision. */
+  get revision(): number {
+    return this.#revision;
+  }
+
+  /** Aborted when the session ends. Its reason is the error. */
+  get signal(): AbortSignal {
+    return this.#ended.signal;
+  }
+
+  end(reason: unknown): void {
+    this.#ended.abort(reason);
+    this.#notify();
+  }
+
+  /** Resolves when the standby has this revision. @throws the error that ended the session */
+  async reached(revision: number): Promise<void> {
+    while (this.#revision < revision) {
+      this.signal.throwIfAborted();
+      await this.#changed.promise;
+    }
+  }
+
+  /** A revision without events. If `previous` equals `revision`, it changes only leases. */
+  emptyReplay(revision: number, previous: number = revision, hasStagedDeletes = false): Replay {
+    const { sourceId: source, epoch } = this;
+    const session = epoch === null ? {} : { session: { epoch, hasStagedDeletes } };
+    return {
+      kind: 'Replay',
+      source,
+      previous,
+      revision,
+      compactedRevision: 0,
+      events: [],
+      leases: [],
+      endedLeases: [],
+      ...session,
+    };
+  }
+
+  async replay(replays: readonly Replay[]): Promise<void> {
+    this.signal.throwIfAborted();
+    const { revision } = await this.context.standby.replay(encodeReplays(replays)).catch((error: unknown) => {
+      // Format 5 cannot record divergence, so a new session would run into the same revision again.
+      const isDiverged = this.epoch === null && isSessionOver(error) && error.code === 'revision_mismatch';
+      throw isDiverged ? new FollowError(`the standby refused a revision of the source: ${error.message}`) : error;
+    });
+    this.#revision = Math.max(this.#revision, revision);
+    this.context.onProgress(`revision ${this.#revision}`);
+    this.#notify();
+  }
+
+  async change(change: Change): Promise<void> {
+    const { standby } = this.context;
+    if (this.epoch !== null) await standby.changeReplication({ ...change, epoch: this.epoch });
+    else if (change.kind === 'Synced') await this.replay([this.emptyReplay(this.#revision)]);
+    else if (change.kind === 'SetUsers')
+      await standby.followCluster({ source: this.sourceId, revision: null, auth: change.auth });
+    else if (change.kind === 'Promote') await standby.followCluster({ source: null, revision: change.revision });
+  }
+
+  async setUsers(auth: ApiUsers): Promise<void> {
+    const { standby, warnings, source } = this.context;
+    warnings.users(auth, source.usesClientCertificate);
+    await this.change({ kind: 'SetUsers', previous: (await standby.followed()).auth_revision, auth });
+  }
+
+  /** Shows other followers and the operator that this session is alive, even during a long copy. Resolves when the session ends. */
+  async sendHeartbeats(): Promise<void> {
+    for (;;) {
+      await this.context.clock.sleep(HEARTBEAT_INTERVAL_MS, this.signal);
+      if (this.signal.aborted) return;
+      await this.change({ kind: 'Heartbeat' }).catch((error: unknown) => {
+        if (isSessionOver(error)) this.end(error);
+      });
+    }
+  }
+
+  #notify(): void {
+    this.#changed.resolve();
+    this.#changed = Promise.withResolvers();
+  }
+}

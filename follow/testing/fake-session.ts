@@ -1,0 +1,38 @@
+/** A real session whose standby and source consist of the methods that a test supplies. */
+import type { ApiFollowed } from '../../client/types.ts';
+import { systemClock } from '../clock.ts';
+import { Session, type SessionContext, TUNING } from '../session.ts';
+import type { SourceConnection } from '../source.ts';
+import { Warnings } from '../warnings.ts';
+
+export const SOURCE_ID = '00000000000000c1';
+
+export type Fakes = {
+  readonly standby?: object;
+  readonly connection?: object;
+  readonly context?: Partial<SessionContext>;
+  /** False for a standby without data format 6. */
+  readonly hasEpochs?: boolean;
+};
+
+/** The standby is at revision 7, in epoch 1. */
+export async function fakeSession({ standby, connection, context, hasEpochs = true }: Fakes = {}): Promise<Session> {
+  const initial: ApiFollowed = { source: SOURCE_ID, revision: 7, compacted_revision: 0, auth_revision: 1 };
+  const api = { changeReplication: async () => (hasEpochs ? initial : null) };
+  const session = await Session.attach(
+    {
+      standby: api,
+      clock: systemClock,
+      tuning: TUNING,
+      warnings: new Warnings(() => {}),
+      onMessage: () => {},
+      onProgress: () => {},
+      ...context,
+    } as SessionContext,
+    connection as SourceConnection,
+    SOURCE_ID,
+    initial,
+  );
+  Object.assign(api, standby);
+  return session;
+}

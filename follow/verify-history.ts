@@ -1,0 +1,109 @@
+/**
+ * Verifies that the standby's history is a prefix of the source's. The cluster ID is not enough: an etcd keeps it when it is restored
+ * from a snapshot, and so does any cluster whose volumes are rolled back.
+ */
+import type { ApiFollowed } from '../client/types.ts';
+import { REVISION_GAP } from '../node/store/initial-state.ts';
+import type { KeyValue } from '../node/store/types.ts';
+import { replicationOf } from './cluster.ts';
+import { compareAt } from './compare.ts';
+import { FollowError, HistoriesDiffer, SourceCompacted } from './error.ts';
+import { quoted } from './key-pairs.ts';
+import type { Session } from './session.ts';
+
+/** How many of the most recently written keys are read from the standby. */
+const RECENT_KEYS = 64;
+const RECENT_TIMEOUT_MS = 10_000;
+
+/**
+ * Compares the most recent writes if the source still has them, which is cheap for a store of any size. Otherwise compares all keys.
+ *
+ * @throws HistoriesDiffer, SourceCompacted
+ */
+export async function verifyHistory(session: Session): Promise<void> {
+  const { revision } = session;
+  // Only a standby that was verified before is known to be free of mixed histories.
+  const recent = replicationOf(session.initial).state === 'Following' ? await recentPuts(session) : [];
+  if (recent.length === 0) return compareAt(session, revision);
+  const check = async (item: KeyValue): Promise<void> => {
+    const own = await session.context.standby.get(item.key, { revision });
+    if (own?.modRevision === item.modRevision && own.version === item.version && item.value.equals(own.valueBytes))
+      return;
+    throw new HistoriesDiffer(`key ${quoted(item.key)} differs at revision ${revision}`);
+  };
+  await Promise.all(recent.map(check));
+}
+
+/** The source's latest puts that are still current at the standby's revision. Empty if its recent history is not available. */
+async function recentPuts(session: Session): Promise<readonly KeyValue[]> {
+  const { connection, revision, context } = session;
+  const first = revision - context.tuning.recentRevisions;
+  if (first <= 1) return [];
+  const puts = new Map<string, KeyValue>();
+  const done = new AbortController();
+  // A revision may have no events, in which case the watch would wait for the next write.
+  void context.clock.sleep(RECENT_TIMEOUT_MS, done.signal).then(() => done.abort());
+  try {
+    for await (const { events, isContinued } of connection.watch(
+      first,
+      AbortSignal.any([session.signal, done.signal]),
+    )) {
+      for (const { kind, item } of events) {
+        if (item.modRevision > revision) return [...puts.values()];
+        const keyText = item.key.toString('latin1');
+        puts.delete(keyText);
+        if (kind === 'Put') puts.set(keyText, item);
+        if (puts.size > RECENT_KEYS) puts.delete(puts.keys().next().value!);
+      }
+      if (!isContinued && events.at(-1)?.item.modRevision === revision) return [...puts.values()];
+    }
+  } catch (error) {
+    if (!(error instanceof SourceCompacted)) throw error;
+  } finally {
+    done.abort();
+  }
+  return [];
+}
+
+export type FormerPrimary = {
+  readonly id: string;
+  readonly own: ApiFollowed;
+  readonly sourceRevision: number;
+  /** The source's state, or null for an etcd. */
+  readonly source: ApiFollowed | null;
+};
+
+/**
+ * Refuses to let a cluster that may have been the primary follow its successor if that would erase writes that the successor lacks.
+ * Pure.
+ *
+ * @throws FollowError
+ */
+export function assertNoUnreplicatedWrites({ id, own, sourceRevision, source }: FormerPrimary): void {
+  if (source?.source === id) {
+    throw new FollowError(
+      'the source is a standby of this cluster: complete the switchover first, or swap the two addresses',
+    );
+  }
+  const promotion = source?.replication?.promotion;
+  const advice = 'Copy what you need from this cluster, and then follow with a new, empty cluster';
+  if (promotion?.source !== id) {
+    // Without a record of the promotion, only the gap in the revisions shows a failover.
+    if (sourceRevision - own.revision < REVISION_GAP) return;
+    throw new FollowError(
+      `the source was promoted by a failover, so this cluster may have writes that exist nowhere else. ${advice}`,
+    );
+  }
+  // Data format 5 does not tell a fenced primary from a standby that has already replayed revisions of its successor.
+  const firstOwn = (promotion.last_revision ?? 0) + (promotion.forced ? REVISION_GAP : 1);
+  if (replicationOf(own).state === 'Unverified' && own.revision >= firstOwn) return;
+  if (promotion.last_revision !== own.revision) {
+    const has = promotion.last_revision === null ? 'without a verified copy' : `at revision ${promotion.last_revision}`;
+    throw new FollowError(
+      `this cluster is at revision ${own.revision}, but the source took over ${has}: following it would erase writes that exist nowhere else. ${advice}`,
+    );
+  }
+  if (promotion.auth_revision !== own.auth_revision) {
+    throw new FollowError(`this cluster has changes to users or roles that the source never received. ${advice}`);
+  }
+}

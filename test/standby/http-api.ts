@@ -1,0 +1,71 @@
+/** A site's HTTP API as a process sees it. It uses the production conversions of node/api. */
+import { QuorateError } from '../../client/errors.ts';
+import { KeyValue } from '../../client/key-value.ts';
+import type { ApiFollowed } from '../../client/types.ts';
+import type { Standby } from '../../follow/cluster.ts';
+import { followedToJson, replicateCommand } from '../../node/api/replication-json.ts';
+import { decodeReplays } from '../../node/store/codec/replays-codec.ts';
+import { StoreError } from '../../node/store/errors.ts';
+import { rangeOf } from '../../node/store/reads/range-of.ts';
+import type { Command, KeyValue as Item, Result } from '../../node/store/types.ts';
+import type { Process } from './process.ts';
+import { ALL_KEYS, type Site } from './site.ts';
+
+export function httpApi(process: Process, site: Site): Standby {
+  const { world } = process;
+  const lost = (): Error => new QuorateError('outcome_unknown', `no response from ${site.name}`);
+  const read = <T>(serve: () => Promise<T>): Promise<T> =>
+    process
+      .call(site, () => site.exclusively(serve), lost)
+      .catch((error: unknown) => {
+        throw error instanceof StoreError ? new QuorateError(error.code, error.message) : error;
+      });
+  const write = (command: Command): Promise<ApiFollowed> =>
+    process.call(site, async () => responseTo([await site.apply(command)], site), lost, true);
+  return {
+    cluster: () => read(async () => ({ cluster_id: site.id, config_index: 1, members: [] })),
+    limits: async () => [],
+    followed: () => read(async () => followedToJson(site.store)),
+    followCluster: ({ source, revision, may_lack = false, auth = null }) =>
+      write({ kind: 'Follow', source, revision, mayLack: may_lack, auth }),
+    async changeReplication(change) {
+      if (!site.isUpgraded) throw new QuorateError('not_found', 'there is no /v1/replication here');
+      return write(replicateCommand(change, world.wallMs));
+    },
+    replay(body) {
+      const serve = async () =>
+        responseTo(await Promise.all(decodeReplays(body).map((replay) => site.apply(replay))), site);
+      return process.call(site, serve, lost, true);
+    },
+    leases: () =>
+      read(async () =>
+        [...site.store.leases()].map(({ id, ttlSeconds }) => ({ id: String(id), ttl_seconds: ttlSeconds })),
+      ),
+    keysHash: (revision) => read(async () => (await site.store.hash(revision)).hash),
+    async get(key, { revision = 0 } = {}) {
+      const { items } = await read(() =>
+        site.store.range(rangeOf({ key: Buffer.from(key), rangeEnd: null }, revision)),
+      );
+      return items.map(clientItem)[0] ?? null;
+    },
+    async *pages({ revision = 0 } = {}) {
+      const limit = world.random.pick([7, 1000]);
+      for (let { key } = ALL_KEYS; ; ) {
+        const keys = { ...ALL_KEYS, key };
+        const { items, more, count } = await read(() => site.store.range({ ...rangeOf(keys, revision), limit }));
+        yield { items: items.map(clientItem), more, count, revision };
+        if (!more) return;
+        key = Buffer.concat([items.at(-1)!.key, ALL_KEYS.key]);
+      }
+    },
+  };
+}
+
+function responseTo(results: readonly Result[], site: Site): ApiFollowed {
+  for (const result of results) if (result.kind === 'Failed') throw new QuorateError(result.code, result.message);
+  return followedToJson(site.store);
+}
+
+function clientItem(item: Item): KeyValue {
+  return new KeyValue(item.key, item.value, { ...item, lease: item.lease === 0n ? null : String(item.lease) });
+}

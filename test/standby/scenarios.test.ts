@@ -1,0 +1,152 @@
+/** Scripted incidents on the simulated clusters, without random faults. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { followedToJson } from '../../node/api/replication-json.ts';
+import { del, put } from '../../node/store/testing/store-under-test.ts';
+import { drainMicrotasks, synchronously } from '../simulation/scheduler.ts';
+import { Commands, type Run } from './commands.ts';
+import { Invariants } from './invariants.ts';
+import { Site } from './site.ts';
+import { World } from './world.ts';
+
+class Scene {
+  readonly world = new World('scenario');
+  readonly a: Site;
+  readonly b = new Site(this.world, 'B', 'bbbbbbbb00000002', 'Quorate');
+  readonly unrelated: Site;
+  readonly commands: Commands;
+
+  constructor(kind: Site['kind']) {
+    this.a = new Site(this.world, 'A', 'aaaaaaaa00000001', kind);
+    this.unrelated = new Site(this.world, 'C', 'cccccccc00000003', kind);
+    const invariants = new Invariants(this.world, [this.a, this.b], this.unrelated);
+    this.commands = new Commands(this.world, invariants, { requestBytes: 100, recentRevisions: 1000 });
+  }
+
+  async until(holds: () => boolean): Promise<void> {
+    while (!holds()) await this.world.sleep(5);
+  }
+
+  async errorOf(run: Run): Promise<string> {
+    await this.until(() => run.error !== undefined);
+    return run.error ?? 'none';
+  }
+
+  async put(site: Site, ...keys: readonly string[]): Promise<void> {
+    for (const key of keys) assert.equal((await site.apply(put(key, 'x'))).kind, 'Put');
+  }
+
+  /** Follows until the standby has reported that it is in sync, and then stops the follower. */
+  async sync(source: Site, standby: Site): Promise<void> {
+    const run = this.commands.follow(source, standby, 'Follow');
+    await this.until(() => followedToJson(standby.store).replication?.synced?.revision === source.store.revision);
+    this.commands.kill(run);
+  }
+}
+
+function scenario(kind: Site['kind'], script: (scene: Scene) => Promise<void>): Promise<void> {
+  return synchronously(() => {
+    const scene = new Scene(kind);
+    const { world } = scene;
+    let isDone = false;
+    const run = async (): Promise<void> => {
+      for (const site of [scene.a, scene.b, scene.unrelated]) await site.bootstrap(site === scene.b);
+      await script(scene);
+      isDone = true;
+    };
+    world.spawn(run());
+    drainMicrotasks();
+    while (!isDone && world.failure === null && world.scheduler.nowMs < 120_000 && world.scheduler.step());
+    assert.ok(isDone && world.failure === null, world.trace.join('\n'));
+  });
+}
+
+const keysOf = (site: Site): string[] => site.now.keys.split('\n').map((line) => line.split('=')[0]!);
+
+test('a standby refuses writes before it has reached its source, and records why it cannot', () =>
+  scenario('Etcd', async ({ a, b, commands, world }) => {
+    assert.partialDeepStrictEqual(await b.apply(put('early', 'x')), { kind: 'Failed', code: 'follower' });
+    a.isUp = false;
+    commands.follow(a, b, 'Follow');
+    await world.sleep(3000);
+    const expected = { state: 'AwaitingSource', complete: false, problem: 'the connection to A broke' };
+    assert.partialDeepStrictEqual(followedToJson(b.store).replication, expected);
+  }));
+
+test('a standby of a restored etcd becomes Diverged and keeps its own history', () =>
+  scenario('Etcd', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, 'base');
+    const backup = await a.backUp();
+    await scene.put(a, 'lost/1', 'lost/2');
+    await scene.sync(a, b);
+    await a.restart(backup);
+    await scene.put(a, 'new/1', 'new/2', 'new/3');
+    assert.match(await scene.errorOf(commands.follow(a, b, 'Follow')), /has diverged from the source: key "new\/1"/);
+    assert.equal(b.state, 'Diverged');
+    assert.deepEqual(keysOf(b), ['base', 'lost/1', 'lost/2']);
+  }));
+
+test('a failover refuses an interrupted first copy unless the user accepts it', () =>
+  scenario('Etcd', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, ...Array.from({ length: 30 }, (_, n) => `k${n}`));
+    await a.apply({ kind: 'Compact', revision: a.store.revision });
+    const copying = commands.follow(a, b, 'Follow');
+    await scene.until(() => b.store.revision > 1);
+    commands.kill(copying);
+    assert.match(await scene.errorOf(commands.failOver(a, b, false)), /no complete copy.*--accept-incomplete/);
+    assert.equal(b.state, 'Copying');
+    assert.equal(await scene.errorOf(commands.failOver(a, b, true)), 'none');
+    assert.deepEqual([a.isWritable, b.isWritable], [false, true]);
+  }));
+
+for (const kind of ['Etcd', 'Quorate'] as const) {
+  test(`a failover fences its own source and no other cluster (${kind})`, () =>
+    scenario(kind, async (scene) => {
+      const { a, b, unrelated, commands } = scene;
+      await scene.put(a, 'a');
+      await scene.sync(a, b);
+      assert.match(
+        await scene.errorOf(commands.failOver(unrelated, b, false)),
+        /belongs to cluster c.*Nothing was changed/,
+      );
+      assert.equal(b.state, 'Following');
+      unrelated.isUp = false;
+      const waiting = commands.failOver(unrelated, b, false);
+      await scene.until(() => b.state === 'Promoted');
+      unrelated.isUp = true;
+      assert.match(await scene.errorOf(waiting), /It was not fenced/);
+      assert.equal(await scene.errorOf(commands.failOver(a, b, false)), 'none');
+      assert.deepEqual([a.isWritable, b.isWritable, unrelated.isWritable], [false, true, true]);
+    }));
+}
+
+test('after a failover, the former source follows its successor only if that erases nothing', async () => {
+  for (const hasOwnWrite of [true, false]) {
+    await scenario('Quorate', async (scene) => {
+      const { a, b, commands } = scene;
+      await scene.put(a, 'shared', 'deleted later');
+      await scene.sync(a, b);
+      if (hasOwnWrite) await scene.put(a, 'only-here');
+      assert.equal(await scene.errorOf(commands.failOver(a, b, false)), 'none');
+      await b.apply(del('deleted later'));
+      if (hasOwnWrite) assert.match(await scene.errorOf(commands.follow(b, a, 'Follow')), /would erase writes/);
+      else await scene.sync(b, a);
+      assert.deepEqual(keysOf(a), hasOwnWrite ? ['deleted later', 'only-here', 'shared'] : ['shared']);
+    });
+  }
+});
+
+test('a switchover completes while a service keeps following, and resumes if it is killed after fencing', () =>
+  scenario('Etcd', async (scene) => {
+    const { a, b, commands } = scene;
+    await scene.put(a, 'a');
+    const service = commands.follow(a, b, 'Follow');
+    await scene.until(() => b.state === 'Following');
+    const first = commands.follow(a, b, 'Switch');
+    await scene.until(() => !a.isWritable);
+    commands.kill(first);
+    assert.equal(await scene.errorOf(commands.follow(a, b, 'Switch')), 'none');
+    assert.match(await scene.errorOf(service), /has been promoted/);
+  }));

@@ -1,0 +1,224 @@
+/**
+ * One seeded run of two clusters and `quorate follow`. The first phase injects faults and operator mistakes. The second phase follows the
+ * runbook without faults, and must reach its goal. invariants.ts is checked throughout.
+ */
+import type { Row } from '../../node/store/engine.ts';
+import { drainMicrotasks, synchronously } from '../simulation/scheduler.ts';
+import { Commands, type Run } from './commands.ts';
+import { Invariants } from './invariants.ts';
+import { MAX_DELAY_MS } from './process.ts';
+import { Site } from './site.ts';
+import { Workload } from './workload.ts';
+import { World } from './world.ts';
+
+export type StandbyRun = Pick<World, 'failure' | 'counts' | 'trace'>;
+
+const FAULT_PHASE_MS = 28_000;
+const COMMAND_TIMEOUT_MS = 60_000;
+
+export function simulateStandby(seed: string): Promise<StandbyRun> {
+  return synchronously(() => {
+    const world = new World(seed);
+    let isDone = false;
+    world.spawn(new Scenario(world).run().then(() => (isDone = true)));
+    drainMicrotasks();
+    while (!isDone && world.failure === null) if (!world.scheduler.step()) world.fail('the run is stuck');
+    return world;
+  });
+}
+
+class Scenario {
+  readonly #world: World;
+  readonly #a: Site;
+  readonly #b: Site;
+  readonly #unrelated: Site;
+  readonly #invariants: Invariants;
+  readonly #commands: Commands;
+  readonly #workload: Workload;
+  #backup: readonly Row[] | null = null;
+
+  constructor(world: World) {
+    const kind = world.random.pick(['Etcd', 'Quorate'] as const);
+    this.#world = world;
+    this.#a = new Site(world, 'A', 'aaaaaaaa00000001', kind);
+    this.#b = new Site(world, 'B', 'bbbbbbbb00000002', 'Quorate');
+    this.#unrelated = new Site(world, 'C', 'cccccccc00000003', kind);
+    this.#invariants = new Invariants(world, [this.#a, this.#b], this.#unrelated);
+    this.#commands = new Commands(world, this.#invariants, {
+      requestBytes: world.random.pick([80, 300, 1 << 20]),
+      recentRevisions: world.random.pick([6, 1000]),
+    });
+    this.#workload = new Workload(world);
+  }
+
+  async run(): Promise<void> {
+    const world = this.#world;
+    const { random } = world;
+    const [a, b] = [this.#a, this.#b];
+    b.isUpgraded = random.chance(0.85);
+    world.log(`A is ${a.kind}; B ${b.isUpgraded ? 'supports' : 'lacks'} data format 6`);
+    await a.bootstrap(false);
+    await b.bootstrap(b.isUpgraded && random.chance(0.5));
+    await this.#unrelated.bootstrap(false);
+    while (a.store.revision < 6) await this.#workload.write(a);
+    for (let writes = random.below(12); writes > 0; writes -= 1) await this.#workload.write(a);
+    if (random.chance(0.6)) await this.#workload.compact(a);
+    await a.maintain();
+    world.faultChance = random.pick([0, 0.01, 0.04]);
+    if (!b.isUpgraded) await this.#followBeforeUpgrade();
+    await this.#injectFaults();
+    await this.#heal();
+    await this.#followRunbook();
+  }
+
+  /** Leaves a standby of data format 5, with or without a complete copy. */
+  async #followBeforeUpgrade(): Promise<void> {
+    const run = this.#commands.follow(this.#a, this.#b, 'Follow');
+    await this.#work(this.#world.random.pick([500, 1000, 4000]));
+    this.#commands.kill(run);
+    await this.#world.sleep(MAX_DELAY_MS);
+    this.#b.isUpgraded = true;
+  }
+
+  async #injectFaults(): Promise<void> {
+    const world = this.#world;
+    const { random } = world;
+    const actions: readonly (readonly [weight: number, act: () => unknown])[] = [
+      [5, () => this.#startCommand('Follow')],
+      [random.pick([0, 2, 6]), () => this.#startCommand('Switch')],
+      [random.pick([0, 0, 1]), () => this.#failOver()],
+      [random.pick([0, 3]), () => this.#stopCommand()],
+      [random.pick([0, 2]), () => this.#crash()],
+      [random.pick([0, 3]), () => this.#workload.compact(random.pick([this.#a, this.#a, this.#b]))],
+      [random.pick([0, 4]), () => this.#backUpOrRestore()],
+      [random.pick([0, 1]), () => this.#useWrongAddress()],
+    ];
+    const choices = actions.flatMap(([weight, act]) => Array.from({ length: weight }, () => act));
+    const endMs = world.scheduler.nowMs + FAULT_PHASE_MS;
+    while (world.scheduler.nowMs < endMs) {
+      await random.pick(choices)();
+      await this.#work(random.pick([100, 600, 1500, 4000]));
+    }
+  }
+
+  /** Clients write to both clusters. They leave B alone while it is an empty primary that nobody has made a standby. */
+  async #work(durationMs: number): Promise<void> {
+    const world = this.#world;
+    const endMs = world.scheduler.nowMs + durationMs;
+    while (world.scheduler.nowMs < endMs) {
+      await world.sleep(Math.min(endMs - world.scheduler.nowMs + 1, world.random.between(0, 1200)));
+      const site = world.random.chance(0.85) ? this.#invariants.other(this.#standby) : this.#standby;
+      if (site !== this.#b || site.state !== 'Primary') await this.#workload.write(site);
+      await this.#a.maintain();
+      await this.#b.maintain();
+    }
+  }
+
+  /** The cluster that a user would regard as the standby. */
+  get #standby(): Site {
+    const [a, b] = [this.#a, this.#b];
+    const isReversed = b.state === 'Promoted' || (b.state === 'Fenced' && !a.isWritable);
+    return isReversed && a.kind === 'Quorate' ? a : b;
+  }
+
+  /** Sometimes mixes up the two clusters. */
+  get #chosenStandby(): Site {
+    const isMixedUp = this.#a.kind === 'Quorate' && this.#world.random.chance(0.1);
+    return isMixedUp ? this.#invariants.other(this.#standby) : this.#standby;
+  }
+
+  #startCommand(mode: 'Follow' | 'Switch'): void {
+    const standby = this.#chosenStandby;
+    if (this.#commands.running.size < (mode === 'Follow' ? 1 : 3))
+      this.#commands.follow(this.#invariants.other(standby), standby, mode);
+  }
+
+  #failOver(): void {
+    const standby = this.#standby;
+    // Without a source, a failover would turn B into an empty, independent cluster.
+    if (standby.state === 'AwaitingSource' || this.#invariants.unfenced.size > 0) return;
+    this.#commands.failOver(this.#invariants.other(standby), standby, this.#world.random.chance(0.2));
+  }
+
+  #useWrongAddress(): void {
+    const standby = this.#standby;
+    // An empty cluster can follow any source.
+    if (standby.store.revision === 1) return;
+    this.#world.count('commands with a wrong address');
+    if (this.#world.random.chance(0.5)) this.#commands.follow(this.#unrelated, standby, 'Switch');
+    else this.#commands.failOver(this.#unrelated, this.#b, false);
+  }
+
+  #stopCommand(): void {
+    const { random } = this.#world;
+    if (this.#commands.running.size === 0) return;
+    const run = random.pick([...this.#commands.running]);
+    this.#world.count('stopped commands');
+    if (random.chance(0.7)) this.#commands.kill(run);
+    else run.process.interruption.abort();
+  }
+
+  async #crash(): Promise<void> {
+    const world = this.#world;
+    const site = world.random.pick([this.#a, this.#b]);
+    world.log(`${site.name} crashes`);
+    world.count('cluster crashes');
+    site.isUp = false;
+    await site.restart();
+    world.scheduler.after(world.random.between(0, 5000), () => (site.isUp = true));
+  }
+
+  /** Only an etcd is restored: a restored Quorate cluster has a new ID, like the unrelated cluster. */
+  async #backUpOrRestore(): Promise<void> {
+    const world = this.#world;
+    const a = this.#a;
+    // A restore removes the alarm, so restoring a fenced etcd is a decision to write to it again.
+    if (a.kind !== 'Etcd' || a.alarms.size > 0 || this.#b.state === 'Promoted') return;
+    if (this.#backup === null || world.random.chance(0.3)) {
+      this.#backup = await a.backUp();
+      return;
+    }
+    await a.restart(this.#backup);
+    world.log(`A is restored to revision ${a.store.revision}`);
+    world.count('restores of the source');
+    for (let writes = world.random.below(15); writes > 0; writes -= 1) await this.#workload.write(a);
+    if (world.random.chance(0.3)) await this.#workload.compact(a);
+  }
+
+  async #heal(): Promise<void> {
+    this.#world.log('faults end');
+    this.#world.faultChance = 0;
+    for (const run of this.#commands.running) this.#commands.kill(run);
+    await this.#world.sleep(MAX_DELAY_MS + 100);
+  }
+
+  /** Whatever happened before, a user can complete the failover or switch over. A refusal needs a reason. */
+  async #followRunbook(): Promise<void> {
+    const world = this.#world;
+    for (const site of [...this.#invariants.unfenced]) {
+      if (site.state !== 'Promoted') continue;
+      const error = await this.#exitOf(this.#commands.failOver(this.#invariants.other(site), site, false));
+      if (error !== null) world.fail(`the failover could not be completed: ${error}`);
+    }
+    const standby = this.#standby;
+    const source = this.#invariants.other(standby);
+    if (standby.state === 'Promoted') return;
+    const error = await this.#exitOf(this.#commands.follow(source, standby, 'Switch'));
+    if (error === null) return this.#invariants.checkEqual(standby);
+    const hadFailover = world.counts.has('failovers');
+    if (standby.state === 'Diverged') world.count('refusals to follow a restored source');
+    else if (standby.state === 'Fenced' && hadFailover) world.count('refusals to erase writes');
+    else world.fail(`the switchover failed without faults: ${error}`);
+  }
+
+  async #exitOf(run: Run): Promise<string | null> {
+    const { scheduler } = this.#world;
+    const endMs = scheduler.nowMs + COMMAND_TIMEOUT_MS;
+    while (run.error === undefined && scheduler.nowMs < endMs) {
+      await this.#world.sleep(500);
+      await this.#a.maintain();
+      await this.#b.maintain();
+    }
+    return run.error === undefined ? 'it never finished' : run.error;
+  }
+}

@@ -1,0 +1,166 @@
+/**
+ * One cluster: the production store, with a queue in place of Raft. The member simulation covers consensus. An etcd is modeled as the
+ * same store plus CORRUPT alarms and restores that keep the cluster ID.
+ */
+import { decodeProposal, encodeProposal } from '../../node/store/codec/codec.ts';
+import type { Row } from '../../node/store/engine.ts';
+import { FORMAT } from '../../node/store/formats.ts';
+import { bootstrapRows, standbyRows } from '../../node/store/initial-state.ts';
+import { rangeOf } from '../../node/store/reads/range-of.ts';
+import { acceptsWrites, type Replication } from '../../node/store/replication/state.ts';
+import { Store, type StoreOptions } from '../../node/store/store.ts';
+import { MemoryEngine } from '../../node/store/testing/memory-engine.ts';
+import { INITIAL_MEMBERS } from '../../node/store/testing/store-under-test.ts';
+import type { Command, Keys, LeaseId, Result } from '../../node/store/types.ts';
+import type { World } from './world.ts';
+
+export const ALL_KEYS: Keys = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
+
+/** A site's state from `wallMs` until the next moment. */
+export type Moment = {
+  readonly wallMs: number;
+  readonly revision: number;
+  /** All keys with their values, revisions and leases. */
+  readonly keys: string;
+  readonly authRevision: number;
+  readonly users: string;
+  readonly leases: ReadonlyMap<LeaseId, number>;
+  /** The number of restores so far. */
+  readonly incarnation: number;
+};
+
+export type Applied = { readonly command: Command; readonly before: Replication; readonly previous: Moment };
+
+export class Site {
+  readonly name: string;
+  readonly id: string;
+  readonly kind: 'Quorate' | 'Etcd';
+  readonly moments: Moment[] = [];
+  readonly alarms = new Set<bigint>();
+  store!: Store;
+  engine = new MemoryEngine();
+  isUp = true;
+  /** False while the cluster runs a release without data format 6. */
+  isUpgraded = true;
+  /** Rises at each restart, which breaks all connections. */
+  generation = 0;
+  incarnation = 0;
+  onApplied: (applied: Applied) => void = () => {};
+  readonly #world: World;
+  readonly #options: StoreOptions;
+  #queue: Promise<unknown> = Promise.resolve();
+
+  constructor(world: World, name: string, id: string, kind: Site['kind']) {
+    this.#world = world;
+    this.name = name;
+    this.id = id;
+    this.kind = kind;
+    const { random } = world;
+    this.#options = {
+      maxQueuedBytesPerWatch: 1 << 20,
+      watchBatch: { events: random.pick([2, 7, 1000]), bytes: 1 << 20 },
+      maxHeldEvents: random.pick([4, 5000]),
+    };
+  }
+
+  async bootstrap(isStandby: boolean): Promise<void> {
+    const cluster = { clusterId: this.id, membership: INITIAL_MEMBERS };
+    await this.engine.write(isStandby ? standbyRows(cluster) : bootstrapRows({ ...cluster, format: FORMAT }));
+    await this.#open();
+  }
+
+  get now(): Moment {
+    return this.moments.at(-1)!;
+  }
+
+  get state(): Replication['role']['state'] {
+    return this.store.replication.role.state;
+  }
+
+  get isWritable(): boolean {
+    return this.alarms.size === 0 && acceptsWrites(this.store.replication);
+  }
+
+  /** Runs `task` when no command is being applied. */
+  exclusively<T>(task: () => Promise<T>): Promise<T> {
+    const done = this.#queue.then(task);
+    this.#queue = done.catch(() => undefined);
+    return done;
+  }
+
+  apply(command: Command): Promise<Result> {
+    return this.exclusively(async () => {
+      const { store, now: previous } = this;
+      const before = store.replication;
+      const proposal = decodeProposal(
+        encodeProposal({ origin: 1, sequence: 1, timeMs: 0, idempotency: null, command }),
+      );
+      const [result] = await store.apply([
+        { index: store.appliedIndex + 1, term: 1, isConfiguration: false, proposal },
+      ]);
+      await this.#record();
+      if (result!.kind !== 'Failed') this.onApplied({ command, before, previous });
+      return result!;
+    });
+  }
+
+  /** Does some of the work that a member does in the background. */
+  maintain(): Promise<void> {
+    return this.exclusively(async () => {
+      await this.store.settle();
+      await this.store.compactStep(this.#world.random.pick([3, 1000]));
+    });
+  }
+
+  backUp(): Promise<readonly Row[]> {
+    return this.exclusively(async () => {
+      await this.store.writeBack();
+      return this.engine.rows;
+    });
+  }
+
+  /** Restarts from the stored rows, or from a backup. */
+  restart(backup: readonly Row[] | null = null): Promise<void> {
+    return this.exclusively(async () => {
+      await this.store.writeBack();
+      this.store.close();
+      this.generation += 1;
+      if (backup !== null) {
+        this.incarnation += 1;
+        this.engine = new MemoryEngine();
+        await this.engine.write(backup.map((row) => ({ kind: 'Put', ...row })));
+      }
+      await this.#open();
+    });
+  }
+
+  async #open(): Promise<void> {
+    this.store = await Store.open(this.engine, this.#options);
+    await this.#record();
+  }
+
+  async #record(): Promise<void> {
+    const { store, incarnation } = this;
+    const { revision, auth } = store;
+    const last = this.moments.at(-1);
+    const isSameRevision = last?.revision === revision && last.incarnation === incarnation;
+    this.moments.push({
+      wallMs: this.#world.wallMs,
+      revision,
+      keys: isSameRevision ? last.keys : await this.#keys(),
+      authRevision: auth.revision,
+      users: auth.roles.map(({ name }) => name).join(),
+      leases: new Map([...store.leases()].map(({ id, ttlSeconds }) => [id, ttlSeconds])),
+      incarnation,
+    });
+  }
+
+  async #keys(): Promise<string> {
+    const { items } = await this.store.range(rangeOf(ALL_KEYS));
+    return items
+      .map(
+        (item) => `${item.key}=${item.value} ${item.createRevision}/${item.modRevision}/${item.version} ${item.lease}`,
+      )
+      .join('\n');
+  }
+}
