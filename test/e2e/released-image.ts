@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { type Release, releaseName } from '../../tools/release/releases.ts';
-import { cacheDirectory } from '../cache-directory.ts';
+import { cacheDirectory } from '../../tools/test-runner/cache-directory.ts';
 import { releasedTree } from '../upgrade/released-tree.ts';
 import { e2eSetting } from './environment.ts';
 import { command } from './kubectl.ts';

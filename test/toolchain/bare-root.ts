@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, mkdtempSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { cacheDirectory } from '../cache-directory.ts';
+import { cacheDirectory } from '../../tools/test-runner/cache-directory.ts';
 
 const SUITE = 'bookworm';
 /** The packages that the README asks for. Debian's own Node is an old one. */

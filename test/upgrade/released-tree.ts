@@ -8,7 +8,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { lastRelease, type Release, releases } from '../../tools/release/releases.ts';
-import { cacheDirectory } from '../cache-directory.ts';
+import { cacheDirectory } from '../../tools/test-runner/cache-directory.ts';
 
 const ROOT = fileURLToPath(new URL('../..', import.meta.url));
 

@@ -7,7 +7,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { promisify } from 'node:util';
-import { cacheDirectory } from '../cache-directory.ts';
+import { cacheDirectory } from '../../tools/test-runner/cache-directory.ts';
 
 export type CondaProgram = {
   readonly package: string;

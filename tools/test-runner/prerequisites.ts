@@ -3,10 +3,10 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
-import { cacheDirectory } from '../../test/cache-directory.ts';
 import { isCommitKnown } from '../release/commit.ts';
 import { releases } from '../release/releases.ts';
 import { isInstalled } from '../run-command.ts';
+import { cacheDirectory } from './cache-directory.ts';
 
 export type Prerequisite = {
   readonly description: string;

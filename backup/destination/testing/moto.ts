@@ -6,7 +6,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { mkdir, rename, rm } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { cacheDirectory } from '../../../test/cache-directory.ts';
+import { cacheDirectory } from '../../../tools/test-runner/cache-directory.ts';
 import { useS3Store } from './credentials.ts';
 
 const run = promisify(execFile);
