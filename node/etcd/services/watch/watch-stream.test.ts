@@ -20,6 +20,7 @@ test('a stream that has failed leaves no watch open of those that it was still a
   const later = Promise.withResolvers<void>();
   const open = new Set<object>();
   const member = {
+    auth: () => ({ isEnabled: false }),
     watch: async () => {
       const isFirst = open.size === 0;
       const watch = {
