@@ -16,6 +16,7 @@ import { statusOverHttp } from './api/status-over-http.ts';
 import type { Config } from './config/config.ts';
 import { type EtcdLimits, fixedLimits } from './etcd/context.ts';
 import { createEtcdApi } from './etcd/etcd-api.ts';
+import { etcdSnapshotOf } from './etcd/snapshot-file/to-etcd.ts';
 import { Http2Server, http2Limits } from './http2/server.ts';
 import { grpcMetrics } from './metrics/grpc-metrics.ts';
 import { httpMetrics } from './metrics/http-metrics.ts';
@@ -88,6 +89,7 @@ export function startClientPort({
     version: VERSION,
     disk: lastMeasured(disk),
     statusOf: statusOverHttp(() => clientTls && clientCredentials(clientTls)),
+    etcdSnapshotOf,
   });
   const { grpc, gateway } = createEtcdApi(
     {

@@ -29,7 +29,6 @@ export const rooms: Readonly<Record<string, Room>> = {
   'node/api/': {
     may: [
       'node/http2/',
-      'node/etcd/snapshot-file/to-etcd.ts',
       'node/server/',
       'node/store/',
       'node/storage/types.ts',

@@ -2,6 +2,7 @@
 import type { ApiStatus, ApiVersion } from '../../client/types.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
 import type { Member } from '../server/types.ts';
+import type { EngineReader } from '../store/engine.ts';
 import type { AdminAuth } from './admin-auth.ts';
 import type { Admission } from './admission-control.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -33,6 +34,8 @@ export type HttpApiOptions = {
   readonly disk: () => { readonly freeBytes: number; readonly sizeBytes: number } | null;
   /** Reads another member's status from its client port, for the page that shows them all. */
   readonly statusOf: (clientUrl: string, timeoutMs: number) => Promise<ApiStatus>;
+  /** Converts the store's rows to an etcd snapshot file, for `GET /v1/snapshot?format=etcd`. */
+  readonly etcdSnapshotOf: (rows: EngineReader) => AsyncIterable<Buffer>;
 };
 
 export type ApiContext = HttpApiOptions & {

@@ -3,7 +3,6 @@
  * must be equal to.
  */
 import type { ApiCompactAnswer, ApiHash } from '../../client/types.ts';
-import { etcdSnapshotOf } from '../etcd/snapshot-file/to-etcd.ts';
 import type { SnapshotSource } from '../storage/types.ts';
 import { readJson } from './body.ts';
 import { sendBytes } from './byte-stream.ts';
@@ -77,6 +76,6 @@ async function sendSnapshot(exchange: Exchange, source: SnapshotSource, isForEtc
   if (request.method === 'HEAD') return void response.end();
   const gone = new AbortController();
   response.once('close', () => gone.abort());
-  const pieces = isForEtcd ? etcdSnapshotOf(source.rows) : source.chunks(0);
+  const pieces = isForEtcd ? api.etcdSnapshotOf(source.rows) : source.chunks(0);
   await sendBytes(response, pieces, gone.signal, api.limits.maxStallMs);
 }

@@ -1,6 +1,7 @@
 /** The whole API on a port of its own over a `StoreMember`, with everything that a test may want to look at. */
 import type { TestContext } from 'node:test';
 import type { ApiErrorBody } from '../../../client/types.ts';
+import { etcdSnapshotOf } from '../../etcd/snapshot-file/to-etcd.ts';
 import type { Http2Acceptor } from '../../http2/port-sharing.ts';
 import { SimpleTokens } from '../../server/auth/user-tokens.ts';
 import type { StoreOptions } from '../../store/store.ts';
@@ -53,6 +54,7 @@ export async function startTestApi(t: TestContext, options: TestApiOptions = {})
     disk: () => ({ freeBytes: 3, sizeBytes: 4 }),
     version: { etcdserver: '3.6.0', etcdcluster: '3.6.0', quorate: '0.1.0' },
     statusOf: () => Promise.reject(new Error('nobody is there')),
+    etcdSnapshotOf,
     ...rest,
   });
   const door = http2 ? { http2: http2(member) } : {};
