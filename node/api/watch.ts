@@ -1,11 +1,12 @@
 /** `GET /v1/watch`: changes as Server-Sent Events, which a browser's EventSource resumes without gap or repeat. */
 import { setImmediate } from 'node:timers/promises';
 import { RequestError } from '../server/request-error.ts';
+import type { WatchBatch } from '../server/types.ts';
 import { invalid } from './errors.ts';
 import { EventStream, eventFrame } from './event-stream.ts';
 import type { Exchange } from './exchange.ts';
+import { watchBatchToJson } from './json.ts';
 import { keysOfQuery, keysParameters } from './requested-keys.ts';
-import { batchFrame } from './watch-frames.ts';
 
 const watchParameters: ReadonlySet<string> = new Set([
   ...keysParameters,
@@ -82,4 +83,21 @@ function failureOf(exchange: Exchange, error: unknown): RequestError {
   if (error instanceof RequestError) return error;
   exchange.api.logger.error({ err: error }, 'api_watch_failed');
   return new RequestError('internal', "the watch failed; see this member's log for details");
+}
+
+/**
+ * Formats a batch as Server-Sent Events, with one event per revision even if a large revision spans several batches. A
+ * reader joins the `data:` lines and dispatches the event only when it ends, so a client that disconnects midway requests
+ * the whole revision again. The id is the last line, because some clients record it before the event ends.
+ *
+ * @param isBegun whether the previous batch has started the event
+ */
+function batchFrame(batch: WatchBatch, isBegun: boolean): string {
+  const { revision, isContinued = false } = batch;
+  if (batch.events.length === 0) return eventFrame('progress', { revision }, revision);
+  const json = watchBatchToJson(batch);
+  if (!isBegun && !isContinued) return eventFrame('events', json, revision);
+  const begin = isBegun ? '' : `event: events\ndata: {"revision":${revision},"events":[\n`;
+  const end = isContinued ? ',\n' : `]}\nid: ${revision}\n\n`;
+  return `${begin}data: ${JSON.stringify(json.events).slice(1, -1)}${end}`;
 }

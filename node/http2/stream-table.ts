@@ -4,13 +4,15 @@
  */
 import { ConnectionError } from './errors.ts';
 import { ErrorCode } from './protocol.ts';
-import { RecentlyResetStreams } from './recently-reset-streams.ts';
 import type { Stream } from './stream.ts';
+
+/** Enough to recognize the frames that were in flight when their streams were reset. */
+const MAX_RESET_IDS = 1024;
 
 export class StreamTable {
   readonly #open = new Map<number, Stream>();
-  /** Streams that we have closed while the client may still have been sending. */
-  readonly #reset = new RecentlyResetStreams();
+  /** The IDs of streams that were reset while the client may still have been sending, oldest first. */
+  readonly #reset = new Set<number>();
   #lastId = 0;
   #isLeaving = false;
 
@@ -60,6 +62,7 @@ export class StreamTable {
   /** Notes that RST_STREAM was sent for a stream. */
   noteReset(id: number): void {
     this.#reset.add(id);
+    if (this.#reset.size > MAX_RESET_IDS) this.#reset.delete(this.#reset.values().next().value!);
   }
 
   leave(): void {

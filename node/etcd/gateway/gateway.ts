@@ -4,7 +4,7 @@
  *
  *     if (!gateway.serve(request, response)) api.listener(request, response);
  */
-import type { IncomingHttpHeaders, IncomingMessage, ServerResponse } from 'node:http';
+import { type IncomingHttpHeaders, type IncomingMessage, type ServerResponse, STATUS_CODES } from 'node:http';
 import type { ResponseBudget } from '../../server/response-budget.ts';
 import { LARGE_RESPONSE_BYTES } from '../../server/response-budget.ts';
 import { documentText } from '../../utf8.ts';
@@ -14,7 +14,6 @@ import { Call, type Metadata } from '../grpc/call.ts';
 import type { Method, Methods } from '../grpc/method.ts';
 import { Code, GrpcError } from '../grpc/status.ts';
 import { parseTimeout } from '../grpc/timeout.ts';
-import { errorBody, streamErrorBody } from './error-bodies.ts';
 import { httpStatusOf } from './http-status.ts';
 import { parseDocuments } from './json-documents.ts';
 import { decodeToJson, encodeJson } from './json-messages.ts';
@@ -220,4 +219,19 @@ function send(response: ServerResponse, status: number, body: object, answers?: 
 
 function line(body: object): string {
   return `${JSON.stringify(body)}\n`;
+}
+
+/**
+ * The error body of a unary call. etcd 3.6 sends `code` and `message`, and 3.5 also sent the text as `error`. Clients of
+ * both versions are in use, so the body has the fields of both.
+ */
+function errorBody({ code, message }: GrpcError): object {
+  return { error: message, code, message, details: [] };
+}
+
+/** The last document of a failed stream, again with the fields of both etcd 3.5 and 3.6. */
+function streamErrorBody({ code, message }: GrpcError): object {
+  const status = httpStatusOf(code);
+  const former = { grpc_code: code, http_code: status, http_status: STATUS_CODES[status] ?? '' };
+  return { error: { code, message, details: [], ...former } };
 }
