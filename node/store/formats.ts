@@ -1,16 +1,19 @@
 /**
- * The formats of entries, snapshots, handshake and data folder that this build speaks. A cluster speaks one of them, to which its
- * leader raises it by an entry once all members know it. What a format has brought says so where it is: commands in commands.ts,
- * the index of history in rows/indexed-events.ts.
+ * The data formats that this build supports for entries, snapshots, the handshake and the data directory. A cluster uses one
+ * format, and its leader raises it with a log entry once all members support the new one. What each format added is noted
+ * at the feature: commands in commands.ts, the history index in rows/indexed-events.ts.
  */
 
-/** The format that clusters begin with, and take up by themselves. */
+/**
+ * The format of new clusters. An existing cluster adopts it automatically once all members are upgraded. A format is never
+ * lowered, so the cluster then cannot roll back to a release that lacks this one, even if it uses no new feature.
+ */
 export const FORMAT = 4;
 export const OLDEST_FORMAT = 1;
 
 /**
- * The newest format that this build speaks. A cluster takes up what is newer than `FORMAT` when it is first asked for something that
- * needs it: one that never is can go back to the last release.
+ * The newest format that this build supports. A cluster adopts a format above `FORMAT` only when it first uses a feature
+ * that requires it. Until then it can roll back to any release that supports its current format.
  */
 export const NEWEST_FORMAT: number = Math.max(FORMAT, 6);
 
