@@ -1,9 +1,40 @@
-/** Puts the options of a call into its path, its query and its headers. */
-import { checkArgument, wholeNumber } from './arguments.ts';
+/** The parts that the `*-calls.ts` files share: reads, idempotent writes, and the encoding of their options. */
 import { setParameter } from './bytes.ts';
-import type { Request } from './caller.ts';
+import type { Caller, Request } from './caller.ts';
 import { QuorateError } from './errors.ts';
-import { type GetOptions, getOptions, type PutOptions, type RangeOptions } from './options.ts';
+import {
+  type GetOptions,
+  getOptions,
+  type PutOptions,
+  type RangeOptions,
+  type WriteOptions,
+  writeOptions,
+} from './options.ts';
+
+/** Members forget an idempotency key after ten minutes. A later retry could overwrite what others have written since. */
+const LONGEST_WRITE_MS = 540_000;
+
+export function read<T>(
+  caller: Caller,
+  path: string,
+  query: URLSearchParams,
+  options: GetOptions,
+  takes: Request['takes'] = getOptions,
+): Promise<T> {
+  setReadOptions(query, options);
+  return caller.json({ ...readRequest(path, query), takes }, options);
+}
+
+/** Sends a write. All attempts carry the same idempotency key, so the write is applied at most once. */
+export function write<T>(caller: Caller, request: Omit<Request, 'isRepeatable'>, options: WriteOptions): Promise<T> {
+  const { idempotencyKey: key = randomKey() } = options;
+  const isRepeatable = key !== null;
+  const headers = { ...request.headers, ...(isRepeatable ? { 'idempotency-key': key } : {}) };
+  const sent = { takes: writeOptions, ...request, headers, isRepeatable, mayWait: true };
+  const { timeoutMs } = options;
+  const isTooLong = isRepeatable && typeof timeoutMs === 'number' && timeoutMs > LONGEST_WRITE_MS;
+  return caller.json(sent, isTooLong ? { ...options, timeoutMs: LONGEST_WRITE_MS } : options);
+}
 
 export function readRequest(path: string, query: URLSearchParams): Request {
   return { method: 'GET', path, query, isRepeatable: true, mayWait: true, takes: getOptions };
@@ -36,12 +67,8 @@ export function conditions(options: Pick<PutOptions, 'ifRevision' | 'ifAbsent'>)
   };
 }
 
-export function leasePath(id: string): string {
-  checkArgument('the lease ID', id, wholeNumber);
-  return `/v1/leases/${id}`;
-}
-
-export function memberPath(id: number): string {
-  checkArgument('the member ID', id, wholeNumber);
-  return `/v1/cluster/members/${id}`;
+/** Has a fallback, because browsers offer randomUUID only on secure pages, and Node before 19 has no global crypto. */
+function randomKey(): string {
+  if (globalThis.crypto?.randomUUID !== undefined) return globalThis.crypto.randomUUID();
+  return Array.from({ length: 4 }, () => Math.random().toString(36).slice(2)).join('');
 }
