@@ -1,13 +1,14 @@
 /**
- * Checks what a program hands over. JavaScript knows no types, and what comes from `JSON.parse` has none for TypeScript
- * either: a number would be written as that many NUL bytes, and a put with a misspelt `ifAbsent` would overwrite.
+ * Validates arguments at run time. JavaScript callers and values from `JSON.parse` have no static types. Without these
+ * checks, a number would be written as that many NUL bytes, and a put with a misspelled `ifAbsent` would overwrite the
+ * key.
  */
 import { QuorateError } from './errors.ts';
 
-/** What an argument may be, and what to say of one that is something else. */
+/** A validator for an argument, and the description of valid values for its error. */
 export type Kind = { readonly isMet: (value: unknown) => boolean; readonly wanted: string };
 
-/** The options of a call by name: the compiler sees to it that none is left out. */
+/** A validator for each option of a call. The compiler checks that none is missing. */
 export type Kinds<Options = Record<string, unknown>> = { readonly [Name in keyof Options]-?: Kind };
 
 export const textOrBytes: Kind = {
@@ -15,7 +16,7 @@ export const textOrBytes: Kind = {
   wanted: 'a string or a Uint8Array; convert other values with String(…) or JSON.stringify(…)',
 };
 export const text: Kind = { isMet: (value) => typeof value === 'string', wanted: 'text' };
-/** Revisions, lease ids, limits: all travel as digits, so digits may come as text, too. */
+/** Revisions, lease IDs and limits are sent as digits, so strings of digits are also accepted. */
 export const wholeNumber: Kind = {
   isMet: (value) => (typeof value === 'number' ? Number.isSafeInteger(value) : /^\d+$/.test(digitsOf(value))),
   wanted: 'a whole number',
@@ -35,20 +36,22 @@ export const flag: Kind = {
 };
 export const callback: Kind = { isMet: (value) => typeof value === 'function', wanted: 'a function' };
 export const abortSignal: Kind = {
-  // Signals of other realms, as in Jest, and of polyfills are none of this AbortSignal's instances.
+  // Signals from other realms, as in Jest, and from polyfills are not instances of this AbortSignal.
   isMet: (value) => value === null || (typeof value === 'object' && 'aborted' in value! && 'addEventListener' in value),
   wanted: 'an AbortSignal, such as the `signal` of an AbortController',
 };
 
-/** @throws {QuorateError} `invalid_request` that names the argument, the type that it has, and what it may be */
+/** @throws {QuorateError} `invalid_request` with the argument's name, its actual type and the valid values */
 export function checkArgument(name: string, value: unknown, kind: Kind): void {
   if (!kind.isMet(value)) throw invalid(`${name} is ${typeNameOf(value)}; it must be ${kind.wanted}`);
 }
 
-/** Options that mean nothing to some calls, and no harm: programs keep them in one object that they give to all calls. */
+/**
+ * Options that every call accepts, even if it ignores them, so that programs can pass one options object to all calls.
+ */
 const SHARED: ReadonlySet<string> = new Set(['timeoutMs', 'consistency']);
 
-/** Refuses options of another type, and those that the call does not know: most are misspelt. */
+/** Rejects options of the wrong type, and unknown options, which are usually misspelled. */
 export function checkOptions(options: object, kinds: Kinds): void {
   if (typeof options !== 'object' || options === null)
     throw invalid(`the options are ${typeNameOf(options)}; they must be an object`);
@@ -65,7 +68,7 @@ function invalid(message: string): QuorateError {
   return new QuorateError('invalid_request', message);
 }
 
-/** Views of larger elements are left out: taken one by one, those would lose all but their lowest byte. */
+/** Excludes typed arrays with wider elements, which would be truncated to their lowest byte. */
 function isBuffer(value: unknown): boolean {
   if (ArrayBuffer.isView(value)) return 'BYTES_PER_ELEMENT' in value && value.BYTES_PER_ELEMENT === 1;
   return /^\[object (?:Shared)?ArrayBuffer\]$/.test(Object.prototype.toString.call(value));

@@ -1,4 +1,4 @@
-/** The calls about users and roles, for the command line and the operator. They are etcd's, by its JSON gateway: `/v3/auth/`. */
+/** The user and role calls of etcd's JSON gateway (`/v3/auth/`), for the CLI and the operator. */
 import type { Caller, Request } from './caller.ts';
 import { createCaller } from './create-caller.ts';
 import { REQUIRE_LEADER } from './login.ts';
@@ -15,20 +15,20 @@ export class AuthApi {
     this.#changeTimeoutMs = options.attemptTimeoutMs ?? options.timeoutMs;
   }
 
-  /** @param call its path after `/v3/auth/` */
+  /** @param call the path after `/v3/auth/` */
   read<Answer>(call: string, body: object): Promise<Answer> {
     return this.#post(call, { body, isRepeatable: true, isReadOnly: true });
   }
 
   /**
-   * Makes a change. It is not sent again where it may have happened: the second answer would say that it cannot be. So its one
-   * attempt has all the time of the call, which hashing a password takes on a busy member.
+   * Makes a change. It is not retried after an unknown outcome, because a repeat would fail as a duplicate. The single
+   * attempt therefore gets the call's whole timeout, which password hashing can need on a busy member.
    */
   async change(call: string, body: object): Promise<void> {
     await this.#post(call, { body, isRepeatable: false, attemptTimeoutMs: this.#changeTimeoutMs });
   }
 
-  /** Sets whether every call needs a user. It may be sent again, since a cluster that is so already stays as it is. */
+  /** Enables or disables authentication. This is idempotent, so it is retried. */
   async setEnabled(isEnabled: boolean): Promise<void> {
     await this.#post(isEnabled ? 'enable' : 'disable', { body: {}, isRepeatable: true });
   }
@@ -38,7 +38,7 @@ export class AuthApi {
   }
 }
 
-/** What the HTTP API calls the gateway's refusals: by these names the client knows what it may try again. */
+/** Maps the gateway's errors to the codes of the HTTP API, which determine what the client retries. */
 const codes: readonly (readonly [refusal: RegExp, code: ApiErrorCode])[] = [
   [/user name is empty|authentication failed/, 'unauthenticated'],
   [/revision of auth store is old/, 'auth_outdated'],

@@ -1,8 +1,7 @@
 /**
- * Forms a cluster, once, by the contract's calls: every listed member must be reachable, empty and agreeing; a majority
- * of them is never enough. The record is made from the members' incarnations alone, so whoever forms, and however often
- * it is broken off and begun again, sends the same one. Members that have accepted a record decide for those that have
- * not.
+ * Bootstraps a cluster. Every listed member must be reachable, have no data and agree on the list; a majority is not
+ * enough. The bootstrap record is derived only from the members' identities, so every attempt by any caller sends the
+ * same record. Once a member has accepted a record, the remaining members receive that record.
  */
 
 import { abortSignal, callback, checkOptions, type Kinds } from './arguments.ts';
@@ -15,20 +14,20 @@ import { waitMs } from './wait.ts';
 export type Founder = {
   /** The member's client URL. */
   readonly endpoint: string;
-  /** The name that the member must have; undefined takes the one that it says. */
+  /** The expected name of the member. If undefined, any name is accepted. */
   readonly name?: string | undefined;
 };
 
 export type FormOptions = {
-  /** Ends the wait for members that are away. */
+  /** Cancels the wait for unavailable members. */
   readonly signal?: AbortSignal | undefined;
-  /** Told what is waited for, whenever that changes. */
+  /** Called with the reason for waiting, each time it changes. */
   readonly onWait?: ((message: string) => void) | undefined;
 };
 
 const formOptions: Kinds<FormOptions> = { signal: abortSignal, onWait: callback };
 
-/** A founder as it answers; null while it does not, for this reason. */
+/** An initial member and its status. `status` is null if the member did not respond, and `why` gives the reason. */
 export type InitialMemberView = Founder & { readonly status: ApiStatus | null; readonly why?: string };
 
 export type BootstrapStep =
@@ -40,9 +39,11 @@ export type BootstrapStep =
 const POLL_MS = 100;
 
 /**
- * Forms the cluster. Resolves with its id when all founders hold the same record; a leader comes a moment later.
+ * Bootstraps a new cluster. Resolves with its ID once all initial members have accepted the same record. They elect a
+ * leader shortly afterward.
  *
- * @throws {QuorateError} `grant_conflict` when they cannot become one cluster; the message says which member and why
+ * @throws {QuorateError} `grant_conflict` if the members cannot form one cluster; the message names the member and the
+ * reason
  */
 export async function formCluster(
   client: Client,
@@ -70,12 +71,12 @@ export async function formCluster(
   }
 }
 
-/** Whether the member's process has just begun or is about to end, so that what it says of its data does not count. */
+/** Whether the member is starting or stopping, so that its status says nothing reliable about its data. */
 export function isBetweenRuns(status: ApiStatus | null): boolean {
   return status?.state === 'Parked' && (status.reason === 'Starting' || status.reason === 'Stopped');
 }
 
-/** Decides the next step from how the founders look. */
+/** Decides the next bootstrap step from the statuses of the initial members. */
 export async function nextBootstrapStep(founders: readonly InitialMemberView[]): Promise<BootstrapStep> {
   const views = founders.map((founder) =>
     isBetweenRuns(founder.status) ? { ...founder, status: null, why: 'it is starting or stopping' } : founder,
@@ -119,8 +120,8 @@ export async function nextBootstrapStep(founders: readonly InitialMemberView[]):
 type Answering = { readonly endpoint: string; readonly status: ApiStatus };
 
 /**
- * The record of these founders. Ids follow the order of names; the cluster id is a digest of it all, so equal founders
- * make an equal record.
+ * Builds the bootstrap record for these initial members. Member IDs follow the order of the names, and the cluster ID
+ * is a hash of the members, so the same members always produce the same record.
  */
 export async function foundingRecord(
   statuses: readonly Pick<ApiStatus, 'name' | 'peer_address' | 'incarnation'>[],
@@ -202,8 +203,8 @@ async function view(client: Client, founder: Founder, signal: AbortSignal | unde
 }
 
 /**
- * Sends the record to a member. A refusal is not final here: what the member holds instead shows at the next look,
- * which says more.
+ * Sends the record to a member. A rejection is not final, because the next status shows in more detail what the member
+ * has instead.
  */
 async function send(member: Client, record: ApiBootstrap, signal: AbortSignal | undefined): Promise<void> {
   try {

@@ -1,8 +1,8 @@
-/** Keys and values are bytes, and most are text. Here is how each travels in a path, a query and JSON. */
+/** Encodes keys and values, which are bytes but usually text, for paths, queries and JSON. */
 import { checkArgument, textOrBytes } from './arguments.ts';
 import { QuorateError } from './errors.ts';
 
-/** Bytes of a key or a value; a string stands for its UTF-8 bytes. */
+/** A key or value. A string stands for its UTF-8 bytes. */
 export type Bytes = string | Uint8Array;
 
 const encoder = new TextEncoder();
@@ -10,7 +10,7 @@ const encoder = new TextEncoder();
 const lossy = new TextDecoder('utf-8', { ignoreBOM: true });
 const strict = new TextDecoder('utf-8', { ignoreBOM: true, fatal: true });
 
-/** The bytes as text; U+FFFD stands for what is not UTF-8. */
+/** Decodes bytes as UTF-8, replacing invalid sequences with U+FFFD. */
 export function toText(bytes: Bytes): string {
   return typeof bytes === 'string' ? bytes : lossy.decode(bytes);
 }
@@ -19,7 +19,7 @@ export function toBytes(bytes: Bytes): Uint8Array<ArrayBuffer> {
   return typeof bytes === 'string' ? encoder.encode(bytes) : new Uint8Array(bytes);
 }
 
-/** The bytes as a field of JSON: `{name: text}`, or `{name_base64: …}` for those that are not UTF-8. */
+/** Encodes bytes as a JSON field: `{name: text}`, or `{name_base64: …}` if they are not UTF-8. */
 export function jsonField<Name extends string>(
   name: Name,
   bytes: Bytes,
@@ -29,7 +29,7 @@ export function jsonField<Name extends string>(
   return field as { [Field in Name]?: string } & { [Field in `${Name}_base64`]?: string };
 }
 
-/** The inverse of `jsonField`: text as text, base64 as bytes. */
+/** The inverse of `jsonField`. */
 export function fromJsonField(text: string | undefined, base64: string | undefined): Bytes {
   return base64 === undefined ? (text ?? '') : fromBase64(base64);
 }
@@ -41,12 +41,14 @@ export function setParameter(query: URLSearchParams, name: string, bytes: Bytes)
 }
 
 /**
- * Matches keys that stay the same in a path, whoever passes it on. URLs fold `.` and `..` away; proxies merge slashes,
- * drop those at the ends, decode what is encoded, once or twice, and take a `;` for the begin of parameters.
+ * Matches keys that pass through any proxy unchanged in a path. URL parsers collapse `.` and `..`. Proxies merge and
+ * trim slashes, decode percent-encoding once or twice, and treat `;` as the start of parameters.
  */
 const UNTOUCHED = /^(?!.*(?:^|\/)\.{0,2}(?:\/|$))[^%\\;?#\p{Cc}]+$/u;
 
-/** The path and query of one key: the path holds it if it can carry it through any proxy. */
+/**
+ * Returns the path and query for a key. The key is in the path if no proxy can alter it, and in the query otherwise.
+ */
 export function keyPath(key: Bytes): { path: string; query: URLSearchParams } {
   const text = exactText('key', key);
   if (text === '') throw new QuorateError('invalid_request', 'a key must not be empty');
@@ -58,11 +60,11 @@ export function keyPath(key: Bytes): { path: string; query: URLSearchParams } {
   return { path: `/v1/kv/${text.split('/').map(encodeURIComponent).join('/')}`, query };
 }
 
-/** The text that these bytes are; null for others. @param name whose bytes they are, for errors */
+/** Returns the bytes as text, or null if they are not UTF-8. @param name the argument's name, for errors */
 function exactText(name: string, bytes: Bytes): string | null {
   checkArgument(name, bytes, textOrBytes);
   if (typeof bytes === 'string') {
-    // Half a surrogate pair has no UTF-8; an encoder would replace it and address another key.
+    // An unpaired surrogate has no UTF-8 encoding. The encoder would replace it and address a different key.
     if (!/\p{Surrogate}/u.test(bytes)) return bytes;
     throw new QuorateError(
       'invalid_request',

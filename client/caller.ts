@@ -1,4 +1,4 @@
-/** Makes one call: chooses the endpoint, retries where that is safe, and keeps a deadline for it all. */
+/** Executes calls: selects the endpoint, retries when that is safe, and enforces the deadline. */
 import { abortSignal, checkOptions, duration, type Kinds } from './arguments.ts';
 import type { Credentials, Token } from './credentials.ts';
 import { errorFromAnswer, type QuorateError } from './errors.ts';
@@ -13,9 +13,9 @@ import {
 import { waitMs } from './wait.ts';
 
 export type CallOptions = {
-  /** Ends the call; it rejects with the signal's reason. */
+  /** Cancels the call, which then rejects with the signal's reason. */
   readonly signal?: AbortSignal | undefined;
-  /** The time for the whole call with its retries; default the client's. */
+  /** The timeout of the whole call, including retries. Default: the client's `timeoutMs`. */
   readonly timeoutMs?: number | undefined;
 };
 
@@ -26,64 +26,67 @@ export type Request = {
   readonly path: string;
   readonly query?: URLSearchParams;
   readonly headers?: Readonly<Record<string, string>>;
-  /** The body to send; an object travels as JSON. */
+  /** The request body. An object is sent as JSON. */
   readonly body?: string | Uint8Array<ArrayBuffer> | object;
   /**
-   * Whether the request may be sent again where it may have been carried out: one attempt after the other. Two at a time are for
-   * requests of `readRequest` at most, because watches, snapshots and the log would open their streams twice.
+   * Whether the request can be retried, sequentially, after an unknown outcome. Only requests from `readRequest` would
+   * be safe to hedge, because watches, snapshots and the log would open their streams twice.
    */
   readonly isRepeatable: boolean;
-  /** Whether it changes nothing though its method is not GET, so that a lost answer leaves nothing in doubt. */
+  /** Whether the request changes nothing although its method is not GET, so that a lost response leaves no doubt. */
   readonly isReadOnly?: boolean;
-  /** Whether the member may wait for a leader and a quorum: it is then told for how long. */
+  /** Whether the member may wait for a leader and a quorum. If so, the request tells it for how long. */
   readonly mayWait?: boolean;
-  /** How long one endpoint may take, where that is not what other requests are given. */
+  /** Overrides the client's timeout for one attempt. */
   readonly attemptTimeoutMs?: number | undefined;
-  /** The options that the call takes; without it, those that every call does. */
+  /** The options that the call accepts. Default: `callOptions`. */
   readonly takes?: Kinds;
 };
 
 export type CallerOptions = {
   readonly endpoints: readonly string[];
   readonly headers: Readonly<Record<string, string>>;
-  /** Where the token comes from; null where the headers have it, or none is shown. */
+  /** The source of tokens, or null if the headers contain a fixed token or none is sent. */
   readonly credentials: Credentials | null;
   readonly timeoutMs: number;
-  /** The time after which a call is given up if no member has answered at all by then. */
+  /** The time after which a call fails if no member has responded at all. */
   readonly silenceTimeoutMs: number;
   readonly attemptTimeoutMs: number;
   readonly fetch: typeof globalThis.fetch;
   readonly onRetry: (error: QuorateError) => void;
 };
 
-/** Takes what is wanted from an answer. */
+/** Extracts the result from a response. */
 type Read<T> = (response: Response, endpoint: string) => Promise<T>;
 type Limits = {
   readonly startMs: number;
   readonly timeoutMs: number;
   readonly deadlineMs: number;
-  /** The end of a call to which no member has answered anything. */
+  /** The deadline for a call to which no member has responded. */
   readonly silenceDeadlineMs: number;
   readonly signal: AbortSignal | undefined;
 };
 
-/** What the attempts of a call have shown so far. It outlasts a change of the token, which begins the attempts anew. */
+/** What the attempts of a call have shown so far. This persists across a token refresh, which restarts the attempts. */
 type Findings = { hasAnswer: boolean; mayHaveHappened: boolean };
 
-/** `isLeaving`: the member that answered is about to stop. */
+/** `isLeaving`: the responding member is shutting down. */
 type Attempt<T> = ({ readonly value: T } | Failure) & { readonly isLeaving: boolean };
 
-/** The member is given less time than we wait, so that its answer, which says more, comes first. */
+/** The member gets a shorter timeout than the client, so that its more informative error arrives first. */
 const MEMBERS_SHARE = 0.9;
-/** The time that a member has to show that it lives, and for which any answer shows that. */
+/** The timeout of a liveness probe, and how long its result is reused. */
 const ALIVE_MS = 3_000;
 
 export class Caller {
   readonly endpoints: readonly string[];
   readonly #options: CallerOptions;
-  /** The position of the endpoint where new calls start: it answered last, or comes after one that is about to stop. */
+  /**
+   * The index of the endpoint at which new calls start: the last one that responded, or the one after a stopping
+   * member.
+   */
   #preferred = 0;
-  /** When each endpoint was last asked whether it lives, and what came of it. */
+  /** The time and result of each endpoint's last liveness probe. */
   readonly #signsOfLife = new Map<string, { readonly askedAtMs: number; readonly isAlive: Promise<boolean> }>();
 
   constructor(options: CallerOptions) {
@@ -91,18 +94,18 @@ export class Caller {
     this.#options = options;
   }
 
-  /** The endpoints in the order in which a new call asks them. */
+  /** The endpoints in the order in which a new call tries them. */
   get endpointsInTurn(): readonly string[] {
     return [...this.endpoints.slice(this.#preferred), ...this.endpoints.slice(0, this.#preferred)];
   }
 
-  /** Makes later calls start at another endpoint than this one. */
+  /** Makes later calls start at a different endpoint. */
   leave(endpoint: string): void {
     const at = this.endpoints.indexOf(endpoint);
     if (at === this.#preferred) this.#preferred = (at + 1) % this.endpoints.length;
   }
 
-  /** Whether the member answers anything. All watches that ask within some time share the question. */
+  /** Probes whether the member responds at all. Watches that ask within `ALIVE_MS` share one probe. */
   isAlive(endpoint: string): Promise<boolean> {
     const nowMs = performance.now();
     const last = this.#signsOfLife.get(endpoint);
@@ -112,7 +115,7 @@ export class Caller {
     return isAlive;
   }
 
-  /** A caller of other endpoints that shows the same token. */
+  /** Returns a caller for other endpoints that shares this one's token. */
   at(endpoints: readonly string[]): Caller {
     return new Caller({ ...this.#options, endpoints });
   }
@@ -121,7 +124,7 @@ export class Caller {
     return this.call(request, options, (response) => response.json() as Promise<T>);
   }
 
-  /** Makes a call. `read` runs inside the attempt: an answer that breaks off is tried again like a missing one. */
+  /** Makes a call. `read` runs inside the attempt, so a truncated response is retried like a missing one. */
   async call<T>(request: Request, options: CallOptions, read: Read<T>): Promise<T> {
     checkOptions(options, request.takes ?? callOptions);
     const timeoutMs = options.timeoutMs ?? this.#options.timeoutMs;
@@ -143,32 +146,32 @@ export class Caller {
     }
   }
 
-  /** Asks one endpoint after the other until one answers, or time is up. */
+  /** Tries the endpoints in turn until one succeeds or the deadline passes. */
   async #askInTurn<T>(request: Request, limits: Limits, findings: Findings, read: Read<T>): Promise<T> {
     const { timeoutMs, deadlineMs, silenceDeadlineMs, signal } = limits;
     const beforeTokenMs = this.#options.credentials === null ? 0 : performance.now() - limits.startMs;
     const isWrite = request.method !== 'GET' && request.isReadOnly !== true;
-    // Where the request may be sent to another endpoint, each gets its share of a short call: one frozen member must
-    // not use it up.
+    // If the request can fail over, each endpoint gets a share of a short timeout, so that one hung member cannot use
+    // it up.
     const shareMs = request.isRepeatable ? timeoutMs / this.endpoints.length : timeoutMs;
     const longestMs = Math.min(request.attemptTimeoutMs ?? this.#options.attemptTimeoutMs, shareMs);
     const reasons = new Map<string, string>();
     for (let attempts = 1, at = this.#preferred; ; attempts++, at = (at + 1) % this.endpoints.length) {
       signal?.throwIfAborted();
       const endpoint = this.endpoints[at]!;
-      // The attempt gets at least 1 ms: a pause may have taken longer than planned and left no time for the last one.
+      // Allow at least 1 ms, because a backoff may have overrun and left no time for the last attempt.
       const budgetMs = Math.max(1, Math.min(longestMs, deadlineMs - performance.now()));
       const result = await this.#attempt(endpoint, request, signal, budgetMs, read);
       if (result.isLeaving) this.#preferred = (at + 1) % this.endpoints.length;
       else if ('value' in result) this.#preferred = at;
       if ('value' in result) return result.value;
-      // The error of an attempt that the deadline cut short says less than that of the one before, which is kept.
+      // An attempt that the deadline cut short has a less informative error, so keep the previous one.
       if (budgetMs >= longestMs || !reasons.has(endpoint)) reasons.set(endpoint, result.error.message);
       findings.hasAnswer ||= result.error.code !== 'unreachable';
       if (isVerdict(result.error)) findings.mayHaveHappened = false;
       else if (result.certainty === 'Unknown' && isWrite) findings.mayHaveHappened = true;
       const mayRetry = result.certainty === 'Refused' || (result.certainty === 'Unknown' && request.isRepeatable);
-      // The next call must not begin at a member that hangs: it would end there, too, or be in doubt whatever the others say.
+      // The next call must not start at a hung member, where it would also fail or have an unknown outcome.
       if (result.certainty === 'Unknown') this.leave(endpoint);
       if (!mayRetry) throw result.error;
       const delayMs = delayBeforeRetryMs(result, attempts, this.endpoints.length, Math.random());
@@ -209,7 +212,7 @@ export class Caller {
         body: bodyOf(request),
         signal: controller.signal,
       });
-      // A member that is about to stop says so while it still answers: whoever goes now is never refused.
+      // A stopping member sends this header while it still serves, so clients that move now see no errors.
       const isLeaving = response.headers.get('connection') === 'close';
       if (response.ok) return { value: await read(response, endpoint), isLeaving };
       const body: unknown = await response.json().catch(() => null);
@@ -248,7 +251,7 @@ function whyUnreachable(
   timeoutMs: number,
 ): string {
   const why = `${findings.hasAnswer ? '' : 'no member answered: '}${reasons.join('; ')}`;
-  // Where most of the time had passed before there was a token, the members that were asked last are not to blame.
+  // If getting the token took most of the time, the members that were tried last are not the cause.
   if (beforeTokenMs <= timeoutMs / 2) return why;
   return `${why}; getting the token took ${Math.round(beforeTokenMs)} ms of the ${timeoutMs} ms timeout`;
 }

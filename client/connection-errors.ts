@@ -1,6 +1,6 @@
-/** Says why a member did not answer, in words that lead to the mistake where there is one. */
+/** Describes why a request got no response, with a hint for common configuration mistakes. */
 
-/** Codes of a connection that cannot be made, so that nothing is sent. */
+/** Error codes that mean that no connection was established, so nothing was sent. */
 const NOT_CONNECTED = new Map([
   ['ECONNREFUSED', 'connection refused'],
   ['ENOTFOUND', 'host name not found'],
@@ -10,7 +10,7 @@ const NOT_CONNECTED = new Map([
   ['UND_ERR_CONNECT_TIMEOUT', 'connection timed out'],
 ]);
 
-/** How OpenSSL says that the other side's certificate leads to no authority that is trusted. */
+/** OpenSSL's error codes for a certificate that does not chain to a trusted CA. */
 const UNTRUSTED: ReadonlySet<string> = new Set([
   'DEPTH_ZERO_SELF_SIGNED_CERT',
   'SELF_SIGNED_CERT_IN_CHAIN',
@@ -25,13 +25,13 @@ export type ConnectionFailure = {
   readonly why: string;
 };
 
-/** @param exception what `fetch` threw, or what broke off an answer's body */
+/** @param exception the error from `fetch`, or from reading the response body */
 export function describeConnectionFailure(exception: unknown, url: string): ConnectionFailure {
   const errors = errorsWithin(exception);
   const code = errors.findLast((error) => typeof error.code === 'string')?.code;
   const notConnected = NOT_CONNECTED.get(code ?? '');
   if (notConnected !== undefined) {
-    // A connection that stood ends with the same codes when the way to the member is lost, after the request may have gone over it.
+    // An established connection fails with the same codes when the route is lost, possibly after the request was sent.
     const wasConnected = errors.some(({ syscall }) => syscall === 'read' || syscall === 'write');
     return { wasConnected, why: notConnected };
   }
@@ -40,15 +40,15 @@ export function describeConnectionFailure(exception: unknown, url: string): Conn
   return { wasConnected: true, why };
 }
 
-/** What the user may have mistaken, where the errors look like it. */
+/** Returns a hint if the errors suggest a configuration mistake. */
 function mistakeBehind(errors: readonly SystemError[], code: string | undefined, url: string): string | null {
   if (errors.some(({ name }) => name === 'HTTPParserError'))
     return "the server does not speak HTTP; check that this is a member's client port";
   if (code === 'ERR_SSL_WRONG_VERSION_NUMBER') return 'the server does not speak TLS; try http:// instead of https://';
   if (code !== undefined && UNTRUSTED.has(code))
     return `the server's certificate is not signed by a trusted CA; check the ca option (${code})`;
-  // Members end what comes without TLS, or without a certificate that they want, before they read a request. One that
-  // dies looks the same, so this can only ask.
+  // A member closes a connection without TLS, or without a required certificate, before it reads the request. A crash
+  // looks the same, so this is only a suggestion.
   if (!errors.some(({ socket }) => socket?.bytesRead === 0)) return null;
   const question = url.startsWith('https:')
     ? 'check whether it requires a client certificate, or a different one'
@@ -62,7 +62,7 @@ type SystemError = Error & {
   readonly socket?: { readonly bytesRead?: number };
 };
 
-/** An error and those inside it. Node tries all addresses of a name and reports an AggregateError. */
+/** Flattens an error and its causes. Node tries all addresses of a name and reports an AggregateError. */
 function errorsWithin(exception: unknown): SystemError[] {
   const errors: SystemError[] = [];
   for (let error = exception; error instanceof Error; ) {

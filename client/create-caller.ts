@@ -1,4 +1,4 @@
-/** Makes the caller that a client's options ask for, with its token or the log-in of its user. */
+/** Creates the `Caller` for a client's options, including its token or login. */
 import { checkOptions } from './arguments.ts';
 import { Caller, type CallerOptions } from './caller.ts';
 import { tokensFrom } from './credentials.ts';
@@ -10,7 +10,7 @@ const LONGEST_TIMEOUT_MS = 60_000;
 const SILENCE_TIMEOUT_MS = 10_000;
 const ATTEMPT_TIMEOUT_MS = 5_000;
 
-/** @throws {QuorateError} `invalid_request` for options that cannot work */
+/** @throws {QuorateError} `invalid_request` if the options are invalid */
 export function createCaller(options: ClientOptions): Caller {
   checkOptions(options, clientOptions);
   const { timeoutMs = LONGEST_TIMEOUT_MS, attemptTimeoutMs = ATTEMPT_TIMEOUT_MS, token, user, password } = options;
@@ -34,7 +34,7 @@ export function createCaller(options: ClientOptions): Caller {
   if (typeof token === 'function') return new Caller({ ...anonymous, credentials: tokensFrom(token) });
   if (token !== undefined) return new Caller({ ...anonymous, headers: { authorization: `Bearer ${token}` } });
   if (user === undefined) return new Caller(anonymous);
-  // A log-in begins where calls do: members that hang must not use up the time of a call twice.
+  // A login starts at the same endpoint as other calls, so that a hung member does not cost a call its timeout twice.
   const credentials = logIn(anonymous, () => caller.endpointsInTurn, user, password!);
   const caller: Caller = new Caller({ ...anonymous, credentials });
   return caller;

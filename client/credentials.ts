@@ -1,13 +1,13 @@
 /**
- * The token that a client shows to the members. A user's is void once the user was changed, and may end by time, so
- * another one is fetched when a member refuses the present one: once, for however many calls.
+ * Manages the client's token. A token becomes invalid when its user changes, and can expire. When a member rejects it,
+ * a new one is fetched once for all concurrent calls.
  */
 import { checkArgument, text } from './arguments.ts';
 import { QuorateError } from './errors.ts';
 import { isTokenRefused } from './retry.ts';
 import { waitFor } from './wait.ts';
 
-/** A token; null shows none. */
+/** A bearer token, or null to send none. */
 export type Token = string | null;
 
 export class Credentials {
@@ -17,8 +17,8 @@ export class Credentials {
   #token: Promise<Token> | null;
 
   /**
-   * @param first what to show until a member refuses it; null to fetch a token at once
-   * @param hindrance what keeps the token that is being fetched from coming; null when nothing is known
+   * @param first the token to use until a member rejects it; null to fetch one immediately
+   * @param hindrance returns the error that is delaying the current fetch, or null if none is known
    */
   constructor(
     fetch: () => Promise<Token>,
@@ -31,7 +31,7 @@ export class Credentials {
     this.#token = first;
   }
 
-  /** Makes a call with the present token, and once again with another one where that is refused. */
+  /** Makes a call with the current token, and retries once with a new token if it is rejected. */
   async showTo<T>(call: (token: Token) => Promise<T>, deadlineMs: number, signal: AbortSignal | undefined): Promise<T> {
     for (let isAgain = false; ; isAgain = true) {
       const token = this.#present();
@@ -39,7 +39,8 @@ export class Credentials {
       try {
         return await call(shown);
       } catch (error) {
-        // Without a token, an administrative call is judged by the client certificate, which need not be an administrator's.
+        // Without a token, an administrative call is authorized by the client certificate, which may not be an
+        // administrator's.
         const isOfCertificate = shown === null && error instanceof QuorateError && error.code === 'permission_denied';
         if (isAgain || !(isTokenRefused(error) || isOfCertificate)) throw error;
         this.#forget(token);
@@ -58,13 +59,13 @@ export class Credentials {
     return this.#token;
   }
 
-  /** Other calls that were refused with this token may have had another one fetched already, which stays. */
+  /** Keeps a newer token that another rejected call has already fetched. */
   #forget(token: Promise<Token>): void {
     if (this.#token === token) this.#token = null;
   }
 }
 
-/** Takes the tokens from a function of the program. */
+/** Creates credentials that get their tokens from a function of the program. */
 export function tokensFrom(give: () => string | Promise<string>): Credentials {
   return new Credentials(async () => {
     const token = await give();

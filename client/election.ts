@@ -1,10 +1,10 @@
-/** Elects one leader among processes, by the lock of `lock.ts`; `lead` runs while this process leads. */
+/** Leader election among client processes, built on the lock in `lock.ts`. */
 import type { Client } from './client.ts';
 import { acquireLock, type Lock, type LockOptions } from './lock.ts';
 
 /**
- * Waits to be elected under `name`, runs `lead`, resigns. `lead` must stop when `lock.lost` is aborted, and guard its
- * writes by `lock.fence`: between the two another leader may be at work already.
+ * Waits to be elected under `name`, runs `lead`, and then resigns. `lead` must stop when `lock.lost` is aborted. It
+ * must also guard its writes with `lock.fence`, because another leader may start before the abort.
  */
 export async function campaign<T>(
   client: Client,

@@ -1,15 +1,17 @@
-/** What can go wrong, as one hierarchy: `code` is for programs, `message` for people. */
+/** The client's errors. `code` is for programs, and `message` is for people. */
 import type { ApiErrorBody, ApiErrorCode } from './types.ts';
 
 /**
- * The API's codes, and three of the client's own: `unreachable` (no answer came; what was asked may have happened,
- * unless no connection could be made), `invalid_answer` (something answered that is not Quorate, such as a proxy),
- * `lease_lost` (a held lease, lock or leadership is gone).
+ * The API's error codes, and three from the client:
+ *
+ * - `unreachable`: no response arrived. The request may have been applied, unless no connection was established.
+ * - `invalid_answer`: the response did not come from Quorate but, for example, from a proxy.
+ * - `lease_lost`: a held lease, lock or leadership was lost.
  */
 export type QuorateErrorCode = ApiErrorCode | 'unreachable' | 'invalid_answer' | 'lease_lost';
 
 export type QuorateErrorDetail = {
-  /** The HTTP status; 0 when there was no answer. */
+  /** The HTTP status, or 0 if there was no response. */
   status?: number;
   leader?: number;
   leaderUrl?: string;
@@ -19,14 +21,14 @@ export type QuorateErrorDetail = {
 
 export class QuorateError extends Error {
   readonly code: QuorateErrorCode;
-  /** The HTTP status; 0 when there was no answer. */
+  /** The HTTP status, or 0 if there was no response. */
   readonly status: number;
-  /** Id and client URL of the leader, where the code is `not_leader` and they are known. */
+  /** With `not_leader`: the leader's ID and client URL, if known. */
   readonly leader: number | null;
   readonly leaderUrl: string | null;
   /**
-   * With `precondition_failed`: the key's modification revision, 0 when absent. With `key_not_found`: the store's
-   * revision.
+   * With `precondition_failed`: the key's modification revision, or 0 if it does not exist. With `key_not_found`: the
+   * store's revision.
    */
   readonly revision: number | null;
 
@@ -41,10 +43,7 @@ export class QuorateError extends Error {
   }
 }
 
-/**
- * Thrown when the history that a watch or a read asked for has been compacted away: read the present state and go on
- * from there.
- */
+/** Thrown when a watch or read requests a compacted revision. Read the current state and continue from its revision. */
 export class CompactedError extends QuorateError {
   readonly compactedRevision: number;
 
@@ -55,7 +54,7 @@ export class CompactedError extends QuorateError {
   }
 }
 
-/** Makes an error from an answer. `body` is what came as JSON, of whatever shape; null when it was none. */
+/** Converts an error response to an error. `body` is its parsed JSON, of any shape, or null if it was not JSON. */
 export function errorFromAnswer(status: number, body: unknown, url: string): QuorateError {
   if (isGatewayError(body)) return errorOfLogIn(status, body.message.replace(/^etcdserver: /, ''), url);
   if (!isErrorBody(body)) {
@@ -76,12 +75,11 @@ export function errorFromAnswer(status: number, body: unknown, url: string): Quo
   return new QuorateError(code, message, detail);
 }
 
-/** Codes of gRPC are small. Those in the errors of Kubernetes, which look alike, are statuses of HTTP. */
+/** gRPC codes are small. Kubernetes errors have the same shape, but their codes are HTTP statuses. */
 const LAST_GRPC_CODE = 16;
 
 /**
- * The codes that the statuses of etcd's API stand for. Only log-ins are made by it, so all others mean that nobody was
- * let in.
+ * Maps statuses of the etcd gateway to error codes. Only logins use this, so any other status means `unauthenticated`.
  */
 const GATEWAY_CODES: Readonly<Record<number, QuorateErrorCode>> = {
   429: 'overloaded',

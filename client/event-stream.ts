@@ -1,13 +1,13 @@
 /**
- * Reads the Server-Sent Events of one answer, pulled one at a time, so that a slow reader slows the sender instead of
- * filling memory.
+ * Reads the Server-Sent Events of one response. Events are pulled one at a time, so a slow reader applies backpressure
+ * instead of filling memory.
  */
 import { createParser, type EventSourceMessage } from 'eventsource-parser';
 import { readWithIdleTimeout } from './idle-timeout.ts';
 
 export type ServerEvent = EventSourceMessage;
 
-/** No member is silent on a watch for so long. */
+/** A healthy member never leaves a watch idle for this many periods. */
 const LONGEST_QUIET_PERIODS = 8;
 
 export class EventStream {
@@ -23,7 +23,7 @@ export class EventStream {
     this.#isMemberAlive = isMemberAlive;
   }
 
-  /** The next event, or null when the stream ended, broke off, has lost its other end, or `signal` was aborted. */
+  /** Returns the next event, or null if the stream has ended, broken or timed out, or `signal` was aborted. */
   async next(signal?: AbortSignal): Promise<ServerEvent | null> {
     while (this.#taken === this.#parsed.length) {
       this.#parsed.length = 0;
@@ -36,7 +36,7 @@ export class EventStream {
   }
 
   async close(): Promise<void> {
-    // Cancelling a stream that has already broken rejects: nothing is left to close then.
+    // Canceling a broken stream rejects, but then there is nothing left to close.
     await this.#reader.cancel().catch(() => undefined);
   }
 

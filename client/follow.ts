@@ -1,6 +1,6 @@
 /**
- * Follows keys: reads them, then applies each change from the very next revision on, so that none falls between the two.
- * Where history is compacted past the point to go on from, it reads them again.
+ * Implements list-then-watch: reads the keys, then applies each change from the next revision on, so that none is
+ * missed. If that revision has been compacted, it reads the keys again.
  */
 import { abortSignal, checkArgument, checkOptions, type Kinds, textOrBytes } from './arguments.ts';
 import { type Bytes, jsonField, toBytes } from './bytes.ts';
@@ -13,11 +13,11 @@ import { waitMs } from './wait.ts';
 import type { WatchBatch, WatchOptions } from './watch.ts';
 
 export type FollowOptions = {
-  /** Ends it, without an error. */
+  /** Ends the iteration without an error. */
   readonly signal?: AbortSignal | undefined;
 };
 
-/** What it needs of a client. */
+/** The client methods that `follow` uses. */
 type Store = {
   pages(options: RangeOptions): AsyncIterable<RangePage>;
   watch(options: WatchOptions): AsyncIterable<WatchBatch>;
@@ -31,16 +31,16 @@ const followOptions: Kinds<FollowOptions & { key: Bytes; prefix: Bytes }> = {
   signal: abortSignal,
 };
 
-/** The pause before members that are away are asked again. */
+/** The delay before retrying unavailable members. */
 const PAUSE_MS = 500;
 
-/** The key, or all keys with the prefix, as they are, and again after each revision that changes them. */
+/** Yields the key, or all keys with the prefix, initially and after each revision that changes them. */
 export async function* follow(
   store: Store,
   options: Followed,
 ): AsyncGenerator<KeyValue | null | ReadonlyMap<string, KeyValue>, void, void> {
   checkOptions(options, followOptions);
-  // Without its key, the range below would be that of all keys.
+  // Without a key, the range below would cover all keys.
   if ('key' in options) checkArgument('key', options.key, textOrBytes);
   else checkArgument('prefix', options.prefix, textOrBytes);
   for await (const items of states(store, options)) {
@@ -66,7 +66,7 @@ async function* states(store: Store, options: Followed): AsyncGenerator<Readonly
     } catch (error) {
       if (isOver()) return;
       if (error instanceof CompactedError) continue;
-      // As a watch does, it waits without end for members that are away, but not before it has found any.
+      // Like a watch, this retries unavailable members indefinitely, but only after the first successful read.
       if (!hasBegun || !(error instanceof QuorateError) || !isPassing(error)) throw error;
       await waitMs(PAUSE_MS, signal).catch(() => undefined);
     }
@@ -76,7 +76,7 @@ async function* states(store: Store, options: Followed): AsyncGenerator<Readonly
 async function read(store: Store, options: Followed): Promise<{ items: Map<string, KeyValue>; revision: number }> {
   const items = new Map<string, KeyValue>();
   let revision = 0;
-  // A range of one key tells the store's revision also when there is no such key.
+  // Unlike a get, a single-key range returns the store's revision even if the key does not exist.
   const range = 'key' in options ? { from: options.key, to: successorOf(options.key) } : { prefix: options.prefix };
   for await (const page of store.pages({ ...range, signal: options.signal })) {
     revision = page.revision;
@@ -85,7 +85,7 @@ async function read(store: Store, options: Followed): Promise<{ items: Map<strin
   return { items, revision };
 }
 
-/** The first key behind this one, in the order of keys. */
+/** The next key in byte order. */
 function successorOf(key: Bytes): Bytes {
   if (typeof key === 'string') return `${key}\0`;
   const successor = new Uint8Array(toBytes(key).length + 1);
@@ -93,7 +93,10 @@ function successorOf(key: Bytes): Bytes {
   return successor;
 }
 
-/** The key as text. One that is none gets a name that no text has: half of a surrogate pair begins it. */
+/**
+ * Returns the key as text. The name of a binary key starts with an unpaired surrogate, so it cannot collide with a text
+ * key.
+ */
 function nameOf({ keyBytes }: KeyValue): string {
   const { key, key_base64 } = jsonField('key', keyBytes);
   return key ?? `\ud800${key_base64}`;

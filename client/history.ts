@@ -1,4 +1,4 @@
-/** What was done to a key, as history tells it. */
+/** The types of `Client.history`. */
 import { type Kinds, wholeNumber } from './arguments.ts';
 import { type CallOptions, callOptions } from './caller.ts';
 import { KeyValue } from './key-value.ts';
@@ -7,7 +7,7 @@ import type { ApiKeyChange } from './types.ts';
 
 export type HistoryOptions = CallOptions & {
   readonly consistency?: Consistency | undefined;
-  /** How many changes are fetched at once. */
+  /** The number of changes to fetch per request. */
   readonly limit?: number | undefined;
 };
 
@@ -17,7 +17,7 @@ export const historyOptions: Kinds<HistoryOptions> = {
   limit: wholeNumber,
 };
 
-/** One change of a key: what, by whom and when, as far as that is known. */
+/** One change of a key, with its user and time if they are known. */
 export type KeyChange = Readonly<Omit<ApiKeyChange, 'item'>> & { readonly item: KeyValue };
 
 export function keyChange(change: ApiKeyChange): KeyChange {

@@ -1,20 +1,17 @@
 /**
- * Ends the wait for a member that hangs. It keeps its connections open, so whoever reads from it would wait for ever: once
- * it is silent, it is asked whether it lives.
+ * Detects a hung member. Its connections stay open, so a read would wait forever. When a stream is idle, this probes
+ * whether the member is alive.
  */
 
-/**
- * The silence after which the member is asked, and asked again. Members give a watch a sign of life every five seconds;
- * those of 0.1.0, every fifteen.
- */
+/** The idle time between probes. Members send a heartbeat on a watch every 5 seconds (every 15 seconds in 0.1.0). */
 const QUIET_MS = 6_000;
 
 /**
- * What the member sends next.
+ * Waits for the next data from the member.
  *
- * @param longestPeriods the number of such silences after which it counts as gone, whoever answers: behind a load balancer
- *   that may be another member
- * @throws {Error} when it hangs; the caller has to end the reading then
+ * @param longestPeriods the number of idle periods after which the stream fails even if probes succeed: behind a load
+ * balancer, they may reach another member
+ * @throws {Error} if the member hangs; the caller must then cancel the read
  */
 export function readWithIdleTimeout<T>(
   reading: Promise<T>,

@@ -1,4 +1,4 @@
-/** `quorate/client`: everything that a program needs to use a cluster. It needs nothing but `fetch`. */
+/** `quorate/client`: the client library for a Quorate cluster. It requires only `fetch`. */
 
 export { type FormOptions, type Founder, formCluster, foundingRecord } from './bootstrap.ts';
 export type { Bytes } from './bytes.ts';

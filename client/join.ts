@@ -1,6 +1,7 @@
 /**
- * Brings an empty member into a running cluster: it is added as a learner, told so, catches up and is promoted. Each
- * step is decided anew from what cluster and member say, so that it can be broken off anywhere and begun again.
+ * Joins a member without data to a running cluster: adds it as a learner, sends it the join record, waits for it to
+ * catch up, and promotes it. Each step is derived from the current state of the cluster and the member, so an
+ * interrupted join can be restarted.
  */
 
 import { abortSignal, callback, checkOptions, duration, flag, type Kinds, wholeNumber } from './arguments.ts';
@@ -12,15 +13,15 @@ import type { ApiCluster, ApiMember, ApiStatus } from './types.ts';
 import { waitMs } from './wait.ts';
 
 export type JoinOptions = {
-  /** Id of a member that has lost its data: it is removed, and the new member takes its name and address. */
+  /** The ID of a member that has lost its data. It is removed, and the new member takes over its name and address. */
   readonly replace?: number | undefined;
-  /** Whether the member stays a learner, which serves reads and has no vote. */
+  /** Whether the member stays a learner, which serves reads but does not vote. */
   readonly asLearner?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
-  /** How long cluster or newcomer may be away without a break. Default: without end. */
+  /** How long the cluster or the new member may be continuously unavailable. Default: no limit. */
   readonly patienceMs?: number | undefined;
   readonly onProgress?: ((progress: JoinProgress) => void) | undefined;
-  /** Told why the cluster or the newcomer cannot be asked, whenever that changes. */
+  /** Called with the reason why the cluster or the new member is unavailable, each time it changes. */
   readonly onWait?: ((message: string) => void) | undefined;
 };
 
@@ -49,15 +50,16 @@ export type JoinStep =
   | { readonly kind: 'Joined'; readonly id: number };
 
 const POLL_MS = 200;
-/** A learner that is behind by no more than this is offered for promotion; the leader has the last word. */
+/** The maximum lag at which promotion is attempted. The leader makes the final decision. */
 const NEARLY_CAUGHT_UP_ENTRIES = 1_000;
 
 /**
- * Resolves with the member's id when it has its place. Waits for members that are away, until `signal` or `patienceMs`.
+ * Joins a member to a cluster and resolves with its ID. Waits for unavailable members until `signal` is aborted or
+ * `patienceMs` has elapsed.
  *
- * @param cluster a client of the running cluster
- * @param newcomer a client of the empty member alone
- * @throws {QuorateError} `member_exists` when it cannot have that place; the message says what to do
+ * @param cluster a client for the running cluster
+ * @param newcomer a client whose only endpoint is the new member
+ * @throws {QuorateError} `member_exists` if the member cannot join; the message says what to do
  */
 export async function joinCluster(cluster: Client, newcomer: Client, options: JoinOptions = {}): Promise<number> {
   checkOptions(options, joinOptions);
@@ -103,7 +105,10 @@ export async function joinCluster(cluster: Client, newcomer: Client, options: Jo
   }
 }
 
-/** Looks at the cluster and the newcomer. An error while one of them is away: both are waited for. */
+/**
+ * Reads the state of the cluster and the new member. Returns the error if either is unavailable, so the caller can
+ * wait.
+ */
 async function look(
   cluster: Client,
   newcomer: Client,
@@ -121,7 +126,7 @@ async function look(
   }
 }
 
-/** Decides the next step from how the newcomer looks. */
+/** Decides the next step from the status of the new member. */
 export function nextJoinStep(
   newcomer: ApiStatus,
   cluster: ApiCluster,
@@ -143,8 +148,8 @@ export function nextJoinStep(
   if (cluster_id !== undefined)
     return refuse(`'${name}' was removed from cluster ${cluster_id}; join with an empty data directory`);
   const holder = cluster.members.find((member) => member.name === name || member.peer_address === peer_address);
-  // A holder without an incarnation was added by address alone (etcd's MemberAdd), for whoever joins from there to
-  // claim.
+  // A member without an incarnation was added by address only (etcd's MemberAdd). The member that joins from that
+  // address claims it.
   if (holder === undefined || holder.incarnation === '') return { kind: 'Add' };
   if (holder.id === options.replace) return { kind: 'Remove', id: holder.id };
   const held = holder.name === name ? `name '${name}'` : `address ${peer_address}`;
@@ -188,8 +193,8 @@ function invitation(newcomer: ApiStatus, cluster: ApiCluster, id: number): Param
 }
 
 /**
- * Tries one change. After a failure that will pass (another change came first, the learner is not ready yet) or an
- * unknown outcome it waits a moment and returns: the caller looks at cluster and member again. Other errors are thrown.
+ * Attempts one change. After a transient failure, such as a concurrent change or a lagging learner, or after an unknown
+ * outcome, it waits briefly and returns so that the caller reads the state again. It throws other errors.
  */
 async function attempt(change: () => Promise<unknown>, signal: AbortSignal | undefined): Promise<void> {
   try {

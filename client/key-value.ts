@@ -1,11 +1,11 @@
-/** One key as it was at some revision. */
+/** A key and its value at one revision. */
 import { type Bytes, fromJsonField, jsonField, toBytes, toText } from './bytes.ts';
 import type { ApiKeyValue } from './types.ts';
 
 export class KeyValue {
   readonly createRevision: number;
   readonly modRevision: number;
-  /** How often the key was put since its creation: 1 at first. It starts again after a delete. */
+  /** The number of puts since the key was created, starting at 1. Deleting the key resets it. */
   readonly version: number;
   readonly lease: string | null;
   readonly #key: Bytes;
@@ -33,7 +33,7 @@ export class KeyValue {
     });
   }
 
-  /** The key as text; see `keyBytes` for keys that are not. */
+  /** The key as text. Use `keyBytes` for binary keys. */
   get key(): string {
     return toText(this.#key);
   }
@@ -42,7 +42,7 @@ export class KeyValue {
     return toBytes(this.#key);
   }
 
-  /** The value as text; see `valueBytes` for values that are not. */
+  /** The value as text. Use `valueBytes` for binary values. */
   get value(): string {
     return toText(this.#value);
   }
@@ -51,7 +51,7 @@ export class KeyValue {
     return toBytes(this.#value);
   }
 
-  /** The item in the shape of the HTTP API. */
+  /** Returns the item in the JSON format of the HTTP API. */
   toJSON(): ApiKeyValue {
     return {
       ...jsonField('key', this.#key),
@@ -64,7 +64,7 @@ export class KeyValue {
   }
 }
 
-// Node's console.log shows no getters: without this, an item would seem to have neither key nor value.
+// Node's console.log omits getters. Without this, it would show neither key nor value.
 Object.defineProperty(KeyValue.prototype, Symbol.for('nodejs.util.inspect.custom'), {
   value(this: KeyValue): object {
     const { key, value, createRevision, modRevision, version, lease } = this;

@@ -1,4 +1,4 @@
-/** A lease that renews itself for as long as its holder wants it. */
+/** A lease that is renewed automatically until it is released. */
 import type { CallOptions } from './caller.ts';
 import { QuorateError } from './errors.ts';
 import { isPassing } from './retry.ts';
@@ -17,7 +17,10 @@ export class HeldLease {
   readonly #released = new AbortController();
   readonly #renewing: Promise<void>;
 
-  /** @param sentAtMs `performance.now()` before the grant was asked for: from then on the lease may be running out */
+  /**
+   * @param sentAtMs `performance.now()` before the grant was requested, the earliest time at which the TTL can have
+   * started
+   */
   constructor(leases: Leases, id: string, ttlSeconds: number, sentAtMs: number) {
     this.#leases = leases;
     this.id = id;
@@ -26,14 +29,14 @@ export class HeldLease {
   }
 
   /**
-   * Aborted when the lease is gone, or could be: it was not renewed in time as this process counts it, from before each
-   * request was sent. Stop what the lease covers then. Its reason is a `QuorateError` of code `lease_lost`.
+   * Aborted when the lease has expired or may have. The client counts the TTL from before it sent each renewal. Stop
+   * any work that depends on the lease when this happens. The abort reason is a `QuorateError` with code `lease_lost`.
    */
   get lost(): AbortSignal {
     return this.#lost.signal;
   }
 
-  /** Stops renewing and revokes the lease: the keys bound to it are deleted at once, not when it runs out. */
+  /** Stops renewing the lease and revokes it, which deletes its keys immediately. */
   async release(options: CallOptions = {}): Promise<void> {
     this.#released.abort();
     await this.#renewing;
@@ -59,7 +62,7 @@ export class HeldLease {
     }
   }
 
-  /** Renews the lease once. False when no member could say whether it still exists. */
+  /** Renews the lease once. Returns false if no member could confirm that it still exists. */
   async #renewOnce(timeoutMs: number, signal: AbortSignal): Promise<boolean> {
     try {
       await this.#leases.keepAlive(this.id, { signal, timeoutMs });

@@ -1,7 +1,7 @@
 /**
- * A lock that one holder has at a time, and a fencing revision that makes it safe. The lock alone excludes nobody for
- * certain: a holder that was paused may go on after its lease ran out. So give `fence` to whatever the lock protects and
- * let that refuse a lower one than it has seen; in Quorate itself: `compare.createRevision(lock.key, '=', lock.fence)`.
+ * A distributed lock with a fencing token. The lock alone cannot guarantee mutual exclusion, because a paused holder
+ * can resume after its lease has expired. Pass `fence` to the protected resource, which must reject a value lower than
+ * one it has seen. For writes to Quorate, use `compare.createRevision(lock.key, '=', lock.fence)`.
  */
 
 import {
@@ -20,48 +20,51 @@ import { CompactedError, QuorateError } from './errors.ts';
 import type { KeyValue } from './key-value.ts';
 
 export type LockOptions = {
-  /** How long the lock outlives a holder that dies. Default 10. */
+  /** The TTL of the lock's lease: how long the lock stays held after its holder crashes. Default: 10. */
   readonly ttlSeconds?: number | undefined;
-  /** A text that is stored in the lock's key, for others to see. */
+  /** A value to store in the lock's key, which other clients can read. */
   readonly value?: string | undefined;
-  /** Ends the wait. */
+  /** Cancels the wait for the lock. */
   readonly signal?: AbortSignal | undefined;
 };
 
 const lockOptions: Kinds<LockOptions> = { ttlSeconds: seconds, value: textOrBytes, signal: abortSignal };
 
 export type Lock = {
-  /** The key that stands for the lock while it is held. */
+  /** The key that represents the lock while it is held. */
   readonly key: string;
-  /** The fencing revision, which is higher for each later holder. */
+  /** The fencing token, a revision that increases with each holder. */
   readonly fence: number;
-  /** Aborted when the lock is lost or may be; see `HeldLease.lost`. */
+  /** Aborted when the lock is lost or may be. See `HeldLease.lost`. */
   readonly lost: AbortSignal;
   unlock(options?: CallOptions): Promise<void>;
 };
 
 const TTL_SECONDS = 10;
-/** A job's result must not wait an hour for members that are away, whatever the lease. */
+/** Limits how long unlocking can delay a job's result while members are unavailable, even with a long TTL. */
 const LONGEST_UNLOCK_MS = 60_000;
 
-/** Waits in line for the lock: whoever asked first is next, and one release wakes one waiter. */
+/** Acquires the lock, waiting if necessary. Waiters are served in order of arrival, and each release wakes only one. */
 export async function acquireLock(client: Client, name: string, options: LockOptions = {}): Promise<Lock> {
   return (await enterLine(client, name, options, waitForTurn))!;
 }
 
-/** Takes the lock if it is free, however long that takes; null when another has it or waits for it. */
+/**
+ * Acquires the lock if it is free. Returns null if another client holds it or is waiting for it. Retries while the
+ * cluster is unavailable.
+ */
 export async function tryLock(client: Client, name: string, options: LockOptions = {}): Promise<Lock | null> {
   checkOptions(options, lockOptions);
-  // Who finds the lock taken leaves no place in the line, where the next one who tries would find it.
+  // Check first, so that a failed attempt leaves no queue entry that would make the next attempt fail.
   if ((await lockHolder(client, name, { signal: options.signal })) !== null) return null;
   return enterLine(client, name, options, isFirst);
 }
 
 /**
- * Does a job while no other holder of the lock does: waits for the lock, and gives it back when the job is over. Rejects
- * when the lock was lost before that, even if the job took no notice.
+ * Acquires the lock, runs a job, and releases the lock. Rejects if the lock was lost before the job ended, even if the
+ * job did not notice.
  *
- * @param job is given a signal that is aborted when the lock is lost or may be: hand it on to whatever the job calls
+ * @param job receives a signal that is aborted when the lock is lost or may be; pass it to the calls that the job makes
  */
 export async function withLock<T>(
   client: Client,
@@ -76,13 +79,13 @@ export async function withLock<T>(
     lock.lost.throwIfAborted();
     return result;
   } finally {
-    // The job is over, whatever comes of this: a lock that cannot be given back is free when its lease has run out.
+    // The job has finished, so ignore a failure here. The lock is released anyway when its lease expires.
     const timeoutMs = Math.min(LONGEST_UNLOCK_MS, (options.ttlSeconds ?? TTL_SECONDS) * 1000);
     await lock.unlock({ timeoutMs }).catch(() => undefined);
   }
 }
 
-/** The present holder of the lock; null when it is free. */
+/** Returns the current holder of the lock, or null if it is free. */
 export async function lockHolder(client: Client, name: string, options: CallOptions = {}): Promise<KeyValue | null> {
   checkArgument('the name of the lock', name, text);
   return (await line(client, name, options)).places[0] ?? null;
@@ -91,9 +94,9 @@ export async function lockHolder(client: Client, name: string, options: CallOpti
 type Place = { readonly name: string; readonly key: string };
 
 /**
- * Takes a place in the line, and gives it up unless it comes to hold the lock.
+ * Joins the lock's queue, and leaves it again unless it acquires the lock.
  *
- * @param hold resolves with whether it does
+ * @param hold resolves with whether the lock was acquired
  */
 async function enterLine(
   client: Client,
@@ -119,7 +122,7 @@ async function enterLine(
   } finally {
     signal?.removeEventListener('abort', giveUp);
     lease.lost.removeEventListener('abort', losePlace);
-    // Without this, our key would stay in the line and block those behind it until the lease expires.
+    // Otherwise the key would stay in the queue and block later waiters until the lease expires.
     if (!isHeld) await lease.release().catch(() => undefined);
   }
 }
@@ -136,7 +139,7 @@ async function waitForTurn(client: Client, place: Place, signal: AbortSignal): P
   }
 }
 
-/** Who is in line right before a place, and the revision at which that was so. */
+/** Returns the preceding entry in the queue, and the revision at which it was read. */
 async function lookAhead(
   client: Client,
   { name, key }: Place,
@@ -149,7 +152,7 @@ async function lookAhead(
   return { previous: places[position - 1] ?? null, revision };
 }
 
-/** Everyone in the line, in the order in which they came: first the one who holds the lock. */
+/** Returns all entries of the queue in order of arrival. The first one holds the lock. */
 async function line(
   client: Client,
   name: string,
@@ -166,8 +169,8 @@ async function line(
 }
 
 /**
- * Whether a key below the lock's name is a place in its line: it is named after its lease, by this client in decimal
- * digits, by those of etcd in hexadecimal ones. Other keys may lie there, too, and other locks.
+ * Whether a key under the lock's name is an entry of its queue. Entries are named after their lease: in decimal by this
+ * client, in hexadecimal by etcd's clients. Unrelated keys and other locks can share the prefix.
  */
 function isPlace(name: string, { key, lease }: KeyValue): boolean {
   const own = key.slice(name.length + 1);
@@ -180,7 +183,7 @@ async function deletionOf(client: Client, key: string, startRevision: number, si
       if (batch.events.some((event) => event.type === 'delete')) return;
     }
   } catch (error) {
-    // The deletion may lie in history that is compacted; the caller looks at the line again, which shows it too.
+    // The deletion may have been compacted. The caller reads the queue again, which also reveals it.
     if (!(error instanceof CompactedError)) throw error;
   }
   signal.throwIfAborted();

@@ -1,4 +1,4 @@
-/** Logs a user in, by the call that etcd's clients make for it. */
+/** Logs a user in with etcd's Authenticate call. */
 import { Caller, type CallerOptions, type Request } from './caller.ts';
 import { Credentials } from './credentials.ts';
 import { QuorateError } from './errors.ts';
@@ -7,11 +7,11 @@ import { QuorateError } from './errors.ts';
 export const REQUIRE_LEADER: Readonly<Record<string, string>> = { 'grpc-metadata-hasleader': 'true' };
 
 /**
- * Fetches tokens by name and password. The first calls show none: the members themselves say whether they have users,
- * and one that belongs to no cluster yet could not let anybody in.
+ * Creates credentials that fetch tokens by user name and password. The first calls carry no token, because
+ * authentication may be disabled, and a member outside a cluster cannot authenticate anyone.
  *
- * @param anonymous how members are called without a token
- * @param endpoints in the order in which the next log-in shall ask them
+ * @param anonymous the options for calls without a token
+ * @param endpoints returns the endpoints in the order in which the next login tries them
  */
 export function logIn(
   anonymous: CallerOptions,
@@ -44,7 +44,7 @@ export function logIn(
   return new Credentials(fetchToken, Promise.resolve(null), () => hindrance);
 }
 
-/** What a member has answered says more than that another one is away. */
+/** Prefers a member's error response to the failure to reach another member. */
 function moreTelling(earlier: QuorateError | null, last: QuorateError): QuorateError {
   return last.code === 'unreachable' && earlier !== null && earlier.code !== 'unreachable' ? earlier : last;
 }

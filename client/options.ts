@@ -1,34 +1,42 @@
-/** The options of a client and of its calls: their types, and beside each the same for programs that have none. */
+/** The option types of a client and its calls, each followed by its run-time validators. */
 import { callback, duration, flag, type Kinds, text, textOrBytes, wholeNumber } from './arguments.ts';
 import type { Bytes } from './bytes.ts';
 import { type CallOptions, callOptions } from './caller.ts';
 import type { QuorateError } from './errors.ts';
 
 export type ClientOptions = {
-  /** Client URLs of members, `http://HOST:PORT`; any of them takes any call, the next one takes over when it is away. */
+  /**
+   * The client URLs of members, as `http://HOST:PORT`. Any member accepts any call, and the client fails over to the
+   * next.
+   */
   readonly endpoints: readonly string[];
   /**
-   * The token that is sent as a bearer token, or a function that gives it: it is asked before the first call, and again
-   * when a member refuses what it gave.
+   * A bearer token, or a function that returns one. The function is called before the first request, and again when a
+   * member rejects the token.
    */
   readonly token?: string | (() => string | Promise<string>) | undefined;
-  /** Name and password of a user, in place of a token: the client logs in by itself, and again when its time is over. */
+  /**
+   * A user name and password, instead of a token. The client logs in automatically, and again when its token becomes
+   * invalid.
+   */
   readonly user?: string | undefined;
   readonly password?: string | undefined;
   /**
-   * The time for a whole call with its retries. Default and longest 60,000: members forget an idempotency key some time
-   * after, and a retry later than that could write twice. Left out, a call to which no member answers anything ends after
-   * 10,000.
+   * The timeout of a call, including retries. The default and maximum is 60,000, because members eventually forget an
+   * idempotency key and a later retry could write twice. If this is not set, a call to which no member responds fails
+   * after 10,000.
    */
   readonly timeoutMs?: number | undefined;
   /**
-   * The time for one attempt at one member. Default 5,000. A request that is safe to repeat is given less in a short
-   * call: each endpoint gets its share of the whole, so that one frozen member does not fail it.
+   * The timeout of one attempt at one member. Default: 5,000. A retryable request in a short call gets less: the call's
+   * timeout is divided among the endpoints, so that one hung member cannot use it up.
    */
   readonly attemptTimeoutMs?: number | undefined;
-  /** Replaces the global `fetch`: to bring certificates (`quorate/client/tls`), a proxy, or an observer. */
+  /**
+   * Replaces the global `fetch`, for example to add certificates (`quorate/client/tls`), a proxy or instrumentation.
+   */
   readonly fetch?: typeof globalThis.fetch | undefined;
-  /** Told of each failure that is about to be retried. */
+  /** Called with each error that is about to be retried. */
   readonly onRetry?: ((error: QuorateError) => void) | undefined;
 };
 
@@ -47,23 +55,23 @@ export const clientOptions: Kinds<ClientOptions> = {
 };
 
 /**
- * How fresh a read is. `serializable`: the member that is asked answers at once, and may be a little behind. Default:
- * linearizable.
+ * The consistency of a read. The default is `linearizable`. With `serializable`, the member responds immediately from
+ * its local state, which may be stale.
  */
 export type Consistency = 'linearizable' | 'serializable';
 
 export type GetOptions = CallOptions & {
   readonly consistency?: Consistency | undefined;
-  /** Reads the state as of this revision of the store. */
+  /** Reads the state at this revision of the store. */
   readonly revision?: number | undefined;
 };
 
 export const getOptions: Kinds<GetOptions> = { ...callOptions, consistency: text, revision: wholeNumber };
 
 export type SnapshotOptions = CallOptions & {
-  /** `serializable`: what the member that is asked has, even where that is cut off from the others. */
+  /** With `serializable`, the member sends its local state, even if it is partitioned from the cluster. */
   readonly consistency?: Consistency | undefined;
-  /** `etcd`: a snapshot as an etcd makes them, which `etcdutl` restores. Default: one of Quorate. */
+  /** With `etcd`, the snapshot is in etcd's format and `etcdutl` can restore it. Default: Quorate's format. */
   readonly format?: 'etcd' | undefined;
 };
 
@@ -71,9 +79,9 @@ export const snapshotOptions: Kinds<SnapshotOptions> = { ...callOptions, consist
 
 export type WriteOptions = CallOptions & {
   /**
-   * Makes a write happen once even when the whole call is made again with the same key. Default: a new one for each
-   * call. Null sends none: the write is then not retried where it may have happened, and costs the cluster a little
-   * less.
+   * Ensures that a write is applied only once, even if you repeat the whole call with the same key. Default: a new key
+   * for each call. Null sends no key, which is slightly cheaper for the cluster, but the client then does not retry
+   * after an unknown outcome.
    */
   readonly idempotencyKey?: string | null | undefined;
 };
@@ -84,13 +92,13 @@ export const writeOptions: Kinds<WriteOptions> = {
 };
 
 export type PutOptions = WriteOptions & {
-  /** Id of the lease to bind the key to; without it the key is bound to none. */
+  /** The ID of the lease to attach the key to. If it is not set, the key has no lease. */
   readonly lease?: string | undefined;
-  /** Whether the answer has the pair that was replaced. */
+  /** Whether to return the previous key-value pair. */
   readonly prev?: boolean | undefined;
-  /** Write only if the key's modification revision is this one; else `precondition_failed`. */
+  /** Writes only if this is the key's modification revision. Otherwise the call fails with `precondition_failed`. */
   readonly ifRevision?: number | undefined;
-  /** Write only if there is no such key; else `precondition_failed`. */
+  /** Writes only if the key does not exist. Otherwise the call fails with `precondition_failed`. */
   readonly ifAbsent?: boolean | undefined;
 };
 
@@ -110,13 +118,13 @@ export type DeleteOptions = WriteOptions & {
 export const deleteOptions: Kinds<DeleteOptions> = { ...writeOptions, prev: flag, ifRevision: wholeNumber };
 
 export type RangeOptions = GetOptions & {
-  /** Only keys that start with this. Default, without `from`: all keys. */
+  /** Selects the keys with this prefix. Without `prefix` and `from`, the range covers all keys. */
   readonly prefix?: Bytes | undefined;
-  /** Only keys from this one on; with `prefix`, those of the prefix. */
+  /** The first key of the range, inclusive. It can be combined with `prefix`. */
   readonly from?: Bytes | undefined;
-  /** Only keys before this one. */
+  /** The end of the range, exclusive. */
   readonly to?: Bytes | undefined;
-  /** The most items of one page. Default: the member's. */
+  /** The maximum number of items per page. Default: the member's page size. */
   readonly limit?: number | undefined;
   readonly keysOnly?: boolean | undefined;
 };

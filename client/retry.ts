@@ -1,17 +1,17 @@
-/** Decides which failures may be tried again, and when. Pure: the decisions of `caller.ts`. */
+/** The pure retry policy of `caller.ts`: which failures are retried, and when. */
 
 import { describeConnectionFailure } from './connection-errors.ts';
 import { QuorateError, type QuorateErrorCode } from './errors.ts';
 
 /**
- * How much a failure says about the request. `Refused`: it was not carried out, so anything may be sent again.
- * `Unknown`: it may have been, so only a request that is safe to repeat is. `Final`: trying again would not help.
+ * What a failure implies about the request. `Refused`: it had no effect, so any request can be retried. `Unknown`: it
+ * may have been applied, so only a repeatable request can be retried. `Final`: retrying would not help.
  */
 export type Certainty = 'Refused' | 'Unknown' | 'Final';
 
 export type Failure = {
   readonly certainty: Certainty;
-  /** Whether another member would say the same at present, so that only time helps. */
+  /** Whether other members would currently fail the same way, so that only waiting helps. */
   readonly isClusterWide: boolean;
   readonly retryAfterMs: number;
   readonly error: QuorateError;
@@ -38,7 +38,7 @@ export function failureOfAnswer(error: QuorateError, retryAfter: string | null):
     case 'outcome_unknown':
       return { certainty: 'Unknown', isClusterWide: false, retryAfterMs, error };
     case 'invalid_answer': {
-      // These come from a proxy or load balancer in between, which does not say whether the member saw the request.
+      // These come from a proxy or load balancer, which does not say whether the member received the request.
       const isPassing = error.status === 429 || (error.status >= 502 && error.status <= 504);
       return { certainty: isPassing ? 'Unknown' : 'Final', isClusterWide: false, retryAfterMs, error };
     }
@@ -47,7 +47,7 @@ export function failureOfAnswer(error: QuorateError, retryAfter: string | null):
   }
 }
 
-/** The failure behind what `fetch` threw, or behind an answer's body that broke off. */
+/** Classifies an exception from `fetch`, or from reading a response body. */
 export function failureOfException(exception: unknown, url: string): Failure {
   const { wasConnected, why } = describeConnectionFailure(exception, url);
   return {
@@ -58,14 +58,15 @@ export function failureOfException(exception: unknown, url: string): Failure {
   };
 }
 
-/** Whether the cause may soon be over: a member away, no leader, too much load. */
+/** Whether the error is transient, such as an unavailable member, a missing leader or overload. */
 export function isPassing(error: QuorateError): boolean {
   return error.code === 'unreachable' || failureOfAnswer(error, null).certainty !== 'Final';
 }
 
 /**
- * A member gives these only after it has looked whether the write was carried out already, so they hold for an earlier attempt
- * whose answer was lost. No other refusal does: that attempt may be what filled the disk, or have met a member with other settings.
+ * A member returns these errors only after checking whether the write was already applied, so they also hold for an
+ * earlier attempt whose response was lost. Other errors do not: that attempt may have filled the disk, or reached a
+ * member with different settings.
  */
 const VERDICTS: ReadonlySet<QuorateErrorCode> = new Set([
   'precondition_failed',
@@ -80,7 +81,7 @@ const VERDICTS: ReadonlySet<QuorateErrorCode> = new Set([
   'grant_conflict',
 ]);
 
-/** `internal` is among them because a fault may strike after the write, while its answer is made. */
+/** `internal` is included because the fault may occur after the write, while the response is built. */
 const IN_DOUBT: ReadonlySet<QuorateErrorCode> = new Set([
   'timeout',
   'outcome_unknown',
@@ -89,17 +90,17 @@ const IN_DOUBT: ReadonlySet<QuorateErrorCode> = new Set([
   'internal',
 ]);
 
-/** Whether the error holds for all attempts of the write, and not for the last one alone. */
+/** Whether the error holds for all attempts of the write, not only the last one. */
 export function isVerdict({ code }: QuorateError): boolean {
   return VERDICTS.has(code);
 }
 
-/** Whether a write that ended with this error may have happened. */
+/** Whether a write that failed with this error may have been applied. */
 export function isInDoubt({ code }: QuorateError): boolean {
   return IN_DOUBT.has(code);
 }
 
-/** The error of a write that failed with `cause` after an attempt that may have succeeded. */
+/** Returns the error for a write that failed with `cause` after an attempt that may have succeeded. */
 export function unknownAfter(cause: unknown): QuorateError {
   if (cause instanceof QuorateError && isInDoubt(cause)) return cause;
   const status = cause instanceof QuorateError ? cause.status : 0;
@@ -108,17 +109,17 @@ export function unknownAfter(cause: unknown): QuorateError {
   return new QuorateError('outcome_unknown', message, { status, cause });
 }
 
-/** Whether the members may let the call in with another token. */
+/** Whether the call may succeed with a new token. */
 export function isTokenRefused(error: unknown): boolean {
   return error instanceof QuorateError && (error.code === 'unauthenticated' || error.code === 'auth_outdated');
 }
 
 /**
- * How long to wait before the next attempt. A failure that concerns one member sends the request to the next at once,
- * until all were asked; each round doubles the wait. Half of it is random, so that clients cut off together do not
- * return together.
+ * Returns the delay before the next attempt. After a failure that affects one member, the next member is tried
+ * immediately, until all have been tried. Each round doubles the backoff. Half of it is jitter, so that clients that
+ * were disconnected together do not return together.
  *
- * @param attempts how many were made so far
+ * @param attempts the number of attempts so far
  * @param random a number in [0, 1)
  */
 export function delayBeforeRetryMs(failure: Failure, attempts: number, endpoints: number, random: number): number {
@@ -126,6 +127,6 @@ export function delayBeforeRetryMs(failure: Failure, attempts: number, endpoints
   if (!isRoundComplete && !failure.isClusterWide) return 0;
   const rounds = Math.floor(attempts / endpoints);
   const backoffMs = Math.min(LONGEST_BACKOFF_MS, FIRST_BACKOFF_MS * 2 ** Math.min(rounds, 10));
-  // The wait that the member asks for is the shortest: the jitter comes on top of it.
+  // The member's Retry-After is a minimum, so the jitter is added to it.
   return failure.retryAfterMs + backoffMs * (0.5 + random / 2);
 }

@@ -1,4 +1,4 @@
-/** Answers that are received bit by bit: a backup, and the log. */
+/** Streaming responses: snapshots and the Raft log. */
 
 import { readWithIdleTimeout } from './idle-timeout.ts';
 import { failureOfException } from './retry.ts';
@@ -6,8 +6,8 @@ import { apiHeaders } from './types.ts';
 
 export type Snapshot = {
   /**
-   * The backup's content, which is whole when the iteration ends. It throws `QuorateError` `unreachable` when it breaks
-   * off, the signal's reason when aborted.
+   * The content of the snapshot, which is complete when the iteration ends. The iteration throws `QuorateError`
+   * `unreachable` if the stream breaks, or the signal's reason if it is aborted.
    */
   readonly chunks: AsyncIterable<Uint8Array>;
 };
@@ -15,13 +15,13 @@ export type Snapshot = {
 export type LogStream = {
   readonly clusterId: string;
   /**
-   * Committed entries, as `GET /v1/log` sends them. The iteration ends when the member stops. It throws `QuorateError`
-   * `unreachable` when it breaks off, the signal's reason when aborted.
+   * Committed entries in the format of `GET /v1/log`. The iteration ends when the member stops. It throws
+   * `QuorateError` `unreachable` if the stream breaks, or the signal's reason if it is aborted.
    */
   readonly chunks: AsyncIterable<Uint8Array>;
 };
 
-/** Whether the member that sends answers anything. */
+/** Probes whether the sending member responds. */
 type IsAlive = () => Promise<boolean>;
 
 export async function readSnapshot(
@@ -54,7 +54,7 @@ function chunksOf(
   signal: AbortSignal | undefined,
 ): AsyncGenerator<Uint8Array, void, void> {
   const cancel = () => void reader.cancel(signal?.reason).catch(() => undefined);
-  // Here and not in the generator: the connection has to end also for who never begins to read.
+  // Register this outside the generator, so that the connection also closes if the caller never starts reading.
   signal?.addEventListener('abort', cancel, { once: true });
   return readChunks(reader, url, isAlive, signal, cancel);
 }

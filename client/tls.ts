@@ -1,23 +1,23 @@
-/** `quorate/client/tls`, for Node only: a `fetch` for members that speak https, with certificates of one's own. */
+/** `quorate/client/tls` (Node only): a `fetch` with a custom CA or client certificate, for members that use HTTPS. */
 import { Agent, buildConnector, fetch as undiciFetch } from 'undici';
 
 export type ClientTls = {
-  /** Authorities to trust in place of the well-known ones, in PEM. */
+  /** The CA certificates to trust instead of the default ones, in PEM format. */
   readonly ca?: string | undefined;
-  /** The client's own certificate and key, in PEM. */
+  /** The client certificate and its private key, in PEM format. */
   readonly cert?: string | undefined;
   readonly key?: string | undefined;
 };
 
 /**
- * A `fetch` with these certificates, to be given to `createClient`.
+ * Returns a `fetch` that uses these certificates. Pass it to `createClient`.
  *
- * @param tls the certificates, or a function that reads them: it is called for each new connection, so that those which
- *   were renewed on disk count
+ * @param tls the certificates, or a function that reads them. The function is called for each new connection, so
+ * renewed certificates take effect.
  */
 export function tlsFetch(tls: ClientTls | (() => ClientTls)): typeof globalThis.fetch {
   const dispatcher = new Agent({ connect: typeof tls === 'function' ? connectorOf(tls) : optionsOf(tls) });
-  // Node's types and undici's declare the same fetch twice, and TypeScript takes them for different ones.
+  // Node's types and undici's both declare fetch, and TypeScript treats the declarations as incompatible.
   const withCertificates = (url: string, init: Parameters<typeof undiciFetch>[1]) =>
     undiciFetch(url, { ...init, dispatcher });
   return withCertificates as unknown as typeof globalThis.fetch;
@@ -28,7 +28,7 @@ function connectorOf(read: () => ClientTls): buildConnector.connector {
     try {
       buildConnector(optionsOf(read()))(options, callback);
     } catch (error) {
-      // Between two writes of whoever renews them, a file may be missing or the key another certificate's.
+      // During a renewal, a file can be missing or the key can belong to another certificate.
       callback(error as Error, null);
     }
   };
@@ -36,6 +36,6 @@ function connectorOf(read: () => ClientTls): buildConnector.connector {
 
 function optionsOf(tls: ClientTls): Partial<ClientTls> & { readonly allowPartialTrustChain: true } {
   const given = Object.fromEntries(Object.entries(tls).filter(([, pem]) => pem !== undefined));
-  // Whoever trusts an authority need not have the one that has certified it.
+  // Trusting an intermediate CA does not require its root.
   return { ...given, allowPartialTrustChain: true };
 }

@@ -1,5 +1,5 @@
 /**
- * The pieces of a transaction as functions, and its answer.
+ * Builders for the parts of a transaction, and the types of its result.
  *
  *     await client.txn({
  *       if: [compare.absent('lock')],
@@ -36,7 +36,7 @@ function compareNumber(
   target: 'mod_revision' | 'create_revision' | 'version',
   number: number,
 ): ApiCompare {
-  // JSON leaves out what is undefined: the member could not tell what was to be compared.
+  // JSON omits undefined values, so the member could not report which comparison is invalid.
   checkArgument(target, number, wholeNumber);
   return { ...jsonField('key', key), comparison, [target]: number };
 }
@@ -63,7 +63,7 @@ export type RangePage = {
   /** The store's revision when the page was read. */
   readonly revision: number;
   readonly items: readonly KeyValue[];
-  /** How many keys match, whatever the limit. */
+  /** The number of matching keys, regardless of the limit. */
   readonly count: number;
   readonly more: boolean;
 };
@@ -74,7 +74,7 @@ export type TxnResult =
   | { readonly kind: 'txn'; readonly txn: TxnAnswer };
 export type TxnAnswer = {
   readonly revision: number;
-  /** True when all of `if` held and `then` was carried out, false when `else` was. */
+  /** True if all comparisons in `if` held and `then` ran, false if `else` ran. */
   readonly succeeded: boolean;
   readonly results: readonly TxnResult[];
 };

@@ -1,13 +1,13 @@
 /**
- * The HTTP API in types: what docs/reference/http-api.md says in prose. Revisions and indexes are JSON numbers (below 2^53),
- * lease ids decimal strings (int64). A key or value that is not UTF-8 text comes, and may be sent, as
- * `key_base64` / `value_base64` in place of `key` / `value`.
+ * The types of the HTTP API that docs/reference/http-api.md describes. Revisions and indexes are JSON numbers below 2^53,
+ * and lease IDs are decimal strings (int64). A key or value that is not UTF-8 is returned, and can be sent, as
+ * `key_base64` / `value_base64` instead of `key` / `value`.
  *
- * Which of them some paths take and answer (KEY is percent-encoded, `/` as `%2F` or as it is):
+ * The request and response types of some paths (KEY is percent-encoded; `/` can be literal or `%2F`):
  *
- *   GET PUT DELETE /v1/kv/KEY    raw value; a key that a path cannot carry (not UTF-8, `.`, `..`): /v1/kv?key_base64=
- *   GET /v1/kv, GET /v1/watch    take prefix_base64, from_base64, key_base64 in place of prefix, from, key
- *   GET /v1/kv/KEY answers with the headers of `apiHeaders` below
+ *   GET PUT DELETE /v1/kv/KEY    raw value; for keys that cannot be in a path (not UTF-8, `.`, `..`): /v1/kv?key_base64=
+ *   GET /v1/kv, GET /v1/watch    accept prefix_base64, from_base64, key_base64 instead of prefix, from, key
+ *   GET /v1/kv/KEY               returns the headers in `apiHeaders`
  *   POST /v1/leases              ApiLeaseGrant -> ApiLeaseAnswer
  *   GET /v1/leases               -> ApiLeases
  *   GET /v1/leases/ID?keys=true  -> ApiLeaseStatus
@@ -19,12 +19,12 @@
  *   GET /v1/history?key=KEY      -> ApiHistory
  *   GET /readyz?verbose          -> ApiReadiness
  *
- * `?timeout=` is a number of seconds with an optional fraction, everywhere.
+ * `?timeout=` is always a number of seconds, with an optional fraction.
  */
 
 /**
- * The headers of answers whose bodies are raw: `GET /v1/log` has `clusterId`, and `GET /v1/kv/KEY` the others, of which
- * `revision` is the store's and the rest are the key's.
+ * The headers of responses with raw bodies. `GET /v1/log` returns `clusterId`, and `GET /v1/kv/KEY` returns the others.
+ * `revision` describes the store, and the rest describe the key.
  */
 export const apiHeaders = {
   revision: 'x-quorate-revision',
@@ -54,16 +54,19 @@ export type ApiRangeAnswer = {
   items: ApiKeyValue[];
   count: number;
   more: boolean;
-  /** Position of the next page and revision of the first: give it back as `?cursor=`. */
+  /** Encodes the position of the next page and the revision of the first. Pass it as `?cursor=`. */
   cursor?: string;
 };
 
-/** The revision at a time of RFC 3339. */
+/** The revision at an RFC 3339 time. */
 export type ApiRevisionAt = {
   revision: number;
-  /** When the store was noted to have this revision: at most ten seconds of writing before the time asked for. */
+  /** When this revision was recorded. At most ten seconds of writes lie between it and the requested time. */
   time: string;
-  /** Only where the cluster's clock was set back, and showed that time more than once: the revision at the first. */
+  /**
+   * Present only if the cluster's clock was set back and the time occurred more than once: the revision at its first
+   * occurrence.
+   */
   first_revision?: number;
 };
 
@@ -71,24 +74,24 @@ export type ApiRevisionAt = {
 export type ApiHistory = {
   revision: number;
   changes: ApiKeyChange[];
-  /** Where the next page begins: give it back as `?cursor=`. Absent with the oldest change that is known. */
+  /** The start of the next page. Pass it as `?cursor=`. Absent on the last page. */
   cursor?: string;
 };
 
 export type ApiKeyChange = {
   type: 'put' | 'delete';
   item: ApiKeyValue;
-  /** Who made the change. Absent where that is not known. */
+  /** The user who made the change. Absent if unknown. */
   user?: string;
-  /** The key was deleted because its lease had ended. */
+  /** The key was deleted because its lease ended. */
   lease_ended?: true;
-  /** When, by the clock of the leader. */
+  /** The time of the change according to the leader's clock. */
   time?: string;
-  /** In place of `time` where only this is known: it was before that. */
+  /** An upper bound on the time of the change. Replaces `time` if the exact time is unknown. */
   before?: string;
 };
 
-/** The keys of a comparison or an operation: `range_end` or `prefix: true` widens it from one key to many. */
+/** The keys of a comparison or operation. `range_end` or `prefix: true` selects a range instead of one key. */
 export type ApiKeys = {
   key?: string;
   key_base64?: string;
@@ -123,25 +126,27 @@ export type ApiTxnAnswer = {
   results: ({ put: ApiPutAnswer } | { delete: ApiDeleteAnswer } | { get: ApiRangeAnswer } | { txn: ApiTxnAnswer })[];
 };
 
-/** Data of a Server-Sent Event named `events`; its `id:` is the revision. All events of a revision come together. */
+/**
+ * The data of the Server-Sent Event `events`, whose `id:` is the revision. All events of a revision arrive together.
+ */
 export type ApiWatchEvents = {
   revision: number;
   events: { type: 'put' | 'delete'; item: ApiKeyValue; previous?: ApiKeyValue }[];
 };
 /**
- * Event named `progress`: everything through `revision` has been delivered. Sent on start and when quiet; its `id:` is
- * the revision too. With `Last-Event-ID: R` a watch goes on at revision R + 1.
- * A watch that cannot go on ends with an event named `failure` whose data is an ApiErrorBody (`compacted`, `stopping`, ...).
+ * The event `progress`: all events up to `revision` have been delivered. It is sent at the start and when the watch is
+ * idle, and its `id:` is also the revision. With `Last-Event-ID: R`, a watch resumes at revision R + 1. A watch that
+ * cannot continue ends with the event `failure`, whose data is an ApiErrorBody (`compacted`, `stopping`, ...).
  */
 export type ApiWatchProgress = { revision: number };
 
-/** A request for a lease; without `id` the member chooses one. */
+/** A lease request. Without `id`, the member chooses one. */
 export type ApiLeaseGrant = { id?: string; ttl_seconds: number };
 export type ApiKeepAliveAnswer = { id: string; ttl_seconds: number };
 export type ApiLeaseRevokeAnswer = { revision: number };
 export type ApiCompact = { revision: number };
 export type ApiCompactAnswer = { revision: number; compacted_revision: number };
-/** The hash of all keys at a revision, which a quorum of the members has. */
+/** The hash of all keys at a revision, as agreed by a quorum. */
 export type ApiHash = { revision: number; hash: string };
 
 export type ApiLeaseAnswer = { id: string; ttl_seconds: number; revision: number };
@@ -161,7 +166,7 @@ export type ApiMember = {
   peer_address: string;
   incarnation: string;
   role: 'Voter' | 'Learner';
-  /** The member's address for clients, known once it has connected. */
+  /** The member's client URL, known once it has connected. */
   client_url?: string;
 };
 
@@ -169,7 +174,7 @@ export type ApiCluster = {
   cluster_id: string;
   config_index: number;
   members: ApiMember[];
-  /** While a joint change is under way: ids of the old half, and of the new one. Both vote, and many belong to both. */
+  /** During joint consensus: the IDs of the old and the new voter set. Both sets vote, and they usually overlap. */
   leaving?: number[];
   entering?: number[];
 };
@@ -186,31 +191,31 @@ export type ParkedReason =
 export type ApiMemberState = 'Parked' | 'Joining' | 'Member';
 export type ApiRole = 'Leader' | 'Follower' | 'Candidate' | 'PreCandidate' | 'Learner';
 
-/** `GET /v1/status`: this member's own view, answered in every state. */
+/** `GET /v1/status`: this member's local view, available in every state. */
 export type ApiStatus = {
   name: string;
   incarnation: string;
   peer_address: string;
   client_url: string;
   version: string;
-  /** The highest format that this member's build speaks. */
+  /** The highest data format that this member supports. */
   format: number;
-  /** The format that the cluster speaks: it rises when all members can, and older builds then stop. */
+  /**
+   * The data format that the cluster uses. It is raised once all members support a newer one, and older versions then
+   * refuse to run.
+   */
   cluster_format?: number;
   state: ApiMemberState;
-  /** Why a member is parked; `message` is a sentence that says what to do. */
+  /** Why the member is parked. `message` says what to do. */
   reason?: ParkedReason;
   message?: string;
-  /** Accepted founding record's cluster id, also before the cluster has formed. */
+  /** The cluster ID from the accepted bootstrap record, available even before the bootstrap completes. */
   cluster_id?: string;
-  /**
-   * The record that the cluster was founded with, so that a forming that broke off half way goes on with exactly this
-   * one.
-   */
+  /** The bootstrap record of the cluster, so that an interrupted bootstrap resumes with the same record. */
   founding?: ApiBootstrap;
   /**
-   * The members that a parked member was told to form with, by `NAME=CLIENT_URL`, itself too, sorted. All must agree on
-   * them.
+   * The configured initial members of a parked member, including itself, as sorted `NAME=CLIENT_URL` strings. All
+   * members must agree on them.
    */
   initial_cluster?: string[];
   member_id?: number;
@@ -220,7 +225,10 @@ export type ApiStatus = {
   commit?: number;
   applied?: number;
   last_index?: number;
-  /** The term of the entry at last_index: of two logs the one with the higher term is more advanced, else the longer (Raft paper 5.4.1). */
+  /**
+   * The term of the entry at last_index. The log with the higher last term is more up to date, or the longer one if the
+   * terms are equal (Raft paper 5.4.1).
+   */
   last_term?: number;
   first_index?: number;
   config_index?: number;
@@ -229,27 +237,27 @@ export type ApiStatus = {
   db_size_bytes?: number;
   log_size_bytes?: number;
   members?: ApiMember[];
-  /** The old half and the new one during a joint change, as in `ApiCluster`. */
+  /** The old and the new voter set during joint consensus, as in `ApiCluster`. */
   leaving?: number[];
   entering?: number[];
-  /** True when stopping this member now would leave the cluster without a quorum. Null when it cannot know. */
+  /** True if stopping this member now would lose quorum. Null if the member cannot tell. */
   quorum_critical?: boolean | null;
-  /** Free and whole size of the file system with the member's data; absent where it cannot be measured. */
+  /** The free and total size of the file system of the data directory. Absent if it cannot be measured. */
   disk_free_bytes?: number;
   disk_size_bytes?: number;
-  /** True while free space is below the low-water mark and growth is refused. */
+  /** True while free space is below the low-water mark and writes that grow the store are rejected. */
   no_space?: boolean;
   /**
-   * Ids of members whose keys differ from those of a quorum, 0 when no quorum tells whose are wrong: writes are
-   * refused.
+   * The IDs of members whose keys differ from those of a quorum, or 0 if no quorum agrees. The cluster rejects writes
+   * meanwhile.
    */
   corrupt_members?: number[];
-  /** Whether every call on keys needs a user. */
+  /** Whether authentication is enabled. */
   auth_enabled?: boolean;
-  /** The id of the cluster that this one follows: it takes no writes of others meanwhile. Absent where it follows none. */
+  /** The ID of the source cluster if this cluster is a standby, which rejects client writes. Absent otherwise. */
   following?: string;
   replication?: ApiReplication;
-  /** What the leader knows of each peer; absent elsewhere. */
+  /** The replication progress of each peer. Present only on the leader. */
   peers?: {
     id: number;
     match: number;
@@ -264,9 +272,9 @@ export type ApiFounder = { id: number; name: string; peer_address: string; incar
 export type ApiBootstrap = {
   cluster_id: string;
   founders: ApiFounder[];
-  /** A file that each founder can read, or an http(s) URL; in answers a URL has lost its query. */
+  /** A file that every initial member can read, or an HTTP(S) URL. Responses omit the URL's query. */
   snapshot_path?: string;
-  /** SHA-256 of that file. Answers always have it: send the first founder's answer to the others. */
+  /** The SHA-256 of that file. Responses always include it; send the first member's response to the others. */
   snapshot_sha256?: string;
   /** Starts the cluster as an empty standby that refuses writes. Members must support data format 6. */
   standby?: true;
@@ -286,9 +294,10 @@ export type ApiTransfer = { to?: number };
 export type ApiTransferAnswer = { leader: number };
 export type ApiRecover = { cluster_id: string; nonce: string };
 /**
- * Body of `POST /v1/follow`. `source` is the id of the cluster to follow, null to follow none. At another `revision` of the store
- * nothing is done; null: at any. With `may_lack`, a cluster that goes on by itself raises its revisions by 10^12. `auth` takes the place of
- * all users and roles; at any revision it does so only in a cluster that follows this source already.
+ * The body of `POST /v1/follow`. `source` is the ID of the cluster to replicate, or null to stop. The request has no
+ * effect unless the store is at `revision`; null matches any revision. With `may_lack`, a cluster that stops
+ * replicating raises its revision by 10^12. `auth` replaces all users and roles; with a null `revision`, it does so
+ * only if the cluster already replicates this source.
  */
 export type ApiFollow = {
   source: string | null;
@@ -296,7 +305,7 @@ export type ApiFollow = {
   may_lack?: boolean | undefined;
   auth?: ApiUsers | null | undefined;
 };
-/** Users and roles as a store keeps them, keys in base64. */
+/** Users and roles in the store's representation, with keys in base64. */
 export type ApiUsers = {
   isEnabled: boolean;
   revision: number;
@@ -307,7 +316,7 @@ export type ApiUsers = {
     permissions: { right: 'Read' | 'Write' | 'ReadWrite'; key: string; rangeEnd: string | null }[];
   }[];
 };
-/** Which cluster this one follows, if any, and how far it has come. */
+/** The source that this cluster replicates, if any, and its progress. */
 export type ApiFollowed = {
   source: string | null;
   revision: number;
@@ -349,39 +358,42 @@ export type ApiReplicationChange =
   | { kind: 'Unfence'; successor: string; attempt: number };
 export type ApiReplayAnswer = { revision: number };
 
-/** The limits of a prefix; one that is left out is none. */
+/** The quota of a prefix. An omitted limit means unlimited. */
 export type ApiPrefixLimits = { keys?: number; bytes?: number; writes_per_second?: number };
-/** A prefix with its limits, and what there is below it: null until the member that was asked has counted it. */
+/** A prefix with its quota and usage. The usage is null until the responding member has counted it. */
 export type ApiLimitedPrefix = ApiPrefixLimits & {
   prefix?: string;
   prefix_base64?: string;
   usage: { keys: number; bytes: number } | null;
 };
 export type ApiLimitedPrefixes = { limits: ApiLimitedPrefix[] };
-/** Whether the prefix had limits before. */
+/** Whether the prefix previously had a quota. */
 export type ApiLimitAnswer = { had_limit: boolean };
 
 export type ApiVersion = { etcdserver: string; etcdcluster: string; quorate: string };
 
-/** The answer of join and recover. */
+/** The response to join and recover. */
 export type ApiOk = { ok: true };
 
-/** Data of an event named `cluster` of `GET /v1/events`, sent several times a second: every member as the answering one sees it. */
+/**
+ * The data of the event `cluster` of `GET /v1/events`, sent several times per second: all members as seen by the
+ * responding member.
+ */
 export type ApiClusterView = { time_ms: number; members: ApiMemberView[] };
 export type ApiMemberView = {
-  /** The member's id; absent while it belongs to no cluster. */
+  /** The member's ID. Absent while it belongs to no cluster. */
   id?: number;
   name: string;
   client_url?: string;
-  /** Whether this is the member that answers. */
+  /** Whether this is the responding member. */
   is_self: boolean;
-  /** The newest status that is known; absent before the first, and beside an `error`. */
+  /** The latest known status. Absent before the first one arrives, and when `error` is set. */
   status?: ApiStatus;
   /** Why there is no status. */
   error?: string;
 };
 
-/** Data of an event named `member` of `GET /v1/events`: what happened to the answering member. */
+/** The data of the event `member` of `GET /v1/events`: an event on the responding member. */
 export type ApiMemberEvent = { time_ms: number } & (
   | { kind: 'StateChanged'; state: ApiMemberState; reason?: ParkedReason }
   | { kind: 'RoleChanged'; role: string; term: number; leader: number }
@@ -391,7 +403,7 @@ export type ApiMemberEvent = { time_ms: number } & (
 
 export type ApiReadiness = { ready: boolean; checks: { name: string; ok: boolean; message?: string }[] };
 
-/** Every error of the API, whatever its status. */
+/** The body of every error response. */
 export type ApiErrorBody = {
   error: {
     code: ApiErrorCode;
@@ -400,7 +412,7 @@ export type ApiErrorBody = {
     leader_url?: string;
     revision?: number;
     compacted_revision?: number;
-    /** With `entries_gone`: the first entry of the log that the member still has. */
+    /** With `entries_gone`: the first log index that the member still has. */
     first_index?: number;
   };
 };

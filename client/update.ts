@@ -1,4 +1,4 @@
-/** Changes a key by what it holds: read, then written only if nobody else has written it meanwhile, else all again. */
+/** An optimistic read-modify-write of one key, retried after a concurrent write. */
 import { callback, checkArgument, checkOptions } from './arguments.ts';
 import type { Bytes } from './bytes.ts';
 import { type CallOptions, callOptions } from './caller.ts';
@@ -7,10 +7,13 @@ import { KeyValue } from './key-value.ts';
 import type { PutOptions } from './options.ts';
 import { waitMs } from './wait.ts';
 
-/** Makes the new value of the present one, which is null when there is no such key. `undefined` leaves the key as it is. */
+/**
+ * Computes the new value from the current one, which is null if the key does not exist. Return `undefined` to leave the
+ * key unchanged.
+ */
 export type Change = (value: string | null, item: KeyValue | null) => Bytes | undefined | Promise<Bytes | undefined>;
 
-/** What it needs of a client. */
+/** The client methods that `update` uses. */
 type Store = {
   get(key: Bytes, options: CallOptions): Promise<KeyValue | null>;
   put(key: Bytes, value: Bytes, options: PutOptions): Promise<{ revision: number }>;
@@ -24,7 +27,7 @@ export async function update(store: Store, key: Bytes, change: Change, options: 
     const present = await store.get(key, { signal, timeoutMs });
     const value = await change(present?.value ?? null, present);
     if (value === undefined) return present;
-    // A put without it would take the key from its lease, and so have it outlive its owner.
+    // A put without the lease would detach the key, which would then outlive its owner.
     const lease = present?.lease ?? null;
     const condition = present === null ? { ifAbsent: true } : { ifRevision: present.modRevision };
     try {
@@ -34,12 +37,12 @@ export async function update(store: Store, key: Bytes, change: Change, options: 
     } catch (error) {
       if (!(error instanceof QuorateError && OVERTAKEN.has(error.code))) throw error;
     }
-    // Of a thousand that try at the same moment one succeeds: were all to come back at once, they would need half a million puts.
+    // Back off with jitter: if 1,000 contenders all retried immediately, they would need half a million puts.
     await waitMs(pauseMs * Math.random(), signal);
   }
 }
 
 const LONGEST_PAUSE_MS = 1_000;
 
-/** A lease that has ended took the key with it. */
+/** `lease_not_found` is also a conflict, because the expired lease has deleted the key. */
 const OVERTAKEN: ReadonlySet<string> = new Set(['precondition_failed', 'lease_not_found']);

@@ -1,6 +1,6 @@
-/** Pauses, and waits for others, that an AbortSignal can end. */
+/** Delays and waits that an AbortSignal can cancel. */
 
-/** Waits; rejects with the signal's reason when it is aborted. */
+/** Sleeps. Rejects with the signal's reason if it is aborted. */
 export function waitMs(delayMs: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve, reject) => {
     if (signal?.aborted) return reject(signal.reason);
@@ -16,10 +16,10 @@ export function waitMs(delayMs: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
-/** A timer for longer, as for a call without an end, would be over at once. */
+/** A timer with a longer delay, such as Infinity, would fire immediately. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
-/** Waits for what others wait for, too. Rejects when `signal` is aborted, and with what `tooLate` gives after `limitMs`. */
+/** Waits for a shared promise. Rejects if `signal` is aborted, or with the result of `tooLate` after `limitMs`. */
 export function waitFor<T>(
   promise: Promise<T>,
   limitMs: number,

@@ -1,7 +1,6 @@
 /**
- * A watch that outlives the member it began on: after a broken stream it goes on at another one, right behind the last
- * revision that was delivered. All events of a revision come together and in order; none is left out, and none comes
- * twice.
+ * A watch with automatic failover. If its stream breaks, it resumes on another member after the last delivered
+ * revision. The events of a revision arrive together and in order, without gaps or duplicates.
  */
 import { abortSignal, checkOptions, flag, type Kinds, textOrBytes, wholeNumber } from './arguments.ts';
 import { type Bytes, setParameter } from './bytes.ts';
@@ -14,13 +13,13 @@ import type { ApiWatchEvents, ApiWatchProgress } from './types.ts';
 import { waitMs } from './wait.ts';
 
 export type WatchOptions = ({ readonly key: Bytes } | { readonly prefix: Bytes }) & {
-  /** First revision wanted, past or future; default: the first after the watch has started. */
+  /** The first revision to deliver, past or future. Default: the first revision after the watch starts. */
   readonly startRevision?: number | undefined;
-  /** Whether each event comes with the pair that it replaced. */
+  /** Whether each event includes the previous key-value pair. */
   readonly prev?: boolean | undefined;
-  /** Whether to deliver batches without events, too: they say that everything through their revision was delivered. */
+  /** Whether to also deliver empty batches, which confirm that all events up to their revision have been delivered. */
   readonly progress?: boolean | undefined;
-  /** Ends the watch, without an error. */
+  /** Ends the watch without an error. */
   readonly signal?: AbortSignal | undefined;
 };
 
@@ -38,7 +37,7 @@ export type WatchEvent = {
   readonly item: KeyValue;
   readonly previous: KeyValue | null;
 };
-/** All events of one revision that the watch wants. */
+/** All matching events of one revision. */
 export type WatchBatch = { readonly revision: number; readonly events: readonly WatchEvent[] };
 
 const LONGEST_PAUSE_MS = 1_000;
@@ -46,10 +45,10 @@ const LONGEST_PAUSE_MS = 1_000;
 export class Watch implements AsyncIterable<WatchBatch> {
   readonly #caller: Caller;
   readonly #options: WatchOptions;
-  /** The next revision wanted; null until a member has said where the watch begins. */
+  /** The next revision to deliver, or null until a member has reported where the watch starts. */
   #next: number | null;
   #stream: EventStream | null = null;
-  /** Whose stream it is or was last. */
+  /** The endpoint of the current or most recent stream. */
   #endpoint = '';
   #started: Promise<number> | null = null;
   #isClosed = false;
@@ -62,25 +61,25 @@ export class Watch implements AsyncIterable<WatchBatch> {
   }
 
   /**
-   * Connects. Resolves with the revision that the watch begins at, once nothing from there on can be missed. Iterating
-   * starts by itself; call this before doing something whose event must be seen.
+   * Connects and resolves with the start revision, once no later event can be missed. Iterating connects automatically.
+   * Call this explicitly before an action whose event you must not miss.
    */
   start(): Promise<number> {
     this.#started ??= this.#begin();
     return this.#started;
   }
 
-  /** Ends the watch, without an error for whoever iterates. */
+  /** Ends the watch. A running iteration finishes without an error. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#leaveStream();
   }
 
   /**
-   * Delivers the batches. Once started, it waits for members that are away without end: bound that by `signal`, which
-   * ends it quietly.
+   * Yields the batches. Once started, the watch retries unavailable members indefinitely. Use `signal` to end it
+   * without an error.
    *
-   * @throws {CompactedError} when history is gone from the next revision on; {QuorateError} for what no retry mends
+   * @throws {CompactedError} if the next revision has been compacted; {QuorateError} for other permanent errors
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchBatch, void, void> {
     const { signal, progress } = this.#options;
@@ -114,14 +113,14 @@ export class Watch implements AsyncIterable<WatchBatch> {
     }
   }
 
-  /** Null once the watch is closed. */
+  /** Returns null once the watch is closed. */
   async #reopen(): Promise<EventStream | null> {
     while (!this.#isClosed) {
       try {
         return await this.#open();
       } catch (error) {
         if (!(error instanceof QuorateError) || !isPassing(error)) throw error;
-        // With a short time for each call, it has ended without any wait of its own.
+        // With a short call timeout, the call may have failed without any backoff.
         await this.#pause();
       }
     }
@@ -152,11 +151,11 @@ export class Watch implements AsyncIterable<WatchBatch> {
     );
   }
 
-  /** The batch of an event; null where the event brings nothing new. */
+  /** Converts an event to a batch. Returns null if it contains nothing new. */
   async #take(event: ServerEvent): Promise<WatchBatch | null> {
     if (event.event === 'failure') {
       const error = errorFromAnswer(0, JSON.parse(event.data), 'the watch');
-      // With a new token the next stream may begin; if not, that one says so.
+      // The next stream may succeed with a new token. If not, it reports the error.
       if (!isPassing(error) && !isTokenRefused(error)) throw error;
       return this.#pause();
     }
@@ -175,8 +174,8 @@ export class Watch implements AsyncIterable<WatchBatch> {
   }
 
   /**
-   * Leaves a member whose stream has ended: cut off from the others, it may well begin another one. The wait is random, so
-   * that the watchers of a member that died do not all come back in the same moment.
+   * Moves away from a member whose stream has ended, because a partitioned member might accept another stream. The
+   * delay is random, so that the watchers of a failed member do not all reconnect at once.
    */
   async #pause(): Promise<null> {
     this.#caller.leave(this.#endpoint);
