@@ -41,7 +41,7 @@ test('a limit that is none, or that shares keys with another one, is refused', a
   assert.match(await set('?prefix=a', { key: 3 }), /key/);
   assert.match(await set(`?prefix=${'a'.repeat(1025)}`, { keys: 1 }), /must have 1 to 1024 bytes/);
   assert.equal((await request('/v1/limits?prefix=a/', { method: 'PUT', body: '{"keys":1}' })).status, 200);
-  assert.match(await set('?prefix=a/b', { keys: 1 }), /'a\/b' and 'a\/' share keys/);
+  assert.match(await set('?prefix=a/b', { keys: 1 }), /'a\/b' and 'a\/' overlap/);
 });
 
 test('a limit that is refused leaves the way back to the last version open', async (t) => {
