@@ -92,7 +92,7 @@ export const raftClusterSpec = z
     networkPolicy: networkPolicySpec
       .optional()
       .describe(
-        "Creates NetworkPolicies that allow the cluster's own traffic and the listed clients. If unset, none are created.",
+        "Creates NetworkPolicies that allow the cluster's own traffic and the listed clients. If unset, none are created. With Linkerd, first exclude ports 2379-2381 from the proxy, or the members lose contact with each other.",
       ),
     disruption: disruption.prefault({}).describe('Protection of the quorum during node drains.'),
     healing: healing.prefault({}).describe('Automatic replacement of failed members.'),

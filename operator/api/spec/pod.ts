@@ -25,7 +25,7 @@ export const resources = z
     limits: amounts
       .optional()
       .describe(
-        'Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers.',
+        'Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers. Give members at least 256Mi.',
       ),
   })
   .meta(
