@@ -1,22 +1,19 @@
-/** Ends connections that flood us with frames which each cost us more than their sender (ENHANCE_YOUR_CALM). */
+/** Closes connections that flood the server with frames that cost it more than the sender (ENHANCE_YOUR_CALM). */
 
 import { ConnectionError } from './errors.ts';
 import { ErrorCode } from './protocol.ts';
 import { RateLimit } from './rate-limit.ts';
 
-/**
- * How often a client may reset streams. Callers that give up on calls are common; a flood of resets (CVE-2023-44487) is
- * not.
- */
+/** Rate limit for stream resets. Canceled calls are normal, but a flood of resets is an attack (CVE-2023-44487). */
 const RESETS = { burst: 10_000, perSecond: 1000 };
 /**
- * How often frames may come that ask for nothing: PING, SETTINGS, PRIORITY, WINDOW_UPDATE, empty DATA, unknown frames
- * (CVE-2019-9511 to -9518).
+ * Rate limit for control frames: PING, SETTINGS, PRIORITY, WINDOW_UPDATE, empty DATA and unknown frames (CVE-2019-9511
+ * to -9518).
  */
 const CONTROL = { burst: 10_000, perSecond: 1000 };
 /**
- * How many of these frames each stream and each piece of data from us allows in addition: a well-behaved client may
- * answer a piece with a ping and updates of two windows, and begins a stream with some.
+ * Extra control frames allowed per new stream and per piece of data sent. A well-behaved client may respond to a piece
+ * with a ping and two window updates, and also sends some when it opens a stream.
  */
 const EARNED = 4;
 
@@ -34,17 +31,23 @@ export class AbuseLimits {
     this.#control = new RateLimit(CONTROL.burst, CONTROL.perSecond, now());
   }
 
-  /** Allows more frames that ask for nothing, because a stream was opened. */
+  /** Grants extra control frames for a newly opened stream. */
   earn(): void {
     this.#control.earn(EARNED);
   }
 
-  /** Counts a reset. @throws ConnectionError when there are too many */
+  /**
+   * Counts a reset.
+   * @throws ConnectionError if there are too many
+   */
   spendReset(): void {
     if (!this.#resets.spend(this.#now)) throw new ConnectionError(ErrorCode.EnhanceYourCalm, 'too many resets');
   }
 
-  /** Counts frames that ask for nothing. @throws ConnectionError when there are too many */
+  /**
+   * Counts control frames.
+   * @throws ConnectionError if there are too many
+   */
   spendControl(count = 1): void {
     const { dataPieces } = this.#sender;
     this.#control.earn((dataPieces - this.#seenDataPieces) * EARNED);

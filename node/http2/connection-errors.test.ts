@@ -1,6 +1,6 @@
 /**
- * Tests which faults of a client are errors, and which ones, by RFC 9113. h2spec (test/etcd/h2spec.test.ts) asks the
- * same of a whole member.
+ * Tests how client protocol violations are classified under RFC 9113. h2spec (test/etcd/h2spec.test.ts) checks the same
+ * against a whole member.
  */
 import assert from 'node:assert/strict';
 import test from 'node:test';
@@ -98,7 +98,7 @@ const ofConnection: Record<string, readonly [code: number, ...frames: Buffer[]]>
 };
 
 for (const [name, [code, ...frames]] of Object.entries(ofConnection)) {
-  test(`${name} ends the connection`, async (t) => {
+  test(`${name} is a connection error`, async (t) => {
     const client = await RawClient.connect(t, await serve(t));
     client.socket.write(Buffer.concat(frames));
     assert.equal((await client.nextOf(GoAway)).payload.readUInt32BE(4), code);
@@ -168,7 +168,7 @@ const ofStream: Record<string, readonly [code: number, ...frames: Buffer[]]> = {
 };
 
 for (const [name, [code, ...frames]] of Object.entries(ofStream)) {
-  test(`${name} ends the stream alone`, async (t) => {
+  test(`${name} is a stream error`, async (t) => {
     const client = await RawClient.connect(t, await serve(t));
     client.socket.write(Buffer.concat(frames));
     assert.equal((await client.nextOf(RstStream, 1)).payload.readUInt32BE(0), code);
@@ -178,7 +178,7 @@ for (const [name, [code, ...frames]] of Object.entries(ofStream)) {
   });
 }
 
-test('a preface of something else, and one without SETTINGS, end the connection (3.4)', async (t) => {
+test('an invalid preface, or one not followed by SETTINGS, is a connection error (3.4)', async (t) => {
   const server = await serve(t);
   const ping = frameOf(Ping, 0, 0, Buffer.alloc(8));
   for (const bytes of [Buffer.from('PRI * HTTP/1.1\r\n\r\n'), Buffer.concat([PREFACE, ping])]) {
@@ -189,14 +189,14 @@ test('a preface of something else, and one without SETTINGS, end the connection 
   }
 });
 
-test('SETTINGS that are never acknowledged end the connection (6.5.3)', async (t) => {
+test('unacknowledged SETTINGS time out with a connection error (6.5.3)', async (t) => {
   const client = await RawClient.open(t, await serve(t, { settingsTimeoutMs: 20 }));
   client.socket.write(Buffer.concat([PREFACE, frameOf(Settings, 0, 0, EMPTY)]));
   assert.equal((await client.nextOf(GoAway)).payload.readUInt32BE(4), ErrorCode.SettingsTimeout);
   await client.closed();
 });
 
-test('what is no error: padding, priorities, unknown frames and settings, late frames of closed streams', async (t) => {
+test('padding, priorities, unknown frames and settings, and late frames on closed streams are tolerated', async (t) => {
   const client = await RawClient.connect(t, await serve(t), encodeSettings([[99, 1]]));
   client.send(Headers, EndHeaders | Padded | Flag.Priority, 1, [2, 0, 0, 0, 7, 9, ...REQUEST, 0, 0]);
   client.send(Priority, 0, 1, [0, 0, 0, 9, 1]);

@@ -9,7 +9,7 @@ import { echo, frameOf, OK, RawClient, REQUEST, serve, TRAILERS, uint32 } from '
 const { Data, Headers, RstStream, Settings, Ping, GoAway, WindowUpdate, Continuation, Priority } = FrameType;
 const { EndHeaders, EndStream } = Flag;
 
-/** Takes requests and never answers them by itself. */
+/** Collects streams without responding. */
 function holding(streams: Stream[]) {
   return (stream: Stream): Receiver => {
     streams.push(stream);
@@ -21,7 +21,7 @@ function codeOf({ payload }: { payload: Buffer }): number {
   return payload.readUInt32BE(payload.length > 4 ? 4 : 0);
 }
 
-test('both say their SETTINGS and acknowledge the other’s', async (t) => {
+test('both sides send SETTINGS and acknowledge the other’s', async (t) => {
   const client = await RawClient.connect(t, await serve(t));
   const ours = await client.nextOf(Settings);
   assert.equal(ours.flags, 0);
@@ -29,7 +29,7 @@ test('both say their SETTINGS and acknowledge the other’s', async (t) => {
   assert.equal((await client.nextOf(Settings)).flags, Flag.Ack);
 });
 
-test('a request in any number of frames', async (t) => {
+test('a request can span any number of frames', async (t) => {
   const client = await RawClient.connect(t, await serve(t));
   client.send(Headers, 0, 1, REQUEST.subarray(0, 2));
   client.send(Continuation, 0, 1);
@@ -43,7 +43,7 @@ test('a request in any number of frames', async (t) => {
   assert.deepEqual([last.flags, last.payload], [EndHeaders | EndStream, TRAILERS]);
 });
 
-test('all that a turn of the event loop has to say is one write', async (t) => {
+test('all output of one event loop iteration is sent in one write', async (t) => {
   const streams: Stream[] = [];
   const server = await serve(t, { onStream: holding(streams) });
   const client = await RawClient.connect(t, server);
@@ -67,10 +67,10 @@ test('all that a turn of the event loop has to say is one write', async (t) => {
   }
   await client.settled();
   assert.equal(client.frames.filter(({ type }) => type === Data).length, 100);
-  assert.ok(writes <= 2, `${writes} writes`); // one for the answers, and one for the ping's
+  assert.ok(writes <= 2, `${writes} writes`); // one for the responses, and one for the ping acknowledgement
 });
 
-test('an answer before the request has ended tells the client to stop, and what was on its way is ignored', async (t) => {
+test('an early response asks the client to stop sending, and in-flight frames are ignored', async (t) => {
   const onStream = (stream: Stream): null => {
     stream.finish(OK);
     return null;
@@ -87,7 +87,7 @@ test('an answer before the request has ended tells the client to stop, and what 
   assert.equal(client.frames.filter(({ type }) => type === RstStream || type === GoAway).length, 1);
 });
 
-test('streams above the limit are refused, so that the client may try again', async (t) => {
+test('streams above the limit are refused, so that the client can retry', async (t) => {
   const streams: Stream[] = [];
   const client = await RawClient.connect(t, await serve(t, { onStream: holding(streams), maxStreams: 2 }));
   for (const id of [1, 3, 5]) client.request(id);
@@ -101,7 +101,7 @@ test('streams above the limit are refused, so that the client may try again', as
   );
 });
 
-test('headers that are too large are refused, and the next request is understood', async (t) => {
+test('oversized headers are rejected, and the next request still decodes', async (t) => {
   const client = await RawClient.connect(t, await serve(t));
   const part = Buffer.concat([Buffer.from([0x40, 1, 0x61, 0x7f, 0xa1, 0x1e]), Buffer.alloc(4000, 'v')]);
   const pointers = Buffer.alloc(20, 0xbe);
@@ -113,14 +113,14 @@ test('headers that are too large are refused, and the next request is understood
   assert.deepEqual((await client.nextOf(Headers, 3)).payload, OK);
 });
 
-test('a client with no room for a table is told that none is used', async (t) => {
+test('a client that disables its header table receives a table size update', async (t) => {
   const client = await RawClient.connect(t, await serve(t), encodeSettings([[Setting.HeaderTableSize, 0]]));
   client.request(1);
   assert.deepEqual((await client.nextOf(Headers, 1)).payload, Buffer.concat([Buffer.from([0x20]), OK]));
   assert.deepEqual((await client.nextOf(Headers, 1)).payload, TRAILERS);
 });
 
-test('trailers that fit into no frame are continued', async (t) => {
+test('trailers larger than a frame use CONTINUATION frames', async (t) => {
   const long = encodeHeaders([['why', 'x'.repeat(40_000)]]);
   const onStream = (stream: Stream): null => {
     stream.finish(long);
@@ -138,7 +138,7 @@ test('trailers that fit into no frame are continued', async (t) => {
   assert.deepEqual(Buffer.concat(parts.map(({ payload }) => payload)), long);
 });
 
-test('closing takes no new stream, waits for those that are open, and ends the connection', async (t) => {
+test('close refuses new streams, waits for open ones, and then ends the connection', async (t) => {
   const streams: Stream[] = [];
   const server = await serve(t, { onStream: holding(streams) });
   const client = await RawClient.connect(t, server);
@@ -157,7 +157,7 @@ test('closing takes no new stream, waits for those that are open, and ends the c
   await client.closed();
 });
 
-test('an idle connection is closed at once, by us or at the client’s word', async (t) => {
+test('an idle connection closes immediately on close or on the client’s GOAWAY', async (t) => {
   const server = await serve(t);
   const [one, two] = [await RawClient.connect(t, server), await RawClient.connect(t, server)];
   await Promise.all([one.settled(), two.settled()]);
@@ -167,7 +167,7 @@ test('an idle connection is closed at once, by us or at the client’s word', as
   while (server.closed.count < 2) await new Promise(setImmediate);
 });
 
-test('a peer that does not hang up after the end is dropped', async (t) => {
+test('a peer that does not disconnect after the connection ends is dropped', async (t) => {
   const server = await serve(t);
   const client = await RawClient.connect(t, server);
   client.socket.allowHalfOpen = true;
@@ -176,7 +176,7 @@ test('a peer that does not hang up after the end is dropped', async (t) => {
   while (server.closed.count < 1) await new Promise(setImmediate);
 });
 
-test('streams end with their connection, once each', async (t) => {
+test('each stream closes exactly once when its connection closes', async (t) => {
   const closed: number[] = [];
   const onStream = (stream: Stream): Receiver => ({
     data: () => {},
@@ -198,7 +198,7 @@ test('streams end with their connection, once each', async (t) => {
   assert.deepEqual(closed, [3, 3, 1, 1]);
 });
 
-test('who answers no ping is dropped by the next, who answers is not', async (t) => {
+test('a client is dropped at the next ping only if it did not acknowledge the previous one', async (t) => {
   const server = await serve(t);
   const client = await RawClient.connect(t, server);
   await client.settled();
@@ -225,7 +225,7 @@ const floods: Record<string, readonly Buffer[]> = {
 };
 
 for (const [name, frames] of Object.entries(floods)) {
-  test(`a flood of ${name} ends the connection`, async (t) => {
+  test(`a flood of ${name} closes the connection`, async (t) => {
     const client = await RawClient.connect(t, await serve(t, { onStream: holding([]) }));
     client.request(1, { isEnd: false });
     client.socket.write(Buffer.concat(Array.from({ length: 30_000 }, () => frames).flat()));
@@ -234,7 +234,7 @@ for (const [name, frames] of Object.entries(floods)) {
   });
 }
 
-test('a flood of resets ends the connection (CVE-2023-44487), those that errors have us send too (CVE-2025-8671)', async (t) => {
+test('a flood of resets closes the connection (CVE-2023-44487), including server resets provoked by errors (CVE-2025-8671)', async (t) => {
   const server = await serve(t);
   const wrong = frameOf(WindowUpdate, 0, 1, uint32(0)).subarray(9);
   for (const [type, payload] of [
@@ -252,7 +252,7 @@ test('a flood of resets ends the connection (CVE-2023-44487), those that errors 
   }
 });
 
-test('a header block that never ends ends the connection (CVE-2024-27316)', async (t) => {
+test('an endless header block closes the connection (CVE-2024-27316)', async (t) => {
   const server = await serve(t);
   for (const part of [Buffer.alloc(0), Buffer.alloc(16_000)]) {
     const client = await RawClient.connect(t, server);
@@ -263,7 +263,7 @@ test('a header block that never ends ends the connection (CVE-2024-27316)', asyn
   }
 });
 
-test('as many pings as data are no flood', async (t) => {
+test('pings in proportion to the data sent are not treated as a flood', async (t) => {
   const client = await RawClient.connect(t, await serve(t), encodeSettings([[Setting.InitialWindowSize, 2 ** 30]]));
   client.send(WindowUpdate, 0, 0, uint32(2 ** 30));
   client.request(1, { isEnd: false });
@@ -275,7 +275,7 @@ test('as many pings as data are no flood', async (t) => {
   assert.equal(client.dataBytes(1), 30_000);
 });
 
-test('updates of two windows for each 4 KiB of a large answer, as Go’s client sends them, are no flood', async (t) => {
+test('two window updates per 4 KiB of a large response, as Go’s client sends, are not treated as a flood', async (t) => {
   const onStream = (stream: Stream): null => {
     stream.sendHeaders(OK);
     void stream.send(Buffer.alloc(64 << 20));
@@ -295,7 +295,7 @@ test('updates of two windows for each 4 KiB of a large answer, as Go’s client 
   await client.settled();
 });
 
-test('a client that asks and does not read is not read from, and what it is sent stays bounded', async (t) => {
+test('a client that sends but does not read is paused, and its buffered output stays bounded', async (t) => {
   let sentBytes = 0;
   const onStream = (stream: Stream): Receiver => {
     sentBytes += 100_000;

@@ -1,6 +1,6 @@
 /**
- * The server's side of one HTTP/2 connection (RFC 9113), made for small requests by the thousand, answered with a few
- * bytes that are always the same, beside streams that live for days. It pushes nothing and ranks nothing.
+ * The server side of one HTTP/2 connection (RFC 9113). It is optimized for thousands of small requests with short,
+ * repetitive responses, alongside streams that last for days. It implements neither server push nor prioritization.
  *
  *     const connection = new Connection(socket, { onStream: (stream) => receiver, onClose, turn });
  */
@@ -25,11 +25,11 @@ import { type Receiver, STREAM_WINDOW_BYTES, Stream, type StreamOwner } from './
 import { StreamTable } from './stream-table.ts';
 
 export type ConnectionOptions = {
-  /** Begins to answer a request. It returns null when it wants none of what the client sends. */
+  /** Handles a new request. Returns null to ignore the request body. */
   readonly onStream: (stream: Stream) => Receiver | null;
   readonly onClose: (connection: Connection) => void;
   readonly turn: FlushScheduler;
-  /** The answers that are held for all connections. */
+  /** The budget for buffered responses, shared by all connections. */
   readonly answers: ResponseBudget;
   readonly maxStreams?: number;
   readonly settingsTimeoutMs?: number;
@@ -37,16 +37,16 @@ export type ConnectionOptions = {
 
 const MAX_STREAMS = 20_000;
 const CONNECTION_WINDOW_BYTES = 4 << 20;
-/** The largest size of a request's headers, and of the block that they come in. */
+/** Maximum size of a request's headers, both decoded and encoded. */
 const MAX_HEADER_LIST_BYTES = 64 * 1024;
-/** The most bytes of answers that wait for one client: while it has so many to read, it may ask for no more. */
+/** Maximum response bytes queued for one client. Above it, new streams are refused. */
 const MAX_WAITING_BYTES = 256 << 20;
-/** The most bytes of answers to pings and the like that are kept for a client that does not read. */
+/** Maximum output, such as ping acknowledgements, buffered for a client that does not read. */
 const MAX_BLOCKED_BYTES = 64 * 1024;
 const SETTINGS_TIMEOUT_MS = 10_000;
 /**
- * How long a connection that ends may take: first for the socket to take the last bytes, and then for the peer to read
- * them and hang up.
+ * Timeouts for closing a connection: first for the socket to flush the last bytes, then for the peer to read them and
+ * disconnect.
  */
 const LAST_WRITE_MS = 30_000;
 const LINGER_MS = 1000;
@@ -69,11 +69,11 @@ export class Connection implements StreamOwner {
   #hasSettings = false;
   #block: HeaderBlock | null = null;
   #isAwaitingPing = false;
-  /** Whether this side has ended the connection: what still comes is dropped. */
+  /** Whether this side has ended the connection. Further input is discarded. */
   #isOver = false;
   #timer: NodeJS.Timeout;
 
-  /** Takes over a socket; what was read from it must have been put back. */
+  /** Takes over a socket. Any bytes already read from it must have been unshifted. */
   constructor(socket: Socket, options: ConnectionOptions) {
     this.socket = socket;
     this.#options = options;
@@ -97,7 +97,7 @@ export class Connection implements StreamOwner {
     if (socket.destroyed) this.#gone();
   }
 
-  /** Takes no new stream, and ends the connection after the last stream that is open. */
+  /** Closes gracefully: accepts no new streams, and ends the connection after the last open one. */
   close(): void {
     if (this.#isOver || this.#streams.isLeaving) return;
     this.#streams.leave();
@@ -111,8 +111,8 @@ export class Connection implements StreamOwner {
   }
 
   /**
-   * Pings the client. One that must answer, and has not answered the ping before, is dead. Any other is dead when its
-   * system acknowledges none of these bytes: TCP then ends the connection.
+   * Pings the client. With `mustAnswerPings`, a client that has not acknowledged the previous ping is disconnected.
+   * Otherwise TCP detects a dead client when the ping's bytes are never acknowledged.
    */
   ping(): void {
     if (this.#isOver) return;
@@ -157,7 +157,7 @@ export class Connection implements StreamOwner {
     } catch (error) {
       this.#fail(error);
     }
-    // A client that asks and does not read must not have us collect its answers (CVE-2019-9512, -9515).
+    // Do not buffer responses without limit for a client that sends but does not read (CVE-2019-9512, -9515).
     if (this.#sender.isBlocked && this.#sender.output.bytes > MAX_BLOCKED_BYTES) this.socket.pause();
   }
 
@@ -173,7 +173,7 @@ export class Connection implements StreamOwner {
 
   #dispatch(frame: Frame): void {
     const { type } = frame;
-    // Section 4.3: nothing may come between the frames of a header block.
+    // Section 4.3: no other frame may be interleaved with a header block.
     if (this.#block !== null && (type !== FrameType.Continuation || frame.streamId !== this.#block.streamId)) {
       throw new ConnectionError(ErrorCode.ProtocolError, 'expected a CONTINUATION frame');
     }
@@ -202,7 +202,7 @@ export class Connection implements StreamOwner {
       case FrameType.Continuation:
         return this.#onContinuation(frame);
       default:
-        // Unknown frames are ignored (section 5.5), if they do not come by the thousand.
+        // Unknown frames are ignored (section 5.5), but rate limited.
         this.#abuse.spendControl();
     }
   }
@@ -210,7 +210,7 @@ export class Connection implements StreamOwner {
   /** Section 6.1. */
   #onData(frame: Frame): void {
     const { streamId, flags } = frame;
-    // Padding counts.
+    // Padding counts toward flow control.
     const windowBytes = frame.end - frame.start;
     assertOnStream(frame);
     if (!this.#window.receive(windowBytes)) {
@@ -270,7 +270,10 @@ export class Connection implements StreamOwner {
     this.#onBlock(block.streamId, block.isEndOfStream, block.dependency, bytes, 0, bytes.length);
   }
 
-  /** Takes a header block. It is decoded whatever becomes of its stream, because the next block builds on it. */
+  /**
+   * Handles a header block. It is decoded even if its stream is refused, because later blocks depend on the HPACK
+   * state.
+   */
   #onBlock(
     streamId: number,
     isEnd: boolean,
@@ -321,7 +324,7 @@ export class Connection implements StreamOwner {
     if (!isEnd) this.#sendReset(streamId, ErrorCode.NoError);
   }
 
-  /** Checks a PRIORITY frame (section 6.3), and ignores it. */
+  /** Validates and ignores a PRIORITY frame (section 6.3). */
   #onPriority(frame: Frame): void {
     assertOnStream(frame);
     this.#abuse.spendControl();
@@ -374,7 +377,7 @@ export class Connection implements StreamOwner {
     this.#sender.schedule();
   }
 
-  /** GOAWAY (section 6.8). The client still gets the answers that it has asked for. */
+  /** Section 6.8. Requests in progress still get their responses. */
   #onGoAway(frame: Frame): void {
     assertOnConnection(frame);
     if (frame.end - frame.start < 8) throw new ConnectionError(ErrorCode.FrameSizeError, 'invalid GOAWAY frame size');
@@ -396,7 +399,7 @@ export class Connection implements StreamOwner {
     }
     const stream = this.#streams.get(streamId);
     if (stream === undefined) {
-      // The frame may have been on its way when the stream closed.
+      // The frame may have been in flight when the stream closed.
       if (!this.#streams.isIgnored(streamId)) this.#streams.assertNotIdle(streamId);
       return;
     }
@@ -406,17 +409,14 @@ export class Connection implements StreamOwner {
     }
   }
 
-  /** The error for a fault on a stream: only a stream that is there can be reset. */
+  /** A stream error if the stream is open; otherwise a connection error, because only an open stream can be reset. */
   #errorOn(streamId: number, code: ErrorCode, message: string): StreamError | ConnectionError {
     return this.#streams.get(streamId) === undefined
       ? new ConnectionError(code, message)
       : new StreamError(code, message);
   }
 
-  /**
-   * Resets a stream for a fault of the client. That costs some of its allowance: it may not have us do this all day
-   * (CVE-2025-8671).
-   */
+  /** Resets a stream after a client error. This counts toward the client's reset limit (CVE-2025-8671). */
   #resetStream(streamId: number, code: ErrorCode): void {
     this.#sendReset(streamId, code);
     const stream = this.#streams.get(streamId);
@@ -425,9 +425,9 @@ export class Connection implements StreamOwner {
   }
 
   /**
-   * Ends a stream whose client has left its answer lying, because there is no room for more. Trailers wait for no
-   * window, and say what a reset cannot: that it was not the client's fault, and that what was asked may have been done
-   * (section 8.7).
+   * Aborts a stream whose client is not reading, because the response budget is exhausted. Trailers bypass flow control
+   * and, unlike a reset, can say that the client was not at fault and that the request may have been executed (section
+   * 8.7).
    */
   #breakOff(stream: Stream): void {
     if (stream.brokenOff === null) return this.reset(stream);
@@ -441,7 +441,7 @@ export class Connection implements StreamOwner {
     this.#streams.noteReset(streamId);
   }
 
-  /** Closes a stream whose answer was sent. A client that goes on sending is told that nobody listens (section 8.1). */
+  /** Closes a stream after its response is sent. If the client is still sending, asks it to stop (section 8.1). */
   #finished(stream: Stream): void {
     if (!stream.isRemoteEnded) this.#sendReset(stream.id, ErrorCode.NoError);
     this.#closeStream(stream);
@@ -459,8 +459,8 @@ export class Connection implements StreamOwner {
   }
 
   /**
-   * Goes on reading after the client has read: it may ask again, even where the rest of a large answer fills the socket
-   * at once.
+   * Resumes reading once the client has read some output. It may send requests again, even if the rest of a large
+   * response immediately refills the socket.
    */
   #drained(): void {
     this.#sender.flush();
@@ -481,8 +481,8 @@ export class Connection implements StreamOwner {
   }
 
   /**
-   * Ends the connection. What was gathered is still sent; the peer gets a moment to read it, and what it sends
-   * meanwhile is dropped.
+   * Ends the connection. Buffered output is still sent, and the peer gets a moment to read it. Further input is
+   * discarded.
    */
   #end(): void {
     this.#isOver = true;
@@ -497,7 +497,7 @@ export class Connection implements StreamOwner {
     this.#timer = setTimeout(() => this.destroy(), ms).unref();
   }
 
-  /** Closes the connection when the client has ended its side: such a client has gone. */
+  /** Handles the client's FIN. An HTTP/2 client that half-closes has disconnected. */
   #ended(): void {
     if (!this.#isOver) this.destroy();
   }
@@ -526,7 +526,7 @@ function settingsOf(maxStreams: number): Buffer {
   ]);
 }
 
-/** Throws unless the body is exactly as long as the request has announced (section 8.1.1). */
+/** Throws if the body's length does not match the request's content-length (section 8.1.1). */
 function assertLength({ head, receivedBytes }: Stream, isEnd: boolean): void {
   const { contentLength } = head;
   if (contentLength === null) return;

@@ -1,7 +1,7 @@
-/** A peer's faults, by what they end (RFC 9113, section 5.4). */
+/** Protocol errors by the peer (RFC 9113, section 5.4). */
 import type { ErrorCode } from './protocol.ts';
 
-/** A fault that ends the whole connection. */
+/** An error that closes the whole connection. */
 export class ConnectionError extends Error {
   readonly code: ErrorCode;
 
@@ -12,7 +12,7 @@ export class ConnectionError extends Error {
   }
 }
 
-/** A fault that ends one stream. */
+/** An error that resets one stream. */
 export class StreamError extends Error {
   readonly code: ErrorCode;
 

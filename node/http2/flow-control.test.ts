@@ -1,4 +1,4 @@
-/** Tests of flow control in both directions (RFC 9113, section 5.2). */
+/** Flow control in both directions (RFC 9113, section 5.2). */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { ResponseBudget } from '../server/response-budget.ts';
@@ -15,7 +15,7 @@ function windowOf(bytes: number): Buffer {
   return encodeSettings([[Setting.InitialWindowSize, bytes]]);
 }
 
-/** Answers each request at once with so many bytes. */
+/** Immediately responds to each request with `bytes` bytes. */
 function answering(bytes: number, onStream: (stream: Stream) => void = () => {}) {
   return (stream: Stream): Receiver => {
     onStream(stream);
@@ -31,7 +31,7 @@ function answering(bytes: number, onStream: (stream: Stream) => void = () => {})
   };
 }
 
-test('no more is sent than the stream’s window, and the trailers go after the last of it', async (t) => {
+test('data is limited by the stream window, and trailers follow the last of it', async (t) => {
   const client = await RawClient.connect(t, await serve(t, { onStream: answering(100) }), windowOf(30));
   client.request(1);
   await client.settled();
@@ -44,7 +44,7 @@ test('no more is sent than the stream’s window, and the trailers go after the 
   assert.equal(client.dataBytes(1), 100);
 });
 
-test('no more is sent than the connection’s window, whatever the streams’ are', async (t) => {
+test('data is limited by the connection window, regardless of the stream windows', async (t) => {
   const client = await RawClient.connect(t, await serve(t, { onStream: answering(100 * KIB) }), windowOf(2 ** 30));
   client.request(1);
   client.request(3);
@@ -60,7 +60,7 @@ test('no more is sent than the connection’s window, whatever the streams’ ar
   assert.equal(sent(), 200 * KIB);
 });
 
-test('streams that wait take turns, and a small answer does not wait for a large one', async (t) => {
+test('waiting streams are served round-robin, so a large response does not block a small one', async (t) => {
   let large: Stream | null = null;
   const onStream = (stream: Stream): Receiver => {
     large ??= stream;
@@ -84,7 +84,7 @@ test('streams that wait take turns, and a small answer does not wait for a large
   assert.ok(client.frames.every(({ payload }) => payload.length <= 16 * KIB));
 });
 
-test('a new INITIAL_WINDOW_SIZE holds for streams that are open, and may make their windows negative', async (t) => {
+test('a new INITIAL_WINDOW_SIZE applies to open streams, and can make their windows negative', async (t) => {
   const client = await RawClient.connect(t, await serve(t, { onStream: answering(100) }), windowOf(50));
   client.request(1);
   await client.settled();
@@ -99,7 +99,7 @@ test('a new INITIAL_WINDOW_SIZE holds for streams that are open, and may make th
   await client.next(({ type, flags }) => type === Headers && (flags & Flag.EndStream) !== 0);
 });
 
-test('who sends is asked to wait until the client has taken it, or has gone', async (t) => {
+test('send applies backpressure until the client reads or disconnects', async (t) => {
   const streams: Stream[] = [];
   const onStream = (stream: Stream): Receiver => {
     streams.push(stream);
@@ -126,7 +126,7 @@ test('who sends is asked to wait until the client has taken it, or has gone', as
   assert.equal(two.send(Buffer.alloc(128 * KIB)), undefined);
 });
 
-test('the client’s windows are raised as what it sends is taken, in batches', async (t) => {
+test('the server sends window updates in batches as it consumes data', async (t) => {
   const client = await RawClient.connect(t, await serve(t, { onStream: answering(0) }));
   client.request(1, { isEnd: false });
   const chunk = Buffer.alloc(16 * KIB);
@@ -146,7 +146,7 @@ test('the client’s windows are raised as what it sends is taken, in batches', 
   assert.deepEqual(raised(0), [4096 * KIB - 65_535, 2048 * KIB]);
 });
 
-test('a paused stream’s window is not raised, the connection’s is; what it sends above its window ends it', async (t) => {
+test('a paused stream gets no window updates while the connection does, and exceeding its window resets it', async (t) => {
   const streams: Stream[] = [];
   let received = 0;
   const onStream = (stream: Stream): Receiver => {
@@ -171,13 +171,13 @@ test('a paused stream’s window is not raised, the connection’s is; what it s
   client.send(Data, 0, 1, [1]);
   assert.equal((await client.nextOf(RstStream, 1)).payload.readUInt32BE(0), ErrorCode.FlowControlError);
   assert.ok(client.frames.some(({ type, streamId }) => type === WindowUpdate && streamId === 0));
-  // Data for streams that are gone count for the connection's window, and are given back there.
+  // Data for closed streams counts toward the connection window, and is credited back to it.
   for (let n = 0; n < 600; n += 1) client.send(Data, 0, 1, chunk);
   await client.settled();
   assert.ok(!client.frames.some(({ type }) => type === GoAway));
 });
 
-test('what clients leave lying is counted over all connections, and broken off where there is no room', async (t) => {
+test('unread responses share one budget across connections, and are aborted when it is exhausted', async (t) => {
   let nowMs = 0;
   const answers = new ResponseBudget(() => nowMs, 300 * KIB);
   const onStream = answering(200 * KIB, (stream) => {
@@ -194,7 +194,7 @@ test('what clients leave lying is counted over all connections, and broken off w
   await read.settled();
   assert.equal(answers.bytes, 400 * KIB);
   nowMs = 5010;
-  // A client that reads gains time.
+  // A client that reads gets more time.
   read.send(WindowUpdate, 0, 1, uint32(50 * KIB));
   await read.settled();
   assert.equal(answers.bytes, 400 * KIB, 'an answer in one buffer is there until all of it has left');
@@ -212,7 +212,7 @@ test('what clients leave lying is counted over all connections, and broken off w
   while (answers.bytes > 0) await read.settled();
 });
 
-test('an answer whose trailers would say nothing is reset when it is broken off, and not taken for whole', async (t) => {
+test('an aborted response without status trailers is reset, so that it does not look complete', async (t) => {
   let nowMs = 0;
   const answers = new ResponseBudget(() => nowMs, 100 * KIB);
   const client = await RawClient.connect(t, await serve(t, { onStream: answering(200 * KIB), answers }), windowOf(0));

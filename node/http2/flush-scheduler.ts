@@ -1,6 +1,6 @@
 /**
- * Lets every connection write once in a turn of the event loop, when everything that came in that turn was taken: that
- * is one system call for each.
+ * Flushes each connection once per event loop iteration, after all input is processed, to make one system call per
+ * connection.
  */
 
 export type Flushable = { flush(): void };
@@ -8,7 +8,7 @@ export type Flushable = { flush(): void };
 export class FlushScheduler {
   #waiting: Flushable[] = [];
 
-  /** Has `flush` called at the end of this turn. To be called once in a turn for each connection. */
+  /** Calls `flush` at the end of this iteration. Call it at most once per iteration for each connection. */
   schedule(one: Flushable): void {
     this.#waiting.push(one);
     if (this.#waiting.length === 1) setImmediate(this.#end);

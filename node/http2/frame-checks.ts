@@ -1,7 +1,4 @@
-/**
- * Checks of frames that hold whatever state their stream is in (RFC 9113, section 6). All of them throw
- * ConnectionError.
- */
+/** Frame checks that are independent of stream state (RFC 9113, section 6). All of them throw ConnectionError. */
 import { ConnectionError } from './errors.ts';
 import type { Frame } from './frame-reader.ts';
 import { ErrorCode } from './protocol.ts';

@@ -35,14 +35,14 @@ const three: Plain[] = [
   { type: 255, flags: 255, streamId: 3, payload: '\xff'.repeat(300) },
 ];
 
-test('frames may be cut at any byte', () => {
+test('frames can be split at any byte', () => {
   const bytes = Buffer.concat(three.map(bytesOf));
   for (let at = 0; at <= bytes.length; at += 1) {
     assert.deepEqual(read([bytes.subarray(0, at), bytes.subarray(at)]), three);
   }
 });
 
-test('frames may come in pieces of any size', () => {
+test('frames can arrive in chunks of any size', () => {
   const bytes = Buffer.concat(three.map(bytesOf));
   fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 12 }), { minLength: 1 }), (sizes) => {
@@ -61,7 +61,7 @@ test('the reserved bit is ignored', () => {
   assert.equal(read([Buffer.from([0, 0, 0, 4, 0, 0x80, 0, 0, 1])])[0]?.streamId, 1);
 });
 
-test('a frame of more than 16 KiB is refused by its head alone', () => {
+test('a frame above 16 KiB is rejected as soon as its header arrives', () => {
   const whole = { type: 0, flags: 0, streamId: 1, payload: 'x'.repeat(16_384) };
   assert.deepEqual(read([bytesOf(whole)]), [whole]);
   assert.throws(() => read([Buffer.from([0, 0x40, 1, 0, 0, 0, 0, 0, 1])]), ConnectionError);

@@ -1,8 +1,8 @@
-/** Takes frames (RFC 9113, section 4.1) out of chunks that end anywhere. */
+/** Parses frames (RFC 9113, section 4.1) from arbitrarily split chunks. */
 import { ConnectionError } from './errors.ts';
 import { DEFAULT_MAX_FRAME_BYTES, ErrorCode, FRAME_HEAD_BYTES } from './protocol.ts';
 
-/** A frame. Its payload lies between `start` and `end` of `bytes`, with padding and the like still in it. */
+/** A frame whose payload is `bytes` from `start` to `end`, including any padding and priority fields. */
 export type Frame = { type: number; flags: number; streamId: number; bytes: Buffer; start: number; end: number };
 
 const EMPTY = Buffer.alloc(0);
@@ -10,23 +10,23 @@ const EMPTY = Buffer.alloc(0);
 export class FrameReader {
   #chunk: Buffer = EMPTY;
   #at = 0;
-  /** The first bytes of a frame's head that lies in two chunks. */
+  /** The start of a frame header that spans chunks. */
   readonly #head = Buffer.alloc(FRAME_HEAD_BYTES);
   #headBytes = 0;
-  /** The first bytes of a frame's payload that lies in two chunks. */
+  /** The start of a frame payload that spans chunks. */
   #body: Buffer | null = null;
   #bodyBytes = 0;
   readonly #frame: Frame = { type: 0, flags: 0, streamId: 0, bytes: EMPTY, start: 0, end: 0 };
 
-  /** Takes the next chunk. All frames of the one before must have been taken; frames are views of their chunk. */
+  /** Adds the next chunk. All frames of the previous chunk must have been read. Frames are views into their chunk. */
   push(chunk: Buffer): void {
     this.#chunk = chunk;
     this.#at = 0;
   }
 
   /**
-   * The next frame; null until there is more. It is the same object every time.
-   * @throws ConnectionError for a frame that is larger than we allow, as soon as its head is there
+   * Returns the next frame, or null if more input is needed. The same object is reused for every frame.
+   * @throws ConnectionError for an oversized frame, as soon as its header arrives
    */
   next(): Frame | null {
     if (this.#body === null) {
@@ -49,7 +49,7 @@ export class FrameReader {
     return frame;
   }
 
-  /** Reads a frame's head. Returns the length of the payload; null until the head is whole. */
+  /** Reads a frame header. Returns the payload length, or null if the header is incomplete. */
   #readHead(): number | null {
     if (this.#headBytes === 0 && this.#chunk.length - this.#at >= FRAME_HEAD_BYTES) {
       const at = this.#at;
@@ -85,7 +85,7 @@ export class FrameReader {
     return frame;
   }
 
-  /** Lets go of a chunk that has been taken, and of the last frame. */
+  /** Releases the consumed chunk and the last frame. */
   #exhausted(): null {
     this.#chunk = EMPTY;
     this.#at = 0;

@@ -1,7 +1,6 @@
 /**
- * Gathers the header block of one request, which may come in as many frames as its sender likes (RFC 9113, section
- * 4.3), but not in endless ones: a block that is never finished would take memory and time for nothing
- * (CVE-2024-27316).
+ * Collects a request's header block, which may span multiple frames (RFC 9113, section 4.3). Its size is limited,
+ * because an endless block would waste memory and CPU (CVE-2024-27316).
  */
 import { ConnectionError } from './errors.ts';
 import { ErrorCode } from './protocol.ts';
@@ -24,8 +23,8 @@ export class HeaderBlock {
   }
 
   /**
-   * Adds a part. @throws ConnectionError when there are too many: without decoding all of the block, the tables would
-   * be lost
+   * Adds a fragment.
+   * @throws ConnectionError if the block is too large, because skipping it would desynchronize the HPACK tables
    */
   push(part: Buffer): void {
     this.#parts.push(part);

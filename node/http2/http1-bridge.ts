@@ -1,6 +1,6 @@
 /**
- * A request of HTTP/2 that is answered by a server of HTTP/1.1. Each has a connection of its own to that server, which lies in
- * memory, so whoever answers sees no difference.
+ * Passes an HTTP/2 request to an HTTP/1.1 server. Each request gets its own in-memory connection, so handlers see no
+ * difference between the protocols.
  */
 import { type ClientRequest, request as httpRequest, type IncomingMessage } from 'node:http';
 import { type Duplex, duplexPair } from 'node:stream';
@@ -10,7 +10,7 @@ import type { Receiver, Stream } from './stream.ts';
 /** Serves HTTP/1.1 on a connection. */
 export type Http1Server = (connection: Duplex) => void;
 
-/** What speaks of one connection of HTTP/1.1, and may not be passed on (RFC 9113, section 8.2.2). */
+/** Connection-specific HTTP/1.1 headers, which must not be forwarded (RFC 9113, section 8.2.2). */
 const OF_CONNECTION: ReadonlySet<string> = new Set(['connection', 'keep-alive', 'transfer-encoding']);
 const CONTINUE = encodeHeaders([[':status', '100']]);
 const MALFORMED = encodeHeaders([[':status', '400']]);
@@ -23,9 +23,9 @@ export class Http1Bridge implements Receiver {
   #connection: Duplex | null = null;
   #request: ClientRequest | null = null;
 
-  /** @param isDraining whether the member is about to stop, and sends its clients elsewhere */
+  /** @param isDraining whether the member is shutting down and sending its clients elsewhere */
   constructor(stream: Stream, serve: Http1Server, isDraining: () => boolean, onClose: () => void) {
-    // Programs such as curl answer nothing while they wait for whoever reads their output.
+    // Programs such as curl do not acknowledge pings while they are blocked on their output.
     stream.session.mustAnswerPings = false;
     this.#stream = stream;
     this.#serve = serve;
@@ -48,7 +48,7 @@ export class Http1Bridge implements Receiver {
     this.#onClose();
   }
 
-  /** Asks the server, once there is something of the body or its end. Null when HTTP/1.1 has no way to say what was asked. */
+  /** Starts the HTTP/1.1 request once the body starts or ends. Returns null if HTTP/1.1 cannot express the request. */
   #begin(hasBody: boolean): ClientRequest | null {
     if (this.#request !== null) return this.#request;
     const stream = this.#stream;
@@ -89,7 +89,7 @@ export class Http1Bridge implements Receiver {
       if (!OF_CONNECTION.has(name)) fields.push([name, rawHeaders[at + 1]!]);
     }
     stream.sendHeaders(encodeHeaders(fields));
-    // What the answer says of its own connection does not count: that may be closed just because a body was refused.
+    // Ignore the response's Connection header, which may say "close" only because a request body was rejected.
     if (this.#isDraining()) stream.session.close();
     response.on('data', (chunk: Buffer) => {
       const room = stream.send(chunk);

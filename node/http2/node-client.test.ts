@@ -1,4 +1,4 @@
-/** Tests our connections with Node's own client of HTTP/2, which is nghttp2. */
+/** Interoperability tests with Node's HTTP/2 client, which uses nghttp2. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type ClientHttp2Session, connect, constants } from 'node:http2';
@@ -31,14 +31,14 @@ function patterned(length: number): Buffer {
   return Buffer.from(Uint32Array.from({ length: Math.ceil(length / 4) }, (_, n) => n).buffer).subarray(0, length);
 }
 
-test('large messages, both ways, several at once', async (t) => {
+test('concurrent large messages are transferred in both directions', async (t) => {
   const session = await connectTo(t, await serve(t));
   const bodies = [1, 100_000, 5_000_000, 20_000_000].map(patterned);
   const answers = await Promise.all(bodies.map((body) => ask(session, body)));
   for (const [at, answer] of answers.entries()) assert.ok(answer.equals(bodies[at]!));
 });
 
-test('thousands of streams at once', async (t) => {
+test('thousands of concurrent streams complete', async (t) => {
   const waiting: Stream[] = [];
   const onStream = (stream: Stream): Receiver => {
     waiting.push(stream);
@@ -57,7 +57,7 @@ test('thousands of streams at once', async (t) => {
   assert.equal(seen.size, 5000);
 });
 
-test('callers that give up by the thousand leave nothing behind, and the others are answered', async (t) => {
+test('thousands of canceled calls leak nothing, and other calls complete', async (t) => {
   let open = 0;
   const onStream = (stream: Stream): Receiver => {
     open += 1;
@@ -84,7 +84,7 @@ test('callers that give up by the thousand leave nothing behind, and the others 
   while (open > 0) await new Promise(setImmediate);
 });
 
-test('a reader that is slow gets everything, and holds up nobody on the same connection', async (t) => {
+test('a slow reader receives all data without blocking other streams on the connection', async (t) => {
   const session = await connectTo(t, await serve(t), { settings: { initialWindowSize: 10_000 } });
   const body = patterned(1_000_000);
   const slow = session.request({ ':method': 'POST' });
@@ -100,7 +100,7 @@ test('a reader that is slow gets everything, and holds up nobody on the same con
   assert.ok(Buffer.concat(chunks).equals(body));
 });
 
-test('a client without a header table', async (t) => {
+test('a client without a header table is served', async (t) => {
   const session = await connectTo(t, await serve(t), { settings: { headerTableSize: 0 } });
   for (let n = 0; n < 3; n += 1) assert.equal((await ask(session, Buffer.from('a'))).toString(), 'a');
 });

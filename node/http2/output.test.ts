@@ -4,7 +4,7 @@ import fc from '../../test/fast-check.ts';
 import { FrameReader } from './frame-reader.ts';
 import { Output } from './output.ts';
 
-test('frames of any size leave in order, over any number of turns', () => {
+test('frames of any size are output in order across iterations', () => {
   const frame = fc.tuple(fc.nat({ max: 9 }), fc.nat({ max: 255 }), fc.nat(), fc.nat({ max: 9000 }));
   fc.assert(
     fc.property(fc.array(fc.array(frame, { maxLength: 20 }), { maxLength: 6 }), (turns) => {
@@ -33,7 +33,7 @@ test('frames of any size leave in order, over any number of turns', () => {
   );
 });
 
-test('what was taken is not written over', () => {
+test('buffers returned by take are not overwritten', () => {
   const output = new Output();
   output.frame(0, 0, 1, Buffer.from('one'));
   const [first] = output.take();

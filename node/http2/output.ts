@@ -1,22 +1,27 @@
-/** Gathers frames for the socket until the turn ends. Small ones are copied together, large ones are not copied. */
+/**
+ * Buffers outgoing frames until the end of the iteration. Small frames are coalesced; large payloads are not copied.
+ */
 import { type ErrorCode, Flag, FRAME_HEAD_BYTES, FrameType } from './protocol.ts';
 
-/** A payload from this size on is not copied. */
+/** Payloads of this size or larger are not copied. */
 const LENT_BYTES = 4096;
 const MIN_SLAB_BYTES = 1024;
 const MAX_SLAB_BYTES = 64 * 1024;
 
 export class Output {
   #slab: Buffer = Buffer.alloc(0);
-  /** Where in the slab the piece that grows began, and where it ends. */
+  /** The bounds of the current piece in the slab. */
   #start = 0;
   #end = 0;
   #pieces: Buffer[] = [];
   #bytes = 0;
-  /** The size of the next slab: an idle connection holds little, and a busy one does not ask for memory every turn. */
+  /**
+   * The next slab's size adapts, so that an idle connection holds little and a busy one does not allocate every
+   * iteration.
+   */
   #nextSlabBytes = MIN_SLAB_BYTES;
 
-  /** How many bytes `take` would give. */
+  /** The number of bytes that `take` would return. */
   get bytes(): number {
     return this.#bytes;
   }
@@ -54,13 +59,13 @@ export class Output {
     this.frame(FrameType.GoAway, Flag.None, 0, payload);
   }
 
-  /** Takes all frames, in order; the output is empty after it. */
+  /** Removes and returns all frames, in order. */
   take(): Buffer[] {
     this.#cut();
     const pieces = this.#pieces;
     this.#pieces = [];
-    // A few bytes between bursts, such as the answer to a ping, must not make the next slab so small that it cuts the
-    // next burst in pieces.
+    // Shrink gradually, so that a few bytes between bursts, such as a ping acknowledgement, do not fragment the next
+    // burst.
     this.#nextSlabBytes = Math.min(
       MAX_SLAB_BYTES,
       Math.max(MIN_SLAB_BYTES, this.#bytes * 4, this.#nextSlabBytes >>> 1),
@@ -75,7 +80,7 @@ export class Output {
     this.#bytes += 4;
   }
 
-  /** Writes a frame's head. @returns where in the slab the payload goes, for which there is `room` */
+  /** Writes a frame header and reserves `room` bytes after it. Returns the payload's offset in the slab. */
   #head(length: number, type: number, flags: number, streamId: number, room: number): number {
     if (this.#slab.length - this.#end < FRAME_HEAD_BYTES + room) this.#grow(FRAME_HEAD_BYTES + room);
     const slab = this.#slab;

@@ -1,11 +1,14 @@
-/** Cuts padding and priority off a frame's payload (RFC 9113, sections 6.1 and 6.2). */
+/** Strips padding and priority fields from a frame's payload (RFC 9113, sections 6.1 and 6.2). */
 import { ConnectionError } from './errors.ts';
 import type { Frame } from './frame-reader.ts';
 import { ErrorCode, Flag } from './protocol.ts';
 
 export const PRIORITY_BYTES = 5;
 
-/** Moves the frame's `start` and `end` so that its padding lies outside. @throws ConnectionError */
+/**
+ * Adjusts the frame's `start` and `end` to exclude its padding.
+ * @throws ConnectionError
+ */
 export function stripPadding(frame: Frame): void {
   if ((frame.flags & Flag.Padded) === 0) return;
   if (frame.end === frame.start)
@@ -17,8 +20,8 @@ export function stripPadding(frame: Frame): void {
 }
 
 /**
- * Cuts off a frame's priority. Returns the stream that it makes the frame's own depend on, because one such dependency
- * is still an error (RFC 7540, section 5.3.1); null when there is no priority.
+ * Strips the priority fields, and returns the stream dependency or null if there is none. The caller needs it because a
+ * self-dependency is still an error (RFC 7540, section 5.3.1).
  * @throws ConnectionError
  */
 export function stripPriority(frame: Frame): number | null {

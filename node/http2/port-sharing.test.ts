@@ -9,7 +9,7 @@ import { issue, makeCa, makeTlsPaths } from '../transport/testing/certificates.t
 import { ReloadingTls } from '../transport/tls.ts';
 import type { Http2Acceptor } from './port-sharing.ts';
 
-/** A door for HTTP/2 that answers every request with `two`, but for `/never`. */
+/** An HTTP/2 acceptor that responds `two` to every request except `/never`. */
 function doorThatSaysTwo(t: TestContext): Http2Acceptor & { readonly accepted: Socket[] } {
   const server = createHttp2Server();
   const accepted: Socket[] = [];
@@ -59,7 +59,7 @@ async function answerTo(socket: Socket, enough: RegExp): Promise<string> {
   return text;
 }
 
-test('one port answers HTTP/1.1 and HTTP/2, each over as many connections as it likes', async (t) => {
+test('one port serves HTTP/1.1 and HTTP/2 over multiple connections', async (t) => {
   const { api, door } = start(t);
   const { url, request } = await api;
   for (let n = 0; n < 3; n += 1) {
@@ -69,7 +69,7 @@ test('one port answers HTTP/1.1 and HTTP/2, each over as many connections as it 
   assert.equal(door.accepted.length, 3);
 });
 
-test('the first bytes may come one by one, and nothing of them is lost', async (t) => {
+test('protocol detection loses no data when the first bytes arrive one at a time', async (t) => {
   const { api, door } = start(t);
   const { port } = await api;
   const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
@@ -88,7 +88,7 @@ test('the first bytes may come one by one, and nothing of them is lost', async (
   assert.equal(door.accepted.length, 1);
 });
 
-test('requests that come together on one connection are all answered', async (t) => {
+test('requests that arrive together on one connection all get responses', async (t) => {
   const { api } = start(t);
   const { port } = await api;
   const socket = connect(port, '127.0.0.1');
@@ -99,7 +99,7 @@ test('requests that come together on one connection are all answered', async (t)
   socket.destroy();
 });
 
-test('a connection that says nothing does not hold up a clean stop', async (t) => {
+test('a silent connection does not block a clean shutdown', async (t) => {
   const { api } = start(t);
   const { port, server } = await api;
   const silent = connect(port, '127.0.0.1');
@@ -108,7 +108,7 @@ test('a connection that says nothing does not hold up a clean stop', async (t) =
   half.write('PR');
   const gone = [silent, half].map((socket) => {
     const { promise, resolve } = Promise.withResolvers<void>();
-    socket.on('error', () => {}); // a connection that has said something is reset, not ended
+    socket.on('error', () => {}); // a connection that has sent data is reset instead of ended
     socket.on('close', () => resolve());
     socket.resume();
     return promise;
@@ -117,7 +117,7 @@ test('a connection that says nothing does not hold up a clean stop', async (t) =
   await Promise.all(gone);
 });
 
-test('a client that hangs up before it says anything is forgotten', async (t) => {
+test('a client that disconnects before sending anything is released', async (t) => {
   const { api, door } = start(t);
   const { port } = await api;
   const socket = connect(port, '127.0.0.1');
@@ -128,7 +128,7 @@ test('a client that hangs up before it says anything is forgotten', async (t) =>
   assert.equal(door.accepted.length, 0);
 });
 
-test('an HTTP/2 client that ends its connection is gone at once, with what it had asked for', async (t) => {
+test('an HTTP/2 client that ends its connection is released immediately, with its open requests', async (t) => {
   const { api, door } = start(t);
   const { url } = await api;
   const session = connectHttp2(url);
@@ -140,7 +140,7 @@ test('an HTTP/2 client that ends its connection is gone at once, with what it ha
   await closed;
 });
 
-test('with TLS, a client gets what it offers first', async (t) => {
+test('with TLS, the client’s first ALPN choice is used', async (t) => {
   const authority = await makeCa('servers');
   const paths = makeTlsPaths(t);
   await issue(authority, paths, ['127.0.0.1']);

@@ -1,6 +1,6 @@
 /**
- * Shares one port between HTTP/1.1 and HTTP/2, as etcd does: a connection goes to the protocol that its client speaks.
- * In plain text the first bytes tell, with TLS what the client offers first.
+ * Serves HTTP/1.1 and HTTP/2 on one port, as etcd does. The protocol is detected from the first bytes in plaintext, and
+ * from the client's first ALPN choice with TLS.
  */
 import type { Server } from 'node:http';
 import type { Server as HttpsServer } from 'node:https';
@@ -9,35 +9,35 @@ import type { Duplex } from 'node:stream';
 import type { TLSSocket } from 'node:tls';
 import type { Http1Server } from './http1-bridge.ts';
 
-/** The server of HTTP/2. */
+/** The HTTP/2 server. */
 export type Http2Acceptor = {
   /**
-   * Takes over a connection from which nothing was read yet.
-   * @param http1 serves HTTP/1.1 on a connection, which may lie in memory
+   * Takes over a connection with no bytes consumed.
+   * @param http1 serves HTTP/1.1 on a connection, which may be in-memory
    */
   accept(socket: Socket, http1: Http1Server): void;
-  /** Takes no new connections; the present ones close once everything that was accepted is answered. */
+  /** Stops accepting connections. Existing ones close after their accepted requests complete. */
   close(): void;
 };
 
-/** Options for `https.createServer`, in place of the protocols that it would offer by itself. */
+/** Options for `https.createServer` that replace its default ALPN protocols. */
 export const alpnOptions = {
   ALPNCallback: ({ protocols }: { protocols: string[] }): string | undefined =>
     protocols.find((protocol) => protocol === 'h2' || protocol === 'http/1.1'),
 };
 
-/** Connections of HTTP/2, by the connections of HTTP/1.1 in memory that serve their requests. */
+/** Maps each in-memory HTTP/1.1 connection to the HTTP/2 connection whose request it serves. */
 const carriers = new WeakMap<Duplex, Socket>();
 
-/** The connection by which the client of a request reaches us, whatever protocol it speaks. */
+/** The client's network connection for a request, regardless of protocol. */
 export function clientConnectionOf({ socket }: { readonly socket: unknown }): unknown {
   return carriers.get(socket as Duplex) ?? socket;
 }
 
-/** Connections that have not said yet what they speak. */
+/** Connections whose protocol has not been detected yet. */
 export type Undecided = { destroyAll(): void };
 
-/** Looks at the first bytes of each accepted connection, before the server's HTTP/1.1 does. */
+/** Inspects the first bytes of each connection before the HTTP/1.1 server sees it. */
 export function shareByFirstBytes(server: Server, http2: Http2Acceptor, decideWithinMs: number): Undecided {
   const serveHttp1 = takeListener(server, 'connection');
   const undecided = new Set<Socket>();
@@ -61,10 +61,10 @@ export function shareByFirstBytes(server: Server, http2: Http2Acceptor, decideWi
       const verdict = judge(first);
       if (verdict === null) return;
       leave();
-      // The bytes are put back: whoever takes over reads them as if nobody had.
+      // Put the bytes back for the protocol's handler to read.
       socket.unshift(first);
       if (verdict === 'HTTP/1.1') return void serveHttp1.call(server, socket);
-      // An HTTP/1.1 client may half-close and still read answers; an HTTP/2 client that sends FIN has gone.
+      // An HTTP/1.1 client may half-close and still read responses. An HTTP/2 client that sends FIN has disconnected.
       socket.allowHalfOpen = false;
       http2.accept(socket, carriedBy(socket, server, serveHttp1));
     };
@@ -76,7 +76,7 @@ export function shareByFirstBytes(server: Server, http2: Http2Acceptor, decideWi
   return { destroyAll: () => undecided.forEach((socket) => void socket.destroy()) };
 }
 
-/** Gives each connection to the protocol that was agreed on with TLS. The server needs `alpnOptions`. */
+/** Dispatches each connection by its negotiated ALPN protocol. The server must use `alpnOptions`. */
 export function shareByAlpn(server: HttpsServer, http2: Http2Acceptor): void {
   const serveHttp1 = takeListener(server, 'secureConnection');
   server.on('secureConnection', (socket: TLSSocket) => {
@@ -93,7 +93,7 @@ function carriedBy(socket: Socket, server: Server | HttpsServer, serveHttp1: Fun
   };
 }
 
-/** The first bytes of HTTP/2's preface. No method of HTTP/1.1 begins like this, so three are enough. */
+/** The start of the HTTP/2 preface. Three bytes suffice, because no HTTP/1.1 method starts with them. */
 const PREFACE = Buffer.from('PRI');
 
 function judge(first: Buffer): 'HTTP/1.1' | 'HTTP/2' | null {
@@ -102,7 +102,7 @@ function judge(first: Buffer): 'HTTP/1.1' | 'HTTP/2' | null {
   return length < PREFACE.length ? null : 'HTTP/2';
 }
 
-/** Takes from Node's server the listener by which it serves HTTP/1.1 on a connection. */
+/** Removes and returns the listener with which Node's server handles HTTP/1.1 connections. */
 // biome-ignore lint/complexity/noBannedTypes: what Node's servers listen with has no type of its own
 export function takeListener(server: Server | HttpsServer, event: string): Function {
   const listeners = server.listeners(event);

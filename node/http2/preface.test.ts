@@ -3,7 +3,7 @@ import test from 'node:test';
 import { Preface } from './preface.ts';
 import { ErrorCode, PREFACE } from './protocol.ts';
 
-test('it is cut off, however it and what follows are cut into chunks', () => {
+test('the preface is stripped regardless of chunk boundaries', () => {
   const bytes = Buffer.concat([PREFACE, Buffer.from('rest')]);
   for (let first = 0; first <= bytes.length; first += 1) {
     for (let second = first; second <= bytes.length; second += 1) {
@@ -16,7 +16,7 @@ test('it is cut off, however it and what follows are cut into chunks', () => {
   }
 });
 
-test('other bytes are refused as soon as they differ', () => {
+test('an invalid preface is rejected at the first differing byte', () => {
   const preface = new Preface();
   preface.strip(PREFACE.subarray(0, 3));
   assert.equal(preface.isWhole, false);

@@ -1,7 +1,4 @@
-/**
- * Takes off the fixed bytes that a client's connection begins with (RFC 9113, section 3.4), in as many chunks as they
- * come in.
- */
+/** Strips the client's connection preface (RFC 9113, section 3.4), which may span several chunks. */
 import { ConnectionError } from './errors.ts';
 import { ErrorCode, PREFACE } from './protocol.ts';
 
@@ -13,8 +10,8 @@ export class Preface {
   }
 
   /**
-   * Returns the part of the chunk that follows the preface. @throws ConnectionError for other bytes, as soon as they
-   * differ
+   * Returns the part of the chunk that follows the preface.
+   * @throws ConnectionError at the first byte that differs from the preface
    */
   strip(chunk: Buffer): Buffer {
     const length = Math.min(chunk.length, PREFACE.length - this.#seenBytes);

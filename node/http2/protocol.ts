@@ -1,19 +1,19 @@
-/** The numbers of HTTP/2 (RFC 9113). */
+/** HTTP/2 constants (RFC 9113). */
 
 /** The first bytes that a client sends (section 3.4). */
 export const PREFACE: Buffer = Buffer.from('PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n');
 
-/** Size of a frame's head: length, type, flags, stream (section 4.1). */
+/** Size of a frame header: length, type, flags and stream ID (section 4.1). */
 export const FRAME_HEAD_BYTES = 9;
 
-/** The largest payload of a frame, unless SETTINGS allow more (section 4.2). */
+/** The maximum frame payload, unless SETTINGS allow more (section 4.2). */
 export const DEFAULT_MAX_FRAME_BYTES: number = 1 << 14;
-/** The window of a stream and of a connection, until told otherwise (section 6.9.2). */
+/** The initial flow control window of a stream and of a connection (section 6.9.2). */
 export const DEFAULT_WINDOW_BYTES: number = (1 << 16) - 1;
 export const MAX_WINDOW_BYTES = 0x7fffffff;
 export const DEFAULT_HEADER_TABLE_BYTES = 4096;
 
-/** Types of frames (section 6). */
+/** Section 6. */
 export const FrameType = {
   Data: 0,
   Headers: 1,
@@ -29,7 +29,7 @@ export const FrameType = {
 
 export const Flag = { None: 0, EndStream: 0x1, Ack: 0x1, EndHeaders: 0x4, Padded: 0x8, Priority: 0x20 } as const;
 
-/** Numbers of settings (section 6.5.2). */
+/** Section 6.5.2. */
 export const Setting = {
   HeaderTableSize: 1,
   EnablePush: 2,
@@ -39,7 +39,7 @@ export const Setting = {
   MaxHeaderListSize: 6,
 } as const;
 
-/** Codes of errors (section 7). */
+/** Section 7. */
 export const ErrorCode = {
   NoError: 0,
   ProtocolError: 1,

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { RateLimit } from './rate-limit.ts';
 
-test('a burst at once, then so many a second', () => {
+test('a rate limit allows a burst, then the configured rate', () => {
   let nowMs = 0;
   const allowance = new RateLimit(10, 100, nowMs);
   const spend = (): boolean => allowance.spend(() => nowMs);
@@ -11,14 +11,14 @@ test('a burst at once, then so many a second', () => {
   nowMs = 100;
   let passed = 0;
   while (spend()) passed += 1;
-  assert.equal(passed, 9); // the one that was refused counts too
+  assert.equal(passed, 9); // the rejected event counts too
   nowMs = 1_000_000;
   passed = 0;
   while (spend()) passed += 1;
   assert.equal(passed, 10);
 });
 
-test('what is earned can be spent, up to the burst', () => {
+test('earned tokens can be spent, up to the burst size', () => {
   const allowance = new RateLimit(2, 0, 0);
   const spend = (): boolean => allowance.spend(() => 0);
   allowance.earn(100);

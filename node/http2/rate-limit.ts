@@ -1,4 +1,4 @@
-/** Limits how often something may happen: so many times at once, and so many a second after that. */
+/** A token bucket rate limiter, with a burst size and a rate per second. */
 
 export class RateLimit {
   readonly #burst: number;
@@ -13,10 +13,7 @@ export class RateLimit {
     this.#updatedMs = nowMs;
   }
 
-  /**
-   * Counts something that happens. False when it has happened too often. The clock is asked only when the allowance
-   * that was left is used up.
-   */
+  /** Counts events, and returns false if they exceed the limit. Reads the clock only when the tokens run out. */
   spend(now: () => number, count = 1): boolean {
     if (this.#left < count) {
       const nowMs = now();

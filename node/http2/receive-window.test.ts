@@ -3,7 +3,7 @@ import test from 'node:test';
 import fc from '../../test/fast-check.ts';
 import { ReceiveWindow } from './receive-window.ts';
 
-test('a peer that keeps to its window is never refused, and never stuck', () => {
+test('a peer that respects its window is never rejected or stalled', () => {
   fc.assert(
     fc.property(fc.array(fc.integer({ min: 1, max: 50 })), (sizes) => {
       const window = new ReceiveWindow(100);
@@ -18,7 +18,7 @@ test('a peer that keeps to its window is never refused, and never stuck', () => 
   );
 });
 
-test('a peer that sends more is refused', () => {
+test('a peer that exceeds its window is rejected', () => {
   const window = new ReceiveWindow(100);
   assert.ok(window.receive(100));
   assert.ok(!window.receive(1));

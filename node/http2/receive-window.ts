@@ -1,4 +1,4 @@
-/** Knows how much more a peer may send (RFC 9113, section 6.9), and when to tell it that it may send more again. */
+/** Tracks a receive flow control window (RFC 9113, section 6.9), and decides when to send a WINDOW_UPDATE. */
 
 export class ReceiveWindow {
   readonly #size: number;
@@ -10,13 +10,13 @@ export class ReceiveWindow {
     this.#available = size;
   }
 
-  /** Counts received bytes. False when the peer has sent more than it may. */
+  /** Counts received bytes. Returns false if the peer exceeded the window. */
   receive(bytes: number): boolean {
     this.#available -= bytes;
     return this.#available >= 0;
   }
 
-  /** Notes that received bytes were taken. @returns by how much to raise the window now; 0 while it can wait */
+  /** Records that received bytes were consumed. Returns the window increment to send now, or 0 to defer it. */
   consume(bytes: number): number {
     this.#consumed += bytes;
     if (this.#consumed * 2 < this.#size) return 0;

@@ -17,7 +17,7 @@ function headOf(...pairs: Pair[]): ReturnType<typeof requestHeadOf> {
   return requestHeadOf(pairs.map(([name, value]) => new HeaderField(name, value)));
 }
 
-test('a request', () => {
+test('a valid request is parsed', () => {
   const head = headOf(
     ...pseudo,
     [':authority', 'x'],
@@ -31,7 +31,7 @@ test('a request', () => {
   assert.equal(headOf([':method', 'CONNECT'], [':authority', 'x:1'])?.method, 'CONNECT');
 });
 
-test('no header is found that was not sent', () => {
+test('headers have no inherited properties', () => {
   assert.equal(headOf(...pseudo)?.headers['constructor'], undefined);
   assert.deepEqual(Object.keys(headOf(...pseudo, ['__proto__', 'x'])?.headers ?? {}), ['__proto__']);
 });
@@ -60,13 +60,13 @@ for (const [name, pairs] of Object.entries(malformed)) {
   test(`${name} is malformed`, () => assert.equal(headOf(...pairs), null));
 }
 
-test('trailers hold no pseudo-headers', () => {
+test('trailers must not contain pseudo-headers', () => {
   assert.equal(areValidTrailers([new HeaderField('a', 'b')]), true);
   assert.equal(areValidTrailers([new HeaderField(':path', '/')]), false);
   assert.equal(areValidTrailers([new HeaderField('A', 'b')]), false);
 });
 
-test('a block that is remembered means the same as one that is decoded, and is forgotten with the table', () => {
+test('a cached block matches its decoded form, and is invalidated when the table changes', () => {
   const heads = new RequestHeads(4096, 10_000);
   const encoder = new TestEncoder();
   const read = (token: string): [Buffer, unknown] => {
@@ -88,7 +88,7 @@ test('a block that is remembered means the same as one that is decoded, and is f
   assert.ok(moved.equals(indexed)); // the newest field has the lowest index, so the same bytes now mean another token
 });
 
-test('one that is too large, and one that is malformed, leave the tables in step', () => {
+test('an oversized or malformed block keeps the HPACK tables in sync', () => {
   const heads = new RequestHeads(4096, 200);
   const encoder = new TestEncoder();
   const block = (...pairs: Pair[]): Buffer =>

@@ -1,24 +1,24 @@
-/** The head of a request, read from its header block (RFC 9113, section 8.3.1). */
+/** A request's method, target and headers, parsed from its header block (RFC 9113, section 8.3.1). */
 import type { HeaderField } from './hpack/header-field.ts';
 
 export type RequestHead = {
   readonly method: string;
   /** The request's path; empty for CONNECT. */
   readonly path: string;
-  /** The host that is asked, with its port; null when only a header `host` says it, or nothing. */
+  /** The `:authority` pseudo-header; null if absent, even when there is a `host` header. */
   readonly authority: string | null;
-  /** The fields that are no pseudo-headers; one that came more than once has its values joined by commas. */
+  /** The regular headers. Repeated headers are joined with commas. */
   readonly headers: Readonly<Record<string, string>>;
-  /** The length that the request has announced; null when it has announced none. */
+  /** Null if the request has no content-length. */
   readonly contentLength: number | null;
 };
 
 const DIGITS = /^\d{1,15}$/;
 
-/** The head that these fields make; null when it is malformed (section 8.1.1). */
+/** Returns null if the request is malformed (section 8.1.1). */
 export function requestHeadOf(fields: readonly HeaderField[]): RequestHead | null {
   const pseudo: { method?: string; scheme?: string; path?: string; authority?: string } = {};
-  // The object has no prototype, because names come from the peer: none of them may be found on one.
+  // No prototype, because the names come from the peer and must not match inherited properties.
   const headers: Record<string, string> = Object.create(null) as Record<string, string>;
   let isPastPseudo = false;
   for (const { name, value, isPseudo, isValid } of fields) {
@@ -45,7 +45,7 @@ export function requestHeadOf(fields: readonly HeaderField[]): RequestHead | nul
   return { method: method!, path: path ?? '', authority: authority ?? null, headers, contentLength };
 }
 
-/** Whether fields may follow a request's data: any may but pseudo-headers (section 8.1). */
+/** Trailers may contain any valid field except pseudo-headers (section 8.1). */
 export function areValidTrailers(fields: readonly HeaderField[]): boolean {
   return fields.every(({ isValid, isPseudo }) => isValid && !isPseudo);
 }

@@ -1,11 +1,14 @@
 /**
- * Turns header blocks into heads of requests. A caller's blocks are mostly the same few bytes that point at fields it
- * has sent before: such a block is decoded once, and its head, which nobody changes, is used again.
+ * Decodes header blocks into request heads, with a cache. A client's blocks are mostly the same few bytes of table
+ * references, so each is decoded once and its immutable head is reused.
  */
 import { HpackDecoder } from './hpack/decoder.ts';
 import { areValidTrailers, type RequestHead, requestHeadOf } from './request-head.ts';
 
-/** What a block says. `Malformed` and `TooLarge` concern one request: the tables are still as its sender has them. */
+/**
+ * The result of decoding a block. `Malformed` and `TooLarge` affect only one request, because the HPACK tables stay in
+ * sync.
+ */
 export type ReadHead = RequestHead | 'Malformed' | 'TooLarge';
 
 const MAX_REMEMBERED = 64;
@@ -13,7 +16,7 @@ const MAX_REMEMBERED_BYTES = 64;
 
 export class RequestHeads {
   readonly #decoder: HpackDecoder;
-  /** Heads by the bytes of their blocks, as long as the table is the same. */
+  /** Heads by encoded block, valid until the dynamic table changes. */
   readonly #remembered = new Map<string, RequestHead>();
 
   constructor(maxTableBytes: number, maxListBytes: number) {
@@ -38,7 +41,10 @@ export class RequestHeads {
     return head;
   }
 
-  /** Whether a block that ends a request is well-formed. @throws HpackError */
+  /**
+   * Whether a trailer block is well-formed.
+   * @throws HpackError
+   */
   readTrailers(bytes: Buffer, start: number, end: number): boolean {
     const fields = this.#decode(bytes, start, end);
     return fields !== null && areValidTrailers(fields);

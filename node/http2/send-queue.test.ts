@@ -3,7 +3,7 @@ import test from 'node:test';
 import fc from '../../test/fast-check.ts';
 import { SendQueue } from './send-queue.ts';
 
-test('bytes come out in order, in whatever pieces are asked for', () => {
+test('bytes are dequeued in order, in pieces of the requested size', () => {
   const step = fc.oneof(
     fc.record({ push: fc.uint8Array({ maxLength: 20 }) }),
     fc.record({ take: fc.integer({ min: 1, max: 12 }) }),

@@ -1,10 +1,10 @@
-/** The bytes of one stream that wait for room, in order. They are kept by reference, not copied. */
+/** A stream's data that is waiting to be sent, in order. Chunks are referenced, not copied. */
 
 const TAKEN = Buffer.alloc(0);
 
 export class SendQueue {
   #chunks: Buffer[] = [];
-  /** The chunk that goes next, and how much of it has been taken. */
+  /** The next chunk to send, and the offset within it. */
   #next = 0;
   #offset = 0;
   #bytes = 0;
@@ -14,7 +14,7 @@ export class SendQueue {
     return this.#bytes;
   }
 
-  /** How much memory the chunks take: one that is taken in part is there as a whole. */
+  /** Memory held by the chunks. A partially sent chunk counts in full. */
   get heldBytes(): number {
     return this.#heldBytes;
   }
@@ -26,7 +26,7 @@ export class SendQueue {
     this.#heldBytes += chunk.length;
   }
 
-  /** Takes up to `maxBytes` of the first chunk; there must be one. */
+  /** Takes up to `maxBytes` of the first chunk. The queue must not be empty. */
   take(maxBytes: number): Buffer {
     const chunk = this.#chunks[this.#next]!;
     const end = Math.min(chunk.length, this.#offset + maxBytes);
@@ -42,7 +42,7 @@ export class SendQueue {
     this.#chunks[this.#next] = TAKEN;
     this.#next += 1;
     this.#offset = 0;
-    // Their places are given up many at a time, because that moves all others.
+    // Compact the array in batches, because that moves all remaining chunks.
     if (this.#next < 32 && this.#next < this.#chunks.length) return;
     this.#chunks = this.#chunks.slice(this.#next);
     this.#next = 0;

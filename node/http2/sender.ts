@@ -1,6 +1,6 @@
 /**
- * The sending half of a connection. Frames of one turn are gathered and written at once. Data wait for the client's
- * windows (RFC 9113, section 5.2) and for the socket, and streams that wait take turns, a frame each.
+ * The sending half of a connection. The frames of one event loop iteration are written together. Data is subject to
+ * flow control (RFC 9113, section 5.2) and socket backpressure. Waiting streams are served round-robin, one frame each.
  */
 import type { Socket } from 'node:net';
 import type { BufferedResponse } from '../server/response-budget.ts';
@@ -19,23 +19,23 @@ import {
 import type { SettingsChange } from './settings.ts';
 import { NO_TRAILERS, type Stream } from './stream.ts';
 
-/** The most bytes of one write; more waits until the socket has taken it. */
+/** Maximum size of one write. Further data waits until the socket has accepted it. */
 const MAX_WRITE_BYTES = 256 * 1024;
-/** A client is taken to read data in pieces of this size, as Go's does: it may have something to say after each. */
+/** Assume that clients read in pieces of this size, as Go's does, and may send control frames after each. */
 const PIECE_BYTES = 4096;
 
 export class Sender {
-  /** Frames that no window holds back. Whoever adds to it calls `schedule`. */
+  /** Frames that flow control does not hold back. Call `schedule` after adding to it. */
   readonly output: Output = new Output();
   readonly #socket: Socket;
   readonly #turn: FlushScheduler;
-  /** Called when all of a stream was sent. */
+  /** Called when a stream has been completely sent. */
   readonly #onFinished: (stream: Stream) => void;
-  /** Counts the answer of a stream whose client takes its time. */
+  /** Charges a slow client's buffered response to the response budget. */
   readonly #hold: (stream: Stream, bytes: number) => BufferedResponse;
   #window = DEFAULT_WINDOW_BYTES;
   #streamWindow = DEFAULT_WINDOW_BYTES;
-  /** Streams that wait to send data, and whose own window has room. */
+  /** Streams with queued data and an open stream window. */
   readonly #ready = new Set<Stream>();
   #waitingBytes = 0;
   #dataPieces = 0;
@@ -54,22 +54,22 @@ export class Sender {
     this.#hold = hold;
   }
 
-  /** How many bytes a new stream may send at first. */
+  /** The initial send window of a new stream. */
   get streamWindow(): number {
     return this.#streamWindow;
   }
 
-  /** How many bytes of all streams wait for windows or for the socket. */
+  /** Bytes queued across all streams, waiting for flow control or the socket. */
   get waitingBytes(): number {
     return this.#waitingBytes;
   }
 
-  /** How many pieces of data were ever sent. Each frame has at least one. */
+  /** Total pieces of data sent. Each DATA frame counts as at least one. */
   get dataPieces(): number {
     return this.#dataPieces;
   }
 
-  /** Whether the client does not read as fast as it is written to. */
+  /** Whether the socket is applying backpressure. */
   get isBlocked(): boolean {
     return this.#socket.writableNeedDrain;
   }
@@ -80,7 +80,10 @@ export class Sender {
     this.#turn.schedule(this);
   }
 
-  /** Takes over the client's settings. @param streams those that are open */
+  /**
+   * Applies the client's settings.
+   * @param streams the open streams
+   */
   apply({ headerTableBytes, initialWindowBytes }: SettingsChange, streams: Iterable<Stream>): boolean {
     if (headerTableBytes !== undefined && headerTableBytes < DEFAULT_HEADER_TABLE_BYTES) this.#mustForgetTable = true;
     if (initialWindowBytes === undefined) return true;
@@ -90,14 +93,14 @@ export class Sender {
     return true;
   }
 
-  /** Raises the connection's window. False when it would be larger than a window can be. */
+  /** Increases the connection's window. Returns false on overflow. */
   raiseWindow(by: number): boolean {
     this.#window += by;
     if (this.#ready.size > 0) this.schedule();
     return this.#window <= MAX_WINDOW_BYTES;
   }
 
-  /** Raises a stream's window. False when it would be larger than a window can be. */
+  /** Increases a stream's window. Returns false on overflow. */
   raiseStreamWindow(stream: Stream, by: number): boolean {
     stream.sendWindow += by;
     if (stream.waiting.bytes > 0) {
@@ -142,14 +145,14 @@ export class Sender {
       stream.hold(chunk);
       this.#waitingBytes += length;
       if (stream.held !== null) stream.held.add(length);
-      // Small answers are counted too when many of them wait on one connection.
+      // Small responses also count toward the budget when many are queued on one connection.
       else if (this.#waitingBytes > LARGE_RESPONSE_BYTES) stream.held = this.#hold(stream, stream.waiting.heldBytes);
       if (stream.sendWindow > 0) this.#ready.add(stream);
     }
     this.schedule();
   }
 
-  /** Ends a stream, after all its data. */
+  /** Ends a stream after its queued data is sent. */
   finish(stream: Stream, block: Buffer): void {
     if (stream.waiting.bytes > 0) {
       stream.trailers = block;
@@ -158,24 +161,24 @@ export class Sender {
     this.#finish(stream, block);
   }
 
-  /** Drops everything that a stream still has to send. To be called before the stream's queue is cleared. */
+  /** Discards a stream's unsent data. Call it before clearing the stream's queue. */
   forget(stream: Stream): void {
     this.#ready.delete(stream);
     this.#release(stream);
     this.#waitingBytes -= stream.waiting.bytes;
   }
 
-  /** Writes as much as windows and the socket have room for. */
+  /** Writes as much as flow control and the socket allow. */
   flush(): void {
     this.#isScheduled = false;
-    // A blocked socket tells when it has room again.
+    // A blocked socket emits 'drain' when it is writable again.
     if (!this.#socket.writable || this.isBlocked) return;
     this.#takeTurns();
     this.#write();
     if (this.#ready.size > 0 && this.#window > 0 && !this.isBlocked) this.schedule();
   }
 
-  /** Writes everything that was gathered, and ends the socket once it has taken that. */
+  /** Writes all buffered output, then ends the socket. */
   end(): void {
     if (!this.#socket.writable) return;
     this.#write();
@@ -195,7 +198,7 @@ export class Sender {
     this.#socket.uncork();
   }
 
-  /** Lets streams send a frame each. A stream that has sent its frame goes to the end of the set. */
+  /** Sends one frame per stream, round-robin. A stream that has sent moves to the end of the set. */
   #takeTurns(): void {
     for (const stream of this.#ready) {
       if (this.#window <= 0 || this.output.bytes >= MAX_WRITE_BYTES) return;

@@ -1,6 +1,6 @@
 /**
- * HTTP/2 on connections that someone else has accepted (port-sharing.ts). A service such as gRPC answers the requests
- * that are its own, and a server of HTTP/1.1 all others (http1-bridge.ts).
+ * Serves HTTP/2 on connections accepted by port-sharing.ts. A service such as gRPC handles its own requests, and all
+ * others go to the HTTP/1.1 server (http1-bridge.ts).
  *
  *     const server = new Http2Server({ service, answers, isDraining, limits: http2Limits });
  *     server.accept(socket, http1);
@@ -19,30 +19,31 @@ import type { Receiver, Stream } from './stream.ts';
 
 export type Http2Limits = {
   /**
-   * The most requests at once that a server of HTTP/1.1 answers. That server should refuse some before, and can say why.
+   * Maximum concurrent requests passed to the HTTP/1.1 server. That server should have a lower limit of its own,
+   * because it can return a reason.
    */
   readonly maxHttp1Requests: number;
-  /** How often a connection is pinged. If it has not answered one ping when the next is due, it is dead. */
+  /** Interval between pings. A connection that has not acknowledged a ping when the next is due is considered dead. */
   readonly pingIntervalMs: number;
 };
 
 export const http2Limits: Http2Limits = { maxHttp1Requests: 20_000, pingIntervalMs: 60_000 };
 
-/** Answers requests of HTTP/2 itself, with no HTTP/1.1 between. */
+/** Handles HTTP/2 requests directly, without the HTTP/1.1 bridge. */
 export type Http2Service = {
-  /** Whether a request is one for this service. */
+  /** Whether this service handles the request. */
   takes(head: RequestHead): boolean;
-  /** Begins to answer a request. It returns null when it wants none of what the client sends. */
+  /** Handles a request. Returns null to ignore the request body. */
   serve(stream: Stream): Receiver | null;
-  /** Ends what would go on for days, and lets the rest finish. */
+  /** Ends long-lived streams, and lets other requests finish. */
   close(): void;
 };
 
 export type Http2ServerOptions = {
   readonly service: Http2Service;
-  /** Counts the answers that wait for clients to read them. */
+  /** The budget for responses that clients have not read yet. */
   readonly answers: ResponseBudget;
-  /** Whether the member is about to stop. Answers of HTTP/1.1 then send their clients elsewhere. */
+  /** Whether the member is shutting down. HTTP/1.1 responses then send their clients elsewhere. */
   readonly isDraining: () => boolean;
   readonly limits: Http2Limits;
 };
@@ -85,9 +86,9 @@ export class Http2Server implements Http2Acceptor {
     for (const connection of this.#connections) connection.ping();
   }
 
-  /** @throws StreamError when there are too many: the client may try again */
+  /** @throws StreamError if there are too many requests. The client may retry. */
   #serveAsHttp1(stream: Stream, http1: Http1Server): Receiver | null {
-    // A tunnel is refused at once: whoever asks for one sends no end that could be waited for.
+    // Reject CONNECT immediately, because a tunnel request never ends its stream.
     if (stream.head.method === 'CONNECT') {
       stream.finish(NO_TUNNELS);
       return null;

@@ -1,7 +1,4 @@
-/**
- * SETTINGS (RFC 9113, section 6.5): those of the client, as far as a server that pushes nothing needs them, and our
- * own.
- */
+/** Parses the client SETTINGS that a server without push needs, and encodes our own (RFC 9113, section 6.5). */
 import { ConnectionError } from './errors.ts';
 import { ErrorCode, MAX_WINDOW_BYTES, Setting } from './protocol.ts';
 
@@ -23,8 +20,7 @@ export function parseSettings(bytes: Buffer, start: number, end: number): Settin
     const value = bytes.readUInt32BE(at + 2);
     switch (bytes.readUInt16BE(at)) {
       case Setting.HeaderTableSize:
-        // The lowest size in a frame counts, because the peer has forgotten everything above it (RFC 7541, section
-        // 4.2).
+        // Use the lowest size in the frame, because the peer has evicted everything above it (RFC 7541, section 4.2).
         change.headerTableBytes = Math.min(value, change.headerTableBytes ?? value);
         break;
       case Setting.EnablePush:
@@ -42,7 +38,7 @@ export function parseSettings(bytes: Buffer, start: number, end: number): Settin
         }
         break;
       default:
-      // All other settings are ignored: they are unknown, or only bound what we never send.
+      // Other settings are unknown, or limit things that we never send.
     }
   }
   return change;

@@ -7,7 +7,7 @@ import { StreamTable } from './stream-table.ts';
 
 const streamOf = (id: number): Stream => new Stream(id, {} as RequestHead, {} as StreamOwner, 0);
 
-test('ids only rise, also over those that were passed by', () => {
+test('stream IDs must increase, and skipped IDs cannot be used later', () => {
   const table = new StreamTable();
   table.begin(5);
   for (const id of [5, 3]) assert.throws(() => table.begin(id), { code: ErrorCode.StreamClosed });
@@ -15,7 +15,7 @@ test('ids only rise, also over those that were passed by', () => {
   assert.equal(table.lastId, 7);
 });
 
-test('a stream is open from when it is added until it is deleted', () => {
+test('a stream is open from add until delete', () => {
   const table = new StreamTable();
   const stream = streamOf(1);
   table.begin(1);
@@ -27,14 +27,14 @@ test('a stream is open from when it is added until it is deleted', () => {
   assert.deepEqual([table.size, table.get(1)], [0, undefined]);
 });
 
-test('idle is what no request came with: any of an even number, and all above the last', () => {
+test('even stream IDs and IDs above the last request are idle', () => {
   const table = new StreamTable();
   table.begin(5);
   for (const id of [1, 3, 5]) table.assertNotIdle(id);
   for (const id of [2, 7]) assert.throws(() => table.assertNotIdle(id), { code: ErrorCode.ProtocolError });
 });
 
-test('what was on its way when we closed its stream, or after our GOAWAY, is ignored', () => {
+test('in-flight frames are ignored after we reset their stream or sent GOAWAY', () => {
   const table = new StreamTable();
   table.begin(3);
   assert.equal(table.isIgnored(3), false);

@@ -1,6 +1,6 @@
 /**
- * The streams of one connection (RFC 9113, section 5.1): those that are open, and what can be told of all others by
- * their ids.
+ * Tracks a connection's streams (RFC 9113, section 5.1). Open streams are stored; the state of others is inferred from
+ * their IDs.
  */
 import { ConnectionError } from './errors.ts';
 import { ErrorCode } from './protocol.ts';
@@ -16,22 +16,22 @@ export class StreamTable {
   #lastId = 0;
   #isLeaving = false;
 
-  /** How many streams are open. */
+  /** The number of open streams. */
   get size(): number {
     return this.#open.size;
   }
 
-  /** The highest id that a request came with. */
+  /** The highest stream ID that the client has used for a request. */
   get lastId(): number {
     return this.#lastId;
   }
 
-  /** Whether GOAWAY was sent, so that no new streams are taken. */
+  /** Whether GOAWAY was sent, after which new streams are not accepted. */
   get isLeaving(): boolean {
     return this.#isLeaving;
   }
 
-  /** The open stream with this id; undefined when there is none. */
+  /** Returns undefined if the stream is not open. */
   get(id: number): Stream | undefined {
     return this.#open.get(id);
   }
@@ -41,8 +41,8 @@ export class StreamTable {
   }
 
   /**
-   * Notes that a request came with this id, whatever becomes of it. @throws ConnectionError for an id that is not a new
-   * one
+   * Records that a request used this ID, even if it is later refused.
+   * @throws ConnectionError if the ID is not above all earlier ones
    */
   begin(id: number): void {
     if (id <= this.#lastId) {
@@ -59,7 +59,7 @@ export class StreamTable {
     this.#open.delete(stream.id);
   }
 
-  /** Notes that RST_STREAM was sent for a stream. */
+  /** Records that RST_STREAM was sent for a stream. */
   noteReset(id: number): void {
     this.#reset.add(id);
     if (this.#reset.size > MAX_RESET_IDS) this.#reset.delete(this.#reset.values().next().value!);
@@ -69,15 +69,12 @@ export class StreamTable {
     this.#isLeaving = true;
   }
 
-  /**
-   * Whether frames of this stream are ignored: it was reset by us, or came after our GOAWAY, and the client could not
-   * know.
-   */
+  /** Whether to ignore this stream's frames, because the client may not have seen our RST_STREAM or GOAWAY yet. */
   isIgnored(id: number): boolean {
     return (this.#isLeaving && id > this.#lastId) || this.#reset.has(id);
   }
 
-  /** @throws ConnectionError for a stream that no request came with */
+  /** @throws ConnectionError if the stream was never opened */
   assertNotIdle(id: number): void {
     if (id <= this.#lastId && id % 2 === 1) return;
     throw new ConnectionError(ErrorCode.ProtocolError, `stream ${id} was never opened`);

@@ -1,39 +1,39 @@
-/** One request and its answer (RFC 9113, section 5), as the part that answers it sees them. */
+/** One request and its response (RFC 9113, section 5), as seen by the handler. */
 import type { Socket } from 'node:net';
 import type { BufferedResponse } from '../server/response-budget.ts';
 import { ReceiveWindow } from './receive-window.ts';
 import type { RequestHead } from './request-head.ts';
 import { SendQueue } from './send-queue.ts';
 
-/** Takes what the client sends on a stream. */
+/** Receives the request body of a stream. */
 export type Receiver = {
   data(chunk: Buffer): void;
-  /** The client has sent everything. */
+  /** The request is complete. */
   end(): void;
-  /** The stream is closed: it was answered or reset, or the connection is gone. Called once. */
+  /** Called once when the stream closes: after the response, a reset, or the loss of the connection. */
   closed(): void;
 };
 
-/** The connection, as far as a stream needs it. */
+/** The part of the connection that a stream uses. */
 export type StreamOwner = {
   readonly socket: Socket;
-  /** Whether a client that leaves a ping unanswered is taken for dead. Otherwise TCP alone tells. */
+  /** Whether a client that does not acknowledge a ping is considered dead. Otherwise only TCP detects that. */
   mustAnswerPings: boolean;
   sendHeaders(stream: Stream, block: Buffer): void;
   sendData(stream: Stream, chunk: Buffer): void;
   finish(stream: Stream, block: Buffer): void;
   reset(stream: Stream): void;
   raiseWindow(stream: Stream, bytes: number): void;
-  /** Takes no new stream, and ends after the last that is open. */
+  /** Accepts no new streams, and ends the connection after the last open one. */
   close(): void;
 };
 
 /**
- * The window of a stream. It is larger than HTTP/2's default, so that a large value does not wait for a round trip
- * every 64 KiB.
+ * A stream's receive window. It exceeds the HTTP/2 default, so that a large value does not need a round trip every 64
+ * KiB.
  */
 export const STREAM_WINDOW_BYTES: number = 1 << 20;
-/** Once this many bytes wait to be sent, `send` asks its caller to wait. */
+/** `send` applies backpressure once this many bytes are queued. */
 const MAX_WAITING_BYTES = 64 * 1024;
 
 const EMPTY_QUEUE = new SendQueue();
@@ -45,27 +45,24 @@ export class Stream {
   readonly head: RequestHead;
   readonly session: StreamOwner;
   /**
-   * The trailers that say that the answer was broken off. Null where trailers say nothing of how an answer ended: one
-   * that ends too early would be taken for whole, so its stream is reset.
+   * The trailers that report an aborted response. If null, the protocol's trailers carry no status, so the stream is
+   * reset instead; a truncated response would otherwise look complete.
    */
   brokenOff: Buffer | null = null;
 
-  // The connection alone changes this field and those that follow.
+  // Only the connection modifies this field and the following ones.
   receiver: Receiver | null = null;
   isRemoteEnded = false;
-  /** The bytes of the body that have come, without padding. */
+  /** Body bytes received, excluding padding. */
   receivedBytes = 0;
   readonly receiveWindow: ReceiveWindow = new ReceiveWindow(STREAM_WINDOW_BYTES);
-  /** How many more bytes the client takes on this stream; may be negative (section 6.9.2). */
+  /** The stream's send window, which may be negative (section 6.9.2). */
   sendWindow: number;
-  /**
-   * The data that wait to be sent. Most streams never have to wait: they share a queue that stays empty. Only `hold`
-   * adds to it.
-   */
+  /** Data waiting to be sent. Most streams never wait, and share one empty queue until `hold` is called. */
   waiting: SendQueue = EMPTY_QUEUE;
-  /** Counts the bytes that wait, from the moment that they are many. */
+  /** The charge against the response budget, once the queued data is large. */
   held: BufferedResponse | null = null;
-  /** Trailers that are sent when no data wait any more. */
+  /** Trailers to send after the queued data. */
   trailers: Buffer | null = null;
 
   #hasSentHeaders = false;
@@ -96,14 +93,14 @@ export class Stream {
     else this.#onClose.push(listener);
   }
 
-  /** Sends the headers of the answer; once, before anything else. */
+  /** Sends the response headers. Call it once, before sending anything else. */
   sendHeaders(block: Buffer): void {
     if (this.#isClosed || this.#isFinished) return;
     this.#hasSentHeaders = true;
     this.session.sendHeaders(this, block);
   }
 
-  /** Sends data. Resolves when there is room for more, or nobody to send to; undefined when there is room at once. */
+  /** Sends data. Under backpressure, returns a promise that resolves when the queue drains or the stream closes. */
   send(chunk: Buffer): Promise<void> | undefined {
     if (this.#isClosed || this.#isFinished) return undefined;
     this.session.sendData(this, chunk);
@@ -113,8 +110,8 @@ export class Stream {
   }
 
   /**
-   * Ends the answer. Whatever the client still sends is of no use then, and it is told so.
-   * @param block headers where none were sent before, or trailers; without either the answer ends with its data
+   * Ends the response, and asks the client to stop if it is still sending.
+   * @param block the headers if none were sent, or else the trailers. If omitted, the response ends with its data.
    */
   finish(block: Buffer = NO_TRAILERS): void {
     if (this.#isClosed || this.#isFinished) return;
@@ -123,14 +120,14 @@ export class Stream {
     this.session.finish(this, block);
   }
 
-  /** Breaks the answer off: the client is told that it is not whole. */
+  /** Aborts the response with RST_STREAM, so that the client knows it is incomplete. */
   reset(): void {
     if (this.#isClosed || this.#isFinished) return;
     this.#isFinished = true;
     this.session.reset(this);
   }
 
-  /** The client may send what is left of its window, which is not raised any more. */
+  /** Stops sending window updates. The client can still use the rest of its window. */
   pause(): void {
     this.#isPaused = true;
   }
@@ -142,25 +139,25 @@ export class Stream {
     if (held > 0) this.#raise(held);
   }
 
-  /** Called by the connection when this many bytes of the window were used. */
+  /** Called by the connection when this many bytes of the receive window were consumed. */
   consumed(bytes: number): void {
     if (this.#isPaused) this.#heldBytes += bytes;
     else this.#raise(bytes);
   }
 
-  /** Called by the connection to keep a chunk, which is sent when there is room. */
+  /** Called by the connection to queue a chunk that cannot be sent yet. */
   hold(chunk: Buffer): void {
     if (this.waiting === EMPTY_QUEUE) this.waiting = new SendQueue();
     this.waiting.push(chunk);
   }
 
-  /** Called by the connection when no data wait any more. */
+  /** Called by the connection when the queue is empty. */
   drained(): void {
     this.#drain?.resolve();
     this.#drain = null;
   }
 
-  /** Called by the connection when the stream is closed; once. */
+  /** Called once by the connection when the stream closes. */
   close(): void {
     this.#isClosed = true;
     this.waiting = EMPTY_QUEUE;

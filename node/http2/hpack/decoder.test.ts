@@ -35,7 +35,7 @@ const ok = {
   'set-cookie': 'foo=ASDJKHQKBZXOQWEOPIUAXQWEOIU; max-age=3600; version=1',
 };
 
-/** The examples of RFC 7541, appendix C: blocks of one connection, one after the other. */
+/** The examples from RFC 7541, appendix C. Each is a sequence of blocks on one connection. */
 const examples: Record<string, readonly [tableBytes: number, ...(readonly [hex: string, fields: object])[]]> = {
   'C.2.1': [
     4096,
@@ -83,7 +83,7 @@ const examples: Record<string, readonly [tableBytes: number, ...(readonly [hex: 
 };
 
 for (const [name, [tableBytes, ...blocks]] of Object.entries(examples)) {
-  test(`the standard’s example ${name}`, () => {
+  test(`decodes RFC 7541 example ${name}`, () => {
     const decoder = new HpackDecoder(tableBytes, 10_000);
     for (const [hex, fields] of blocks) assert.deepEqual(Object.fromEntries(decodeHex(decoder, hex)!), fields);
   });
@@ -100,7 +100,7 @@ const field: fc.Arbitrary<TestField> = fc.record({
   isHuffman: fc.boolean(),
 });
 
-test('blocks of any encoder come back, whatever its table has forgotten', () => {
+test('blocks round-trip with any representation and table eviction', () => {
   const block = fc.record({
     fields: fc.array(field, { maxLength: 12 }),
     resize: fc.option(fc.integer({ min: 0, max: 4096 }), { freq: 4 }),
@@ -120,7 +120,7 @@ test('blocks of any encoder come back, whatever its table has forgotten', () => 
   );
 });
 
-test('what we write ourselves comes back', () => {
+test('blocks from encodeHeaders round-trip', () => {
   fc.assert(
     fc.property(fc.array(fc.tuple(ascii, fc.oneof(ascii, fc.constant('v'.repeat(20_000))))), (fields) => {
       const bytes = encodeHeaders(fields);
@@ -132,7 +132,7 @@ test('what we write ourselves comes back', () => {
   );
 });
 
-test('no bytes do more than fail', () => {
+test('arbitrary bytes either decode or throw HpackError', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), (bytes) => {
       try {
@@ -144,13 +144,13 @@ test('no bytes do more than fail', () => {
   );
 });
 
-test('a block that is cut, points nowhere, or resizes too late or too far is an error', () => {
+test('a truncated block, an invalid index, and a late or excessive table resize are errors', () => {
   const bad = ['80', 'be', 'ff80808080808001', 'ffffffffffff', '40', '400161', '4001', '8220', '3fe2 1f', '3f'];
   for (const hex of bad) assert.throws(() => decodeHex(new HpackDecoder(4096, 10_000), hex), HpackError, hex);
   assert.deepEqual(decodeHex(new HpackDecoder(4096, 10_000), '203fe11f82'), [[':method', 'GET']]);
 });
 
-test('a list above its limit is refused, and the table has taken note of it', () => {
+test('an oversized header list is rejected, but still updates the dynamic table', () => {
   const decoder = new HpackDecoder(4096, 100);
   const encoder = new TestEncoder();
   const kept = (name: string, length: number): TestField => ({

@@ -1,11 +1,13 @@
-/** Reads header blocks (RFC 7541, section 6), in the order in which they came: each may build on those before. */
+/**
+ * Decodes header blocks (RFC 7541, section 6). They must be decoded in order, because each may refer to earlier ones.
+ */
 import { DynamicTable } from './dynamic-table.ts';
 import { HeaderField } from './header-field.ts';
 import { HpackError } from './hpack-error.ts';
 import { decodeHuffman } from './huffman.ts';
 import { staticTable } from './static-table.ts';
 
-/** The largest integer that is accepted: larger than any of ours may be, and safe to shift. */
+/** The largest accepted integer. It exceeds all of our limits and is safe for bit shifts. */
 const MAX_INTEGER = 0x7fffffff;
 
 export class HpackDecoder {
@@ -18,8 +20,8 @@ export class HpackDecoder {
   #hasChanged = false;
 
   /**
-   * @param maxTableBytes the size that SETTINGS_HEADER_TABLE_SIZE allows the sender
-   * @param maxListBytes the most that the fields of one block may have, as SETTINGS_MAX_HEADER_LIST_SIZE counts them
+   * @param maxTableBytes the table size that SETTINGS_HEADER_TABLE_SIZE allows the sender
+   * @param maxListBytes the maximum size of one block's fields, as counted for SETTINGS_MAX_HEADER_LIST_SIZE
    */
   constructor(maxTableBytes: number, maxListBytes: number) {
     this.#maxTableBytes = maxTableBytes;
@@ -27,14 +29,14 @@ export class HpackDecoder {
     this.#table = new DynamicTable(maxTableBytes);
   }
 
-  /** Whether the last block has changed the table: the same bytes may mean something else after it. */
+  /** Whether the last block changed the dynamic table, after which the same bytes may decode differently. */
   get hasChanged(): boolean {
     return this.#hasChanged;
   }
 
   /**
-   * The fields of one whole block. Null when they are more than a list may hold; the table has taken note of them even
-   * then.
+   * Decodes a complete block. Returns null if its fields exceed the list size limit, but still updates the dynamic
+   * table.
    * @throws HpackError
    */
   decode(bytes: Buffer, start: number, end: number): HeaderField[] | null {
@@ -86,13 +88,16 @@ export class HpackDecoder {
     return field;
   }
 
-  /** Reads an integer (section 5.1). @param mask the bits of its prefix */
+  /**
+   * Reads an integer (section 5.1).
+   * @param mask the bits of its prefix
+   */
   #integer(mask: number): number {
     let value = this.#byte() & mask;
     if (value < mask) return value;
     for (let shift = 0; ; shift += 7) {
       const byte = this.#byte();
-      // An integer with a fifth byte of continuation is larger than any that could mean something here.
+      // A fifth continuation byte would exceed any meaningful value.
       if (shift > 21) throw new HpackError('an integer of a header block is too large');
       value += (byte & 0x7f) << shift;
       if (value > MAX_INTEGER) throw new HpackError('an integer of a header block is too large');

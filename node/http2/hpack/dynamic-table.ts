@@ -1,4 +1,4 @@
-/** The fields that one direction of a connection has sent before (RFC 7541, sections 2.3.2 and 4). */
+/** The HPACK dynamic table for one direction of a connection (RFC 7541, sections 2.3.2 and 4). */
 import type { HeaderField } from './header-field.ts';
 
 export class DynamicTable {
@@ -11,12 +11,12 @@ export class DynamicTable {
     this.#maxBytes = maxBytes;
   }
 
-  /** @param index counted from the newest field, which is 0 */
+  /** @param index 0 for the newest field */
   at(index: number): HeaderField | undefined {
     return this.#fields[this.#fields.length - 1 - index];
   }
 
-  /** Adds a field. One that is larger than the table empties it, which is no error (section 4.4). */
+  /** Adds a field. A field larger than the table empties it, which is not an error (section 4.4). */
   add(field: HeaderField): void {
     this.#evictDownTo(this.#maxBytes - field.sizeBytes);
     if (field.sizeBytes > this.#maxBytes) return;

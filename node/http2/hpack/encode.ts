@@ -1,19 +1,16 @@
 /**
- * Writes header blocks that any peer can read at any time: nothing in them builds on what was sent before, and nothing
- * is to be remembered (RFC 7541, section 6.2.2). So the same fields are always the same bytes, and can be made once.
+ * A stateless HPACK encoder that never uses the dynamic table (RFC 7541, section 6.2.2). The same fields always encode
+ * to the same bytes, so blocks can be precomputed.
  */
 import { staticTable } from './static-table.ts';
 
-/**
- * Tells the reader to forget all that it remembers: a lower SETTINGS_HEADER_TABLE_SIZE has to be answered with this
- * (section 4.2).
- */
+/** A dynamic table size update to 0, required after the peer lowers SETTINGS_HEADER_TABLE_SIZE (section 4.2). */
 export const FORGET_TABLE: Buffer = Buffer.from([0x20]);
 
 const indexByField = new Map(staticTable.map(({ name, value }, at) => [`${name}\n${value}`, at + 1]));
 const indexByName = new Map(staticTable.map(({ name }, at) => [name, at + 1] as const).toReversed());
 
-/** Encodes fields. Their names are in lower case; each character of a value is one byte. */
+/** Encodes fields. Names must be lowercase, and each character of a value is one byte. */
 export function encodeHeaders(fields: readonly (readonly [name: string, value: string])[]): Buffer {
   const parts: Buffer[] = [];
   for (const [name, value] of fields) {

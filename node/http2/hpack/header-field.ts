@@ -1,16 +1,13 @@
-/** A header's name and value, checked once: most fields of a request were sent before, and are then only pointed at. */
+/** A header field, validated once. Most fields of a request are references to previously sent ones. */
 
-/**
- * A field counts as this much larger than its text, in tables and in lists (RFC 7541, section 4.1; RFC 9113, section
- * 6.5.2).
- */
+/** The per-field overhead in table and list sizes (RFC 7541, section 4.1; RFC 9113, section 6.5.2). */
 const OVERHEAD_BYTES = 32;
 
-/** A valid name: HTTP/2 wants lower case only (RFC 9113, section 8.2.1); a pseudo-header begins with a colon. */
+/** A valid name is lowercase (RFC 9113, section 8.2.1). A pseudo-header starts with a colon. */
 const NAME = /^:?[!#$%&'*+\-.^_`|~0-9a-z]+$/;
-/** White space at either end of a value, which is not allowed (RFC 9113, section 8.2.1). */
+/** Leading or trailing whitespace in a value, which is forbidden (RFC 9113, section 8.2.1). */
 const SPACE_AT_END = /^[ \t]|[ \t]$/;
-/** Headers that speak of an HTTP/1.1 connection, which HTTP/2 forbids (RFC 9113, section 8.2.2). */
+/** Connection-specific HTTP/1.1 headers, which HTTP/2 forbids (RFC 9113, section 8.2.2). */
 const CONNECTION_SPECIFIC = new Set(['connection', 'proxy-connection', 'keep-alive', 'transfer-encoding', 'upgrade']);
 
 export class HeaderField {
@@ -18,7 +15,7 @@ export class HeaderField {
   readonly value: string;
   readonly sizeBytes: number;
   readonly isPseudo: boolean;
-  /** Whether the field may stand in a request, as far as it alone can tell. */
+  /** Whether the field is valid in a request, considered in isolation. */
   readonly isValid: boolean;
 
   /** @param value each character is one byte */

@@ -1,11 +1,7 @@
-/**
- * The Huffman code of HPACK (RFC 7541, appendix B). It is canonical: symbols of one length count up in order, so the
- * lengths say it all.
- */
+/** The HPACK Huffman code (RFC 7541, appendix B). It is canonical, so the code lengths fully determine it. */
 
 /**
- * The length in bits of the code for each of the 256 octets, and last of the end-of-string symbol, which no string may
- * hold.
+ * Code length in bits for each of the 256 octets, then for the end-of-string symbol, which must not appear in a string.
  */
 // biome-ignore format: sixteen in a row
 const LENGTHS: readonly number[] = [
@@ -32,7 +28,7 @@ export const END_OF_STRING = 256;
 
 export type HuffmanCode = { readonly symbol: number; readonly code: number; readonly bits: number };
 
-/** The code of each symbol, at the symbol's number. */
+/** The codes, indexed by symbol. */
 export const huffmanCodes: readonly HuffmanCode[] = assignCodes();
 
 function assignCodes(): HuffmanCode[] {

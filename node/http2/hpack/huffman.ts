@@ -1,14 +1,14 @@
-/** Decodes Huffman strings (RFC 7541, section 5.2) four bits at a time, by a table of all states made at the start. */
+/** Decodes Huffman strings (RFC 7541, section 5.2) four bits at a time, using a state table built at startup. */
 import { HpackError } from './hpack-error.ts';
 import { END_OF_STRING, huffmanCodes } from './huffman-code.ts';
 
 const NIBBLES = 16;
 const FAILED = -1;
 const NOTHING = -1;
-/** The longest padding at the end of a string: it is shorter than a byte. */
+/** Padding at the end of a string must be shorter than a byte. */
 const MAX_PADDING_BITS = 7;
 
-/** An inner node of the code's tree, with what its two branches lead to. */
+/** An inner node of the code tree. */
 type Node = {
   readonly index: number;
   readonly depth: number;
@@ -17,14 +17,17 @@ type Node = {
 };
 
 /**
- * The tables tell for a state and the next four bits the state after them, and the symbol that ended on the way. There
- * is at most one, as no code is shorter than five bits.
+ * For each state and the next four bits: the next state, and the symbol emitted, if any. There is at most one, because
+ * no code is shorter than five bits.
  */
 const { next, emitted, mayEnd } = buildTable();
 
 let scratch: Buffer = Buffer.allocUnsafe(4096);
 
-/** Decodes a string; each of its characters stands for one byte. @throws HpackError */
+/**
+ * Decodes a string with one character per byte.
+ * @throws HpackError
+ */
 export function decodeHuffman(bytes: Uint8Array, start: number, end: number): string {
   const room = Math.ceil(((end - start) * 8) / 5);
   if (room > scratch.length) scratch = Buffer.allocUnsafe(room);
@@ -71,7 +74,7 @@ function buildTable(): { next: Int16Array; emitted: Int16Array; mayEnd: Uint8Arr
   return { next, emitted, mayEnd };
 }
 
-/** The inner nodes of the code's tree, the root first. */
+/** Returns the inner nodes of the code tree, root first. */
 function buildTree(): Node[] {
   const root: Node = { index: 0, depth: 0, isAllOnes: true, branches: [] };
   const nodes = [root];

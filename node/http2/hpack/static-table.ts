@@ -1,4 +1,4 @@
-/** The fields that every HPACK peer knows from the start (RFC 7541, appendix A). */
+/** The HPACK static table (RFC 7541, appendix A). */
 import { HeaderField } from './header-field.ts';
 
 const ENTRIES: readonly (readonly [name: string, value: string])[] = [
@@ -65,5 +65,5 @@ const ENTRIES: readonly (readonly [name: string, value: string])[] = [
   ['www-authenticate', ''],
 ];
 
-/** The fields in order; on the wire the first one has index 1. */
+/** The fields in order. On the wire, indexes start at 1. */
 export const staticTable: readonly HeaderField[] = ENTRIES.map(([name, value]) => new HeaderField(name, value));

@@ -1,4 +1,4 @@
-/** A client that sends any frames to a `Connection`, good ones and others. */
+/** A test client that sends arbitrary frames, valid or not, to a `Connection`. */
 import { once } from 'node:events';
 import { connect, createServer, type Socket } from 'node:net';
 import type { TestContext } from 'node:test';
@@ -26,7 +26,7 @@ export const REQUEST: Buffer = encodeHeaders([
   [':path', '/'],
 ]);
 
-/** Answers a request with its own data, and with trailers when it has ended. */
+/** Echoes the request body, and sends trailers when it ends. */
 export function echo(stream: Stream): Receiver {
   stream.sendHeaders(OK);
   return {
@@ -38,7 +38,7 @@ export function echo(stream: Stream): Receiver {
 
 export type TestServer = {
   readonly port: number;
-  /** The server's connections, in the order in which they came. */
+  /** The server's connections, in the order accepted. */
   readonly connections: readonly Connection[];
   readonly closed: { count: number };
 };
@@ -95,7 +95,7 @@ export class RawClient {
     return new RawClient(socket);
   }
 
-  /** Connects a client that has sent its preface and SETTINGS. */
+  /** Connects and sends the preface and SETTINGS. */
   static async connect(t: TestContext, server: { port: number }, settings: Buffer = EMPTY): Promise<RawClient> {
     const client = await RawClient.open(t, server);
     client.socket.write(PREFACE);
@@ -113,8 +113,8 @@ export class RawClient {
   }
 
   /**
-   * The next frame that matches, among those that no earlier call has returned or passed over; rejects when the
-   * connection closes before.
+   * Returns the next matching frame that no earlier call has returned or skipped. Rejects if the connection closes
+   * first.
    */
   async next(what: (frame: SeenFrame) => boolean): Promise<SeenFrame> {
     for (;;) {
@@ -133,7 +133,7 @@ export class RawClient {
     return this.next((frame) => frame.type === type && (streamId === undefined || frame.streamId === streamId));
   }
 
-  /** Resolves when the server has taken everything that was sent before. */
+  /** Resolves when the server has processed all frames sent so far. */
   async settled(): Promise<void> {
     this.send(FrameType.Ping, 0, 0, Buffer.from('settled?'));
     await this.next(({ type, payload }) => type === FrameType.Ping && payload.toString() === 'settled?');

@@ -1,4 +1,4 @@
-/** An encoder that uses all of HPACK, as clients do and we do not. Its caller chooses how each field is represented. */
+/** A test encoder that uses all HPACK features, as clients do. The caller chooses each field's representation. */
 import { huffmanCodes } from '../huffman-code.ts';
 import { staticTable } from '../static-table.ts';
 
@@ -10,11 +10,11 @@ export type TestField = {
   readonly isHuffman: boolean;
 };
 
-/** Name bits of the first byte, and how many bits an index has in it (RFC 7541, section 6). */
+/** For each representation, the flag bits of the first byte and the mask of its index (RFC 7541, section 6). */
 const REPRESENTATIONS = { Kept: [0x40, 0x3f], NotKept: [0, 0x0f], NeverKept: [0x10, 0x0f] } as const;
 
 export class TestEncoder {
-  /** The fields that the reader remembers, newest first. */
+  /** The decoder's dynamic table, newest first. */
   readonly #table: { name: string; value: string }[] = [];
   #maxBytes = 4096;
 
