@@ -25,7 +25,7 @@ const everywhere = {
   'advertise-peer': 'db-0.db-peers.apps.svc:2380',
 };
 
-test('[::] is every address, and those of IPv4 alone where there is no IPv6', () => {
+test('[::] means all addresses, and falls back to IPv4 on a machine without IPv6', () => {
   for (const [infos, host] of [
     [[ip6], '::'],
     [[ip4, ip6], '::'],
@@ -43,7 +43,7 @@ test('[::] is every address, and those of IPv4 alone where there is no IPv6', ()
   }
 });
 
-test('an address that is named is taken as it is, in brackets where others are told of it', () => {
+test('an explicit address is used as is, and an IPv6 one is advertised in brackets', () => {
   const named = resolved({ 'listen-client': '[::1]:2379', 'listen-peer': '{{interface eth0}}:2380' }, ip6);
   assert.deepEqual(named.listenClient, { host: '::1', port: 2379 });
   assert.deepEqual(named.listenPeer, { host: 'fd00::7', port: 2380 });
@@ -51,7 +51,7 @@ test('an address that is named is taken as it is, in brackets where others are t
   assert.equal(named.advertisePeer, '[fd00::7]:2380');
 });
 
-test('a template that this machine cannot fill is a mistake in the settings, told with the flag', () => {
+test('a template that cannot be expanded is a configuration error that names the flag', () => {
   for (const [flag, value] of [
     ['name', '{{nothing}}'],
     ['name', '{{interface nope0}}'],

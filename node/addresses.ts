@@ -1,4 +1,4 @@
-/** Resolves the settings that may hold templates, for the machine that the member runs on. */
+/** Expands the address templates in the settings for the local machine. */
 import type { BootstrapMode, Config } from './config/config.ts';
 import { ConfigError } from './config/parse-config.ts';
 import { aboutSetting, type SettingName } from './config/settings.ts';
@@ -15,7 +15,7 @@ export type Addresses = {
   readonly formation: BootstrapMode;
 };
 
-/** @throws ConfigError when a template names what this machine does not have */
+/** @throws ConfigError if a template refers to something that this machine does not have */
 export function resolveAddresses(config: Config, machine: Machine): Addresses {
   const resolved: Resolve = (setting, text) => {
     try {
@@ -39,8 +39,8 @@ export function resolveAddresses(config: Config, machine: Machine): Addresses {
 type Resolve = (setting: SettingName, text: string) => string;
 
 /**
- * The address to listen at. `[::]` means every address, those of IPv4 too, on all machines. Where IPv6 is switched off
- * the system would refuse it, so every address of IPv4 is taken.
+ * Resolves a listen address. `[::]` means all addresses, including IPv4, on every machine. If IPv6 is disabled, binding
+ * it would fail, so `0.0.0.0` is used instead.
  */
 function listenAddress(text: string, { interfaces }: Machine): HostPort {
   const { host, port } = parseAddress(text);

@@ -33,7 +33,7 @@ const tokensOf = (text: string): ReturnType<typeof authTokens> => authTokens(aut
 const user = { name: 'u', passwordHash: null, roles: [], changedAt: 2 };
 const state: AuthState = { ...NO_AUTH, revision: 2, users: [user] };
 
-test('keys in the files that others make', () => {
+test('keys are loaded from the file formats that other tools write', () => {
   assert.ok(tokensOf('simple') instanceof SimpleTokens);
   const pkcs1 = file('rsa1.key', rsaPair.privateKey.export({ type: 'pkcs1', format: 'pem' }));
   const pkcs1Pub = file('rsa1.pub', rsaPair.publicKey.export({ type: 'pkcs1', format: 'pem' }));
@@ -53,7 +53,7 @@ test('keys in the files that others make', () => {
   assert.equal(tokensOf(`jwt,sign-method=RS256,pub-key=${rsa.pub}`).issue(state, user, 0), null);
 });
 
-test('a file that will not do is told in one line', () => {
+test('an unusable key file is reported in one line', () => {
   const small = pkcs8('small.key', generateKeyPairSync('rsa', { modulusLength: 1024 }).privateKey);
   const pss = pkcs8('pss.key', generateKeyPairSync('rsa-pss', { modulusLength: 2048 }).privateKey);
   const empty = file('empty', '');

@@ -1,4 +1,4 @@
-/** Makes the tokens that the settings name, with their keys read from files. */
+/** Creates the token provider that `--auth-token` selects, and loads its keys from files. */
 import { createPublicKey, createSecretKey, type KeyObject } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import type { AuthTokenSetting } from './config/auth-token-setting.ts';
@@ -11,7 +11,7 @@ import { privateKeyIn } from './transport/pem-files.ts';
 
 type JwtSetting = Extract<AuthTokenSetting, { kind: 'Jwt' }>;
 
-/** @throws ConfigError when a key cannot be read, or does not fit the method */
+/** @throws ConfigError if a key cannot be read or does not match the signing method */
 export function authTokens(setting: AuthTokenSetting): Tokens {
   if (setting.kind === 'Simple') return new SimpleTokens();
   const { signMethod: method, ttlMs } = setting;
@@ -30,16 +30,15 @@ export function authTokens(setting: AuthTokenSetting): Tokens {
 
 function secretOf({ privateKeyFile, signMethod }: JwtSetting): KeyObject {
   return keyIn('priv-key', privateKeyFile, signMethod, (content) => {
-    // A PEM file is refused: a key that others may know, or that belongs elsewhere, must not become the secret by a
-    // slip.
+    // Reject PEM files, so that a public key, or a key meant for something else, cannot become the secret by mistake.
     if (content.includes('-----BEGIN ')) throw new Error('it is a PEM file, not a shared secret');
     return createSecretKey(content);
   })!;
 }
 
-/** Reads a public key; from a certificate it takes the key in it. */
+/** Reads a public key, or extracts it from a certificate. */
 function readPublicKey(content: Buffer): KeyObject {
-  // Node would derive the public key from a private one, but a member that shall only verify must not have that.
+  // Node would derive the public key from a private one, but a verify-only member must not hold the private key.
   if (content.includes('PRIVATE KEY-----')) throw new Error('it contains a private key');
   try {
     return createPublicKey(content);

@@ -1,6 +1,6 @@
 /**
- * The client port of a member: the HTTP API, the etcd API over gRPC and its JSON gateway, the page, metrics. All of them
- * ask the same member and share one listener.
+ * A member's client port. The HTTP API, the etcd API (gRPC and JSON gateway), the web UI and the metrics share one
+ * listener and one member.
  */
 import { resolve } from 'node:path';
 import type { ApiReadiness } from '../client/types.ts';
@@ -29,7 +29,7 @@ import type { LocalMember } from './server/member.ts';
 import type { Observer } from './server/observer.ts';
 import type { ReloadingTls } from './transport/tls.ts';
 
-/** JSON needs more room than the bytes that it carries: base64 and escapes. */
+/** JSON is larger than the bytes that it carries, because of base64 and escapes. */
 const JSON_OVERHEAD = 1.7;
 
 export type ClientPortParts = {

@@ -1,8 +1,8 @@
-/** Why the system refused to open a file, for people. */
+/** Explains to a user why a file could not be opened. */
 
 /**
- * The reason alone, for a sentence that names the file. Of a file that its rights close Node says only `EACCES: permission denied`, which
- * tells nobody what to do.
+ * Returns only the reason, for use in a sentence that names the file. Node's `EACCES: permission denied` is replaced,
+ * because it does not say what to do.
  */
 export function reasonOf(error: unknown): string {
   const { code, message } = error as NodeJS.ErrnoException;

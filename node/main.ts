@@ -1,6 +1,5 @@
 /**
- * Runs one member as a process: assembles its parts and keeps them running until a signal. This is the only place that
- * knows them all.
+ * The member process: assembles all components and runs them until a signal arrives. No other module knows all of them.
  */
 import { existsSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { hostname, networkInterfaces } from 'node:os';
@@ -44,27 +43,27 @@ const MAX_FRAME_BYTES = 128 << 20;
 const RECONNECT = { minMs: 20, maxMs: 1000 };
 const HANDSHAKE_TIMEOUT_MS = 5000;
 const KEEP_ALIVE_MS = 1000;
-/** How long a Service may take to stop sending requests to a pod, on busy nodes. */
+/** How long a Service may take to stop routing requests to a pod, on busy nodes. */
 const DRAIN_MS = 2000;
 /**
- * How long handing over leadership may take: with a quorum it is some milliseconds; without one there is nobody to hand
- * over to.
+ * Timeout for the leadership transfer at shutdown. With a quorum it takes milliseconds; without one it cannot succeed.
  */
 const HAND_OVER_TIMEOUT_MS = 2000;
-/** How long a member that stops answers accepted requests before it ceases to take part. */
+/** How long a stopping member keeps serving accepted requests before it stops participating in the cluster. */
 const ANSWER_MS = 1000;
 
 type Log = Observer['log'];
 
-/** Exit codes, for whoever supervises the process. */
+/** Exit codes, for the process supervisor. */
 const CLEAN_STOP = 0;
 const FATAL = 70;
 
 /**
- * Runs until SIGTERM or SIGINT, then stops cleanly; a second signal ends the process at once.
+ * Runs until SIGTERM or SIGINT, then shuts down gracefully. A second signal terminates the process immediately.
  *
  * @returns the exit code
- * @throws ConfigError, also when it cannot listen or use its folder, and DataDirectoryInUse: nothing is left running then
+ * @throws DataDirectoryInUse, or ConfigError, which includes an unusable address or data directory. Nothing is left
+ * running.
  */
 export async function runMember(flags: Flags, env: Environment): Promise<number> {
   const config = parseConfig(flags, env, (file) => documentText(readFileSync(file), 'it'), isInUse);
@@ -97,12 +96,11 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
     throw error;
   }
   const drain = new Drain();
-  // The health port opens before anything is read: whoever watches must not take a long replay for a process that
-  // hangs.
+  // Open the health port before reading any data, so that probes do not mistake a long replay for a hung process.
   const health = await startHealth(config, addresses, drain, logger.log);
   const metrics = createMetrics();
   const onFatal = (error: unknown): void => {
-    // The disk failed or an invariant is broken: what this process would still do could not be trusted.
+    // The disk failed or an invariant was violated, so nothing that this process does can be trusted anymore.
     logger.log('error', 'fatal', { error: error instanceof Error ? (error.stack ?? error.message) : String(error) });
     logger.flush();
     process.exit(FATAL);
@@ -143,8 +141,8 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
     drain.begin();
     await handOver(member);
     const closed = server?.close(config.stopTimeoutMs);
-    // Accepted requests are answered while all of the member still runs. Those that wait for others, as a lock does, it
-    // has to end itself.
+    // Let accepted requests finish while the member is fully running. Stopping it then ends those that wait on others,
+    // such as lock requests.
     await Promise.race([closed, sleep(ANSWER_MS, undefined, { ref: false })]);
     await member.stop();
     await closed;
@@ -156,8 +154,8 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
 }
 
 /**
- * Whether a path is in use: it is a file, or the data folder of a member. One that was made by mistake has data by now
- * that must not be left behind.
+ * Whether a path is an existing file or a member's data directory. Even one created by mistake now holds data that must
+ * not be abandoned.
  */
 function isInUse(path: string): boolean {
   return statSync(path, { throwIfNoEntry: false })?.isFile() === true || existsSync(join(path, 'identity'));
@@ -270,18 +268,15 @@ async function startHealth(
   });
 }
 
-/**
- * Hands leadership over while every port still answers: the clients of a leader that stops notice a change of leader,
- * and nothing else.
- */
+/** Transfers leadership while all ports still serve, so that clients of a stopping leader see only a leader change. */
 async function handOver(member: LocalMember): Promise<void> {
   const { replica } = member;
   if (replica === null || !replica.leader.isSelf || (replica.state.membership?.voters.length ?? 0) < 2) return;
-  // A member that cannot hand over is stopped all the same; the stop tries once more with what is left of its time.
+  // Stop even if the transfer fails. `stop` tries once more in its remaining time.
   await member.transferLeader(null, { timeoutMs: HAND_OVER_TIMEOUT_MS, mayForward: false }).catch(() => undefined);
 }
 
-/** @throws ConfigError when the settings do not say how: whoever supervises the process shall notice */
+/** @throws ConfigError if the bootstrap settings are invalid, so that the process supervisor notices */
 async function form(
   config: Config,
   addresses: Addresses,
@@ -290,7 +285,7 @@ async function form(
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    // The module is loaded only when it is needed: the client and its fetch are a fifth of a member's memory at rest.
+    // Load the module lazily, because the client and its fetch account for a fifth of an idle member's memory.
     const { bootstrapOrJoin } = await import('./bootstrap/auto-bootstrap.ts');
     const fetch =
       clientTls === null ? undefined : (await import('../client/tls.ts')).tlsFetch(() => clientCredentials(clientTls));
@@ -314,8 +309,7 @@ async function form(
 }
 
 /**
- * Writes the damage that was found into the termination log, which Kubernetes shows as the reason where nobody reads
- * the log.
+ * Writes detected data corruption to the termination log, which Kubernetes shows even to users who do not read the log.
  */
 function noteDamage(member: LocalMember, terminationLog: string): void {
   const note = (): void => {

@@ -1,22 +1,22 @@
-/** Makes the driver's options from the user's settings. */
+/** Builds the driver's options from the configuration. */
 import type { Addresses } from './addresses.ts';
 import type { Config } from './config/config.ts';
 import { containerMemoryBytes } from './process/container-memory.ts';
 import type { MemberOptions } from './server/options.ts';
 
 /**
- * How many ticks of the core make a heartbeat: more count timeouts more finely, but each tick wakes a sleeping
- * processor, which is most of what an idle member costs.
+ * Raft ticks per heartbeat. More ticks give finer timeouts, but each one wakes the CPU, which is most of an idle
+ * member's cost.
  */
 const TICKS_PER_HEARTBEAT = 4;
 const MIN_TICK_MS = 2;
 const MAX_BUFFERED_RESPONSE_BYTES = 256 << 20;
 /**
- * The share of a container's memory that held answers may take: each of their bytes costs about one and a half, and
- * V8's heap may take half of the memory.
+ * The share of a container's memory for buffered responses. Each buffered byte costs about 1.5 bytes, and V8's heap may
+ * use half of the memory.
  */
 const BUFFERED_RESPONSES_SHARE = 1 / 8;
-/** A store of 10 GB takes 160 s to arrive, in which 4,000 small writes a second make this much. */
+/** A 10 GB store takes 160 s to transfer. At 4,000 small writes per second, the log grows by this much in that time. */
 const MOST_AWAITED_LOG_BYTES = 256 << 20;
 const AWAITED_LOG_SHARE = 1 / 8;
 
@@ -34,7 +34,7 @@ export function memberOptions(config: Config, addresses: Addresses, version: str
       electionTimeoutMs: config.electionTimeoutMs,
     },
     limits: {
-      // A setting has the same name here, so that a new limit of the driver needs no line of its own.
+      // Options have the same names as their settings, so a new driver limit needs no change here.
       ...config,
       maxBufferedResponseBytes: Math.min(
         MAX_BUFFERED_RESPONSE_BYTES,

@@ -1,4 +1,4 @@
-/** A member's data folder on this machine's disk, with RocksDB for its state. */
+/** Opens a member's data directory on the local disk, with RocksDB as its engine. */
 import { randomBytes } from 'node:crypto';
 import { describeState, initializeState } from './server/stored-state.ts';
 import { openDataDirectory } from './storage/data-directory.ts';
@@ -8,9 +8,9 @@ import { systemDisk } from './storage/system-disk.ts';
 import type { DataDirectory } from './storage/types.ts';
 
 /**
- * Opens the folder, and makes it when it is absent. The caller must hold its lock (storage/directory-lock.ts).
+ * Opens the data directory, creating it if needed. The caller must hold its lock (storage/directory-lock.ts).
  *
- * @param maxLogArchiveBytes how much of the log is kept for whoever archives it
+ * @param maxLogArchiveBytes maximum size of the truncated log to retain for log archiving
  */
 export function openDirectory(directory: string, maxLogArchiveBytes: number): Promise<DataDirectory> {
   return openDataDirectory({

@@ -1,8 +1,8 @@
-/** Reads times of day as users and clients write them. */
+/** Parses timestamps from users and clients. */
 
 /**
- * The milliseconds since 1970 of a time of RFC 3339; null for anything else. `Date.parse` takes much more, and makes 30
- * February 2 March.
+ * Parses an RFC 3339 timestamp into milliseconds since the Unix epoch; null for anything else. `Date.parse` alone
+ * accepts far more, and turns February 30 into March 2.
  */
 export function parseTimeMs(text: string): number | null {
   const match = /^(\d{4}-\d\d-\d\d)T\d\d:\d\d:\d\d(\.\d+)?(Z|[+-]\d\d:\d\d)$/i.exec(text);

@@ -4,7 +4,7 @@ import { documentText, textOf } from './utf8.ts';
 
 const TEXT = 'name: Gr\u00fc\u00dfe \u{1f600}\n';
 
-test('a document is the same text however an editor has saved it', () => {
+test('a document decodes to the same text regardless of encoding and line endings', () => {
   const utf16 = Buffer.from(`\ufeff${TEXT}`, 'utf16le');
   const saved = {
     'UTF-8': Buffer.from(TEXT),
@@ -18,7 +18,7 @@ test('a document is the same text however an editor has saved it', () => {
   assert.equal(documentText(Buffer.alloc(0), 'it'), '');
 });
 
-test('what is no text is refused', () => {
+test('invalid text is rejected', () => {
   const refused = { message: 'the file is not UTF-8' };
   assert.throws(() => textOf(Buffer.from('Gr\u00fc\u00dfe', 'latin1'), 'the file'), refused);
   for (const bytes of [
@@ -31,6 +31,6 @@ test('what is no text is refused', () => {
   }
 });
 
-test('a mark inside a text that is no document stays', () => {
+test('textOf preserves a byte order mark', () => {
   assert.equal(textOf(Buffer.from('\ufeffa'), 'it'), '\ufeffa');
 });

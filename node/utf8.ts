@@ -1,12 +1,11 @@
 /**
- * Reads bytes that should be text, from wherever a user's text comes. Bytes that are no text are refused and never
- * repaired: with U+FFFD in the place of what could not be read, two passwords would become the same one, and a key or a
- * folder another.
+ * Strict decoding of user-supplied text. Invalid UTF-8 is rejected, never repaired: substituting U+FFFD would make two
+ * different passwords equal, or change a key or a directory name.
  */
 import { isUtf8 } from 'node:buffer';
 
 export class NotUtf8 extends Error {
-  /** @param what the source of the bytes, which begins the sentence: "the body", a file's name */
+  /** @param what the source of the bytes, used as the message's subject: "the body", or a file name */
   constructor(what: string) {
     super(`${what} is not UTF-8`);
     this.name = 'NotUtf8';
@@ -23,8 +22,8 @@ const LITTLE_ENDIAN_MARK = Buffer.from([0xff, 0xfe]);
 const BIG_ENDIAN_MARK = Buffer.from([0xfe, 0xff]);
 
 /**
- * The text of a document as editors and shells save it: a byte order mark is not part of it, and one of UTF-16, which
- * PowerShell writes, says how the rest is to be read. Lines end with `\n`.
+ * Decodes a document as editors and shells save it. Strips a byte order mark, honors a UTF-16 one (which PowerShell
+ * writes), and normalizes line endings to `\n`.
  *
  * @throws NotUtf8
  */
@@ -43,7 +42,7 @@ function decoded(bytes: Buffer, what: string): string {
     if (!whole || !text.isWellFormed()) throw new NotUtf8(what);
     return text;
   }
-  // No document has a zero byte, so this is UTF-16 that does not say so.
+  // A text document has no zero bytes, so this is UTF-16 without a byte order mark.
   if (bytes.includes(0)) throw new NotUtf8(what);
   return textOf(bytes, what);
 }

@@ -1,6 +1,6 @@
 /**
- * Brings a member with an empty folder to its cluster when its own settings say how. The member makes the same calls
- * that the command line and the operator use, over its own client port.
+ * Bootstraps or joins a cluster according to the member's own settings when its data directory is empty. It makes the
+ * same API calls as the CLI and the operator, through the member's own client port.
  */
 
 import { formCluster } from '../../client/bootstrap.ts';
@@ -19,15 +19,16 @@ export type AutoBootstrapOptions = {
   readonly fetch: typeof globalThis.fetch | undefined;
   readonly log: Observer['log'];
   readonly signal: AbortSignal;
-  /** Told once a second at most while the member catches up. */
+  /** Called at most once per second while the member catches up. */
   readonly onProgress: (progress: JoinProgress) => void;
 };
 
 /**
- * Resolves when the member belongs to its cluster. It waits for members that are away.
+ * Resolves when the member is part of its cluster. Waits for members that are unavailable.
  *
- * @throws {ConfigError} when its settings do not fit together
- * @throws {QuorateError} when it cannot belong to it; the message says what to do. The member stays parked.
+ * @throws {ConfigError} if the settings are inconsistent
+ * @throws {QuorateError} if the member cannot bootstrap or join. The message says what to do, and the member stays
+ * parked.
  */
 export async function bootstrapOrJoin(options: AutoBootstrapOptions): Promise<void> {
   const { formation, self, signal, log } = options;

@@ -1,4 +1,4 @@
-/** Fetches a snapshot over HTTP into a file. Bytes that arrived before a connection broke are not fetched again. */
+/** Downloads a snapshot over HTTP into a file, resuming after a broken connection. */
 import { open } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
 import type { Observer } from '../server/observer.ts';
@@ -6,17 +6,16 @@ import { RequestError } from '../server/request-error.ts';
 import { withoutSecrets } from '../server/snapshots/snapshot-source-name.ts';
 
 export type DownloadOptions = {
-  /** The URL, http or https. */
+  /** An HTTP or HTTPS URL. */
   readonly source: string;
-  /** The file to write. What an earlier process has left in it is replaced. */
+  /** The destination file. Any existing content is replaced. */
   readonly downloadTo: string;
   readonly signal: AbortSignal;
   readonly log: Observer['log'];
 };
 
 /**
- * After this many broken connections in a row without a byte the download is given up; a server may be restarted while
- * it sends.
+ * The download fails after this many consecutive attempts without progress. Retrying lets it survive a server restart.
  */
 const MAX_ATTEMPTS = 5;
 const RETRY_MS = 500;
@@ -24,8 +23,8 @@ const SILENCE_TIMEOUT_MS = 30_000;
 const PROGRESS_EVERY_BYTES = 64 << 20;
 
 /**
- * @throws RequestError `invalid_request` when it is not there or may not be read, `not_ready` when it may be later; Error of
- *   the system when the file cannot be written
+ * @throws RequestError `invalid_request` if the snapshot is missing or forbidden, or `not_ready` if a retry may succeed
+ * @throws a system error if the file cannot be written
  */
 export async function downloadSnapshot(options: DownloadOptions): Promise<void> {
   const { source, downloadTo, signal } = options;
@@ -46,17 +45,17 @@ export async function downloadSnapshot(options: DownloadOptions): Promise<void> 
       options.log('warn', 'snapshot_download_broke', { received_bytes: progress.sizeBytes, reason: problem });
       await delay(RETRY_MS, undefined, { signal }).catch(() => undefined);
     }
-    // A server that went over to a shorter version has left more bytes here than it sent at last.
+    // If the server switched to a shorter version, the file still has excess bytes from the earlier one.
     await file.truncate(progress.sizeBytes);
   } finally {
     await file.close();
   }
 }
 
-/** How much has arrived, and of which version: a range of another one must not be appended to it. */
+/** The bytes received, and their version. A range of a different version must not be appended. */
 type Progress = { sizeBytes: number; version: string | null };
 
-/** Receives from one connection. Null when everything has arrived, otherwise why it has not. */
+/** Makes one download attempt. Returns null if the download is complete, or else the reason why not. */
 async function receive(
   { source, signal, log }: DownloadOptions,
   progress: Progress,
@@ -94,7 +93,7 @@ async function receive(
     if (expectedBytes === null || progress.sizeBytes === expectedBytes) return null;
     return `the server sent ${progress.sizeBytes} of ${expectedBytes} bytes`;
   } catch (error) {
-    if (error instanceof RequestError || (error instanceof Error && 'syscall' in error)) throw error; // our disk's
+    if (error instanceof RequestError || (error instanceof Error && 'syscall' in error)) throw error; // a local disk error
     if (hasUnknownCa(error)) {
       const name = withoutSecrets(source);
       const advice = 'set NODE_EXTRA_CA_CERTS to a file that contains the CA certificate';
@@ -111,7 +110,7 @@ function rangeFrom({ sizeBytes, version }: Progress): Record<string, string> {
   return { Range: `bytes=${sizeBytes}-`, 'If-Range': version };
 }
 
-/** The version for the next request. Only a strong validator may be used there (RFC 9110, section 13.1.5). */
+/** The validator for the next range request, which must be a strong one (RFC 9110, section 13.1.5). */
 function versionOf({ headers }: Response): string | null {
   const etag = headers.get('etag');
   return etag !== null && !etag.startsWith('W/') ? etag : headers.get('last-modified');
@@ -119,12 +118,12 @@ function versionOf({ headers }: Response): string | null {
 
 function expectedSize({ headers }: Response, receivedBytes: number): number | null {
   const length = headers.get('content-length');
-  // A body that is compressed on the way is longer than its length says.
+  // With a content encoding, the decoded body is longer than Content-Length.
   if (length === null || headers.has('content-encoding')) return null;
   return receivedBytes + Number(length);
 }
 
-/** OpenSSL's codes for a certificate of an authority that is not known. */
+/** OpenSSL's error codes for a certificate from an unknown CA. */
 const UNKNOWN_CA: ReadonlySet<unknown> = new Set([
   'DEPTH_ZERO_SELF_SIGNED_CERT',
   'SELF_SIGNED_CERT_IN_CHAIN',

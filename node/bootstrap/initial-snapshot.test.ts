@@ -41,7 +41,7 @@ async function place(t: TestContext): Promise<Place> {
   };
 }
 
-test('a file is used where it lies, and stays', async (t) => {
+test('a local snapshot file is used in place and not deleted', async (t) => {
   const { bring, directory } = await place(t);
   const file = join(directory, 'backup');
   await writeFile(file, content);
@@ -50,7 +50,7 @@ test('a file is used where it lies, and stays', async (t) => {
   assert.deepEqual([snapshot.path, snapshot.sha256, await readdir(directory)], [file, sha256, ['backup']]);
 });
 
-test('a snapshot of etcd is made ours for as long as it is needed, and founders compare what it was made', async (t) => {
+test('an etcd snapshot is converted to a temporary file, whose hash the initial members compare', async (t) => {
   const { bring, directory } = await place(t);
   const file = join(directory, 'etcd.snapshot');
   const ofEtcd = gunzipSync(
@@ -60,7 +60,7 @@ test('a snapshot of etcd is made ours for as long as it is needed, and founders 
   const { mock } = t.mock.method(fs, 'createReadStream');
   syncBuiltinESMExports();
   const snapshot = await bring(file);
-  // Reading a large one takes minutes, and nobody compares what etcd had.
+  // The original is not hashed: that takes minutes for a large snapshot, and the hash is never compared.
   assert.deepEqual(
     mock.calls.map(({ arguments: [path] }) => path),
     [snapshot.path],
@@ -79,7 +79,7 @@ test('a snapshot of etcd is made ours for as long as it is needed, and founders 
   assert.deepEqual(await readdir(directory), ['etcd.snapshot']);
 });
 
-test('a disk that is too full to convert a snapshot of etcd is named as such', () => {
+test('a disk too full to convert an etcd snapshot is reported as such', () => {
   for (const message of ['ENOSPC: no space left on device, write', 'RocksDB in a: IO error: No space left on device']) {
     assert.throws(
       () => {
@@ -90,7 +90,7 @@ test('a disk that is too full to convert a snapshot of etcd is named as such', (
   }
 });
 
-test('what is not there is said at once', async (t) => {
+test('a missing snapshot fails immediately', async (t) => {
   const { bring, directory, serve } = await place(t);
   await assert.rejects(bring(join(directory, 'none')), { code: 'invalid_request', message: /ENOENT/ });
   const url = await serve((_request, response) => response.writeHead(404).end());
@@ -98,7 +98,7 @@ test('what is not there is said at once', async (t) => {
   assert.deepEqual(await readdir(directory), []);
 });
 
-test('a download that breaks off goes on where it was', async (t) => {
+test('an interrupted download resumes', async (t) => {
   const { bring, directory, serve } = await place(t);
   const ranges: (string | undefined)[] = [];
   const url = await serve((request, response) => {
@@ -119,7 +119,7 @@ test('a download that breaks off goes on where it was', async (t) => {
   assert.deepEqual(await readdir(directory), []);
 });
 
-test('a server that cannot send parts, or has another version by now, is read from the beginning', async (t) => {
+test('a download restarts if the server does not support ranges or the snapshot has changed', async (t) => {
   const { bring, serve } = await place(t);
   let requests = 0;
   const url = await serve((_request, response) => {
@@ -130,7 +130,7 @@ test('a server that cannot send parts, or has another version by now, is read fr
   assert.equal((await bring(url)).sha256, sha256);
 });
 
-test('a server that is ill is asked again, and a stop ends the waiting', async (t) => {
+test('a download retries after server errors, until the member stops', async (t) => {
   const { bring, directory, serve } = await place(t);
   let requests = 0;
   const url = await serve((_request, response) => {

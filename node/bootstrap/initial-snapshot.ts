@@ -1,6 +1,6 @@
 /**
- * The snapshot that a new cluster begins with: a file that this member can read, or a URL. The SHA-256 of what the member begins with goes
- * into the founding record: founders that began with different content would disagree for ever, and nobody would notice.
+ * Prepares the snapshot that a new cluster starts from, given as a local file or a URL. Its SHA-256 goes into the
+ * bootstrap record, because initial members with different content would otherwise diverge permanently and silently.
  */
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
@@ -17,17 +17,18 @@ import { downloadSnapshot } from './download-snapshot.ts';
 export type InitialSnapshotOptions = {
   /** An absolute path or a URL. */
   readonly source: string;
-  /** Where a download goes; what an earlier one has left there is replaced. */
+  /** The download destination. Any existing file is replaced. */
   readonly downloadTo: string;
   readonly signal: AbortSignal;
   readonly log: Observer['log'];
 };
 
 /**
- * One of etcd is converted beside the download. The SHA-256 is that of the outcome: members of two versions could make different ones.
+ * An etcd snapshot is converted next to the download. The SHA-256 is that of the converted file, because members of
+ * different versions could convert it differently.
  *
- * @throws RequestError `invalid_request` when the snapshot is missing, damaged or may not be read, `not_ready` when it may
- * come later
+ * @throws RequestError `invalid_request` if the snapshot is missing, corrupt or unreadable, or `not_ready` if a retry
+ * may succeed
  */
 export async function initialSnapshot(options: InitialSnapshotOptions): Promise<InitialSnapshot> {
   const brought = await bring(options);
@@ -39,7 +40,7 @@ export async function initialSnapshot(options: InitialSnapshotOptions): Promise<
     for (const path of [converted, decompressed]) await rm(path, { force: true });
   };
   try {
-    // A process that was killed here has left its temporary files behind.
+    // Remove temporary files left by a process that was killed here.
     for (const path of [decompressed, converted, scratchDirectory]) await rm(path, { recursive: true, force: true });
     const { signal } = options;
     const compression = await reading(() => compressionOf(brought.path));
@@ -65,7 +66,7 @@ export async function initialSnapshot(options: InitialSnapshotOptions): Promise<
   }
 }
 
-/** What whoever wants to found a cluster is told when a snapshot of etcd cannot be converted. */
+/** The error to return to the bootstrap caller when an etcd snapshot cannot be converted. */
 export function refusalOf(error: unknown): unknown {
   if (error instanceof SnapshotDamaged) return new RequestError('invalid_request', error.message);
   if (!isDiskFull(error)) return error;

@@ -1,4 +1,4 @@
-/** Makes the data folders of a new cluster from a snapshot file, before any of its members runs. */
+/** Creates a new cluster's data directories from a snapshot file, offline. */
 import { randomBytes } from 'node:crypto';
 import { restoreDirectories } from '../server/snapshots/restore-data-directories.ts';
 import { type DirectoryLock, lockDataDirectory } from '../storage/directory-lock.ts';
@@ -12,7 +12,7 @@ export type { SnapshotSummary };
 export type RestoredMember = { readonly name: string; readonly peerAddress: string; readonly directory: string };
 
 /**
- * Reads the whole file and checks every hash in it.
+ * Reads the whole file and verifies all of its hashes.
  *
  * @throws SnapshotDamaged, NewerFormat
  */
@@ -21,19 +21,19 @@ export function verifySnapshot(file: string): Promise<SnapshotSummary> {
 }
 
 /**
- * Makes the folders of all members of a new cluster that begins with the snapshot's content. Its cluster id is new, and
- * its revisions go on above the old ones, so that no client takes one cluster for the other.
+ * Creates the data directories of all members of a new cluster from a snapshot. The cluster gets a new ID and higher
+ * revisions than the old one, so that clients cannot confuse the two.
  *
  * @param file absolute path of the snapshot
- * @returns the cluster id
- * @throws GrantConflict when a folder holds a member already
+ * @returns the cluster ID
+ * @throws GrantConflict if a data directory already belongs to a member
  */
 export async function restoreSnapshot(
   file: string,
   members: readonly RestoredMember[],
   onRestored: (member: RestoredMember) => void,
 ): Promise<string> {
-  // RocksDB's binding is loaded only here, because verifying a file does not need it.
+  // Load the RocksDB binding lazily, because verifying a file does not need it.
   const { openDirectory } = await import('../open-data-directory.ts');
   const opened: { readonly member: RestoredMember; readonly directory: DataDirectory; readonly lock: DirectoryLock }[] =
     [];

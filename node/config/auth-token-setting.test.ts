@@ -4,7 +4,7 @@ import { authToken } from './auth-token-setting.ts';
 
 const refusal = (text: string): string => authToken.safeParse(text).error?.issues[0]?.message ?? assert.fail(text);
 
-test("etcd's syntax", () => {
+test("--auth-token accepts etcd's syntax", () => {
   assert.deepEqual(authToken.parse(' simple '), { kind: 'Simple' });
   assert.deepEqual(authToken.parse('jwt,pub-key=/a=b.pub, priv-key=/a.key,sign-method=RS512,ttl=10m'), {
     kind: 'Jwt',
@@ -22,7 +22,7 @@ test("etcd's syntax", () => {
   });
 });
 
-test('what is wrong is told with what is allowed', () => {
+test('an invalid --auth-token is reported with the allowed values', () => {
   const cases: readonly [text: string, message: RegExp][] = [
     ['', /^must be simple, or jwt with options such as jwt,sign-method=RS256/],
     ['JWT,sign-method=RS256,pub-key=p', /^must be simple, or jwt/],

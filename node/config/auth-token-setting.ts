@@ -1,4 +1,4 @@
-/** The value of `--auth-token`, in etcd's words: the kind of token, then options of the kind. */
+/** Parses `--auth-token` in etcd's syntax: the token type, followed by its options. */
 import { z } from 'zod';
 import { durationMs, type TextType } from './values.ts';
 
@@ -8,14 +8,13 @@ const signMethods = [
 ] as const;
 
 export type AuthTokenSetting =
-  /** Tokens signed by a key that is drawn when users are enabled: there is nothing to look after. */
+  /** Tokens signed with a key that is generated when authentication is enabled. They need no key management. */
   | { readonly kind: 'Simple' }
   | {
       readonly kind: 'Jwt';
       readonly signMethod: (typeof signMethods)[number];
       /**
-       * At least one of the two files is given. Without the private key nothing can be signed. For HS* it is the
-       * secret.
+       * At least one of the two files is set. Signing requires the private key file, which holds the secret for HS*.
        */
       readonly publicKeyFile: string | null;
       readonly privateKeyFile: string | null;
@@ -36,7 +35,7 @@ export const authToken: TextType<AuthTokenSetting> = z.string().transform((text,
   return z.NEVER;
 });
 
-/** The setting; a text says what is wrong with it. */
+/** Returns the setting, or a string that describes the problem. */
 function parse(text: string): AuthTokenSetting | string {
   const [kind, ...parts] = text.split(',').map((part) => part.trim());
   if (kind === 'simple') return parts.length === 0 ? { kind: 'Simple' } : 'must not have options after simple';
@@ -66,8 +65,7 @@ function jwt(options: Options): AuthTokenSetting | string {
   const publicKeyFile = options['pub-key'] ?? null;
   const privateKeyFile = options['priv-key'] ?? null;
   if (signMethod.startsWith('HS')) {
-    // Whoever gives both files takes the secret for a pair of keys: a key that everyone may know must not become the
-    // secret.
+    // A user who sets both files expects a key pair. Reject that, so that a public key cannot become the secret.
     if (publicKeyFile !== null)
       return `must not set pub-key with ${signMethod}, which uses only the secret in priv-key`;
     if (privateKeyFile === null) return `must set priv-key to the file that contains the ${signMethod} secret`;

@@ -1,10 +1,10 @@
-/** The settings as options of a command. */
+/** Exposes the settings as command-line options. */
 import { type Command, Option } from 'commander';
 import { etcdSettingAdvice } from './etcd-settings.ts';
 import type { Flags } from './parse-config.ts';
 import { type About, aboutSetting, configFile, settingNames, variableOf } from './settings.ts';
 
-/** Adds one option for each setting, in groups, with variable and default in the help. */
+/** Adds a grouped option for each setting, with its environment variable and default in the help. */
 export function addSettings(command: Command): Command {
   command.addOption(optionOf(configFile));
   for (const name of settingNames) command.addOption(optionOf(aboutSetting(name)));
@@ -19,8 +19,8 @@ function explainEtcdFlag(message: string): string {
 }
 
 /**
- * The settings' flags that were given to a command on which `addSettings` was called, for `parseConfig`. The command's
- * other options are left out.
+ * Returns the setting flags passed to a command prepared with `addSettings`, for `parseConfig`. Other options are
+ * omitted.
  */
 export function settingsGiven(command: Command): Flags {
   const known = new Set([configFile.flag, ...settingNames.map((name) => aboutSetting(name).flag)]);

@@ -1,11 +1,11 @@
-/** The settings in the form that the member wants: related ones are joined in one field, contradictions are refused. */
+/** Builds the member's configuration from the settings: groups related ones and rejects conflicting ones. */
 import type { z } from 'zod';
 import { aboutSetting, type SettingName, type Settings, settings } from './settings.ts';
 import type { NamedUrl } from './values.ts';
 
-/** How an empty data folder comes to a cluster. URLs are client URLs, and may hold templates. */
+/** How a member with an empty data directory gets into a cluster. URLs are client URLs, and may contain templates. */
 export type BootstrapMode =
-  /** The member is parked until someone calls bootstrap or join. */
+  /** The member stays parked until it receives a bootstrap or join request. */
   | { readonly kind: 'Wait' }
   | { readonly kind: 'InitialCluster'; readonly members: readonly NamedUrl[] }
   | { readonly kind: 'Expect'; readonly count: number; readonly urls: readonly string[] }
@@ -31,8 +31,8 @@ type Regrouped =
   | `clientTls${string}`;
 
 /**
- * Everything a member is told from outside, valid and frozen. `name`, the addresses and the URLs may still hold
- * templates (`{{private}}:2380`), which are resolved when the member starts.
+ * A member's complete configuration, validated and frozen. `name`, the addresses and the URLs may still contain
+ * templates (`{{private}}:2380`), which are expanded at startup.
  */
 export type Config = {
   readonly [Name in SettingName as Name extends Regrouped ? never : Name]: Settings[Name];

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseDuration } from './duration.ts';
 
-test('accepts Go durations, and days', () => {
+test('parseDuration accepts Go durations, and days', () => {
   const expected = {
     '0': 0,
     '0s': 0,
@@ -24,7 +24,7 @@ test('accepts Go durations, and days', () => {
   for (const [text, ms] of Object.entries(expected)) assert.equal(parseDuration(text), ms, text);
 });
 
-test('rejects negative durations, missing units and other text', () => {
+test('parseDuration rejects negative durations, missing units and other text', () => {
   for (const text of ['', '5', '1h30', '-1s', 's', '.s', '1e3ms', '0x10s', '1 h', '1H', '1w', '1h-5m', '+']) {
     assert.equal(parseDuration(text), null, text);
   }

@@ -39,7 +39,7 @@ test('the defaults are valid', () => {
   assert.equal(config.peerTls, null);
 });
 
-test('a flag wins over a variable, a variable over the file, the file over the default', () => {
+test('the precedence is flag, environment variable, file, default', () => {
   const file = 'election-timeout: 2s\nheartbeat-interval: 200ms\nrequest-timeout: 2s\n';
   const env = { QUORATE_ELECTION_TIMEOUT: '3s', QUORATE_HEARTBEAT_INTERVAL: '300ms' };
   const config = parse({ flags: { 'election-timeout': '4s' }, env, file });
@@ -49,19 +49,19 @@ test('a flag wins over a variable, a variable over the file, the file over the d
   assert.equal(config.stopTimeoutMs, 10_000);
 });
 
-test('the file may be named by a variable', () => {
+test('an environment variable can name the configuration file', () => {
   const config = parseConfig({}, { QUORATE_CONFIG: '/etc/quorate.yaml' }, (path) => `name: ${path.length}`);
   assert.equal(config.name, '17');
 });
 
-test('the result is frozen, through and through', () => {
+test('the configuration is deeply frozen', () => {
   const config = parse({ flags: { 'initial-cluster': 'a=http://h:1,b=http://h:2' } });
   assert.ok(Object.isFrozen(config));
   assert.equal(config.formation.kind, 'InitialCluster');
   assert.ok(config.formation.kind === 'InitialCluster' && Object.isFrozen(config.formation.members[0]));
 });
 
-test('a wrong value names the setting, the value and what is allowed, in one line', () => {
+test('an invalid value is reported in one line with the setting, the value and the allowed values', () => {
   assert.equal(
     refusal({ flags: { 'election-timeout': '5' } }),
     "--election-timeout: '5' must be a duration such as 100ms, 1s, 5m or 2h, from 50ms to 60s",
@@ -83,12 +83,12 @@ test('a wrong value names the setting, the value and what is allowed, in one lin
   assert.match(refusal({ flags: { 'initial-cluster': 'a=http://h:1,a=http://h:2' } }), /unique names and URLs/);
 });
 
-test('two wrong values are two lines', () => {
+test('two invalid values are reported in two lines', () => {
   const lines = refusal({ flags: { 'election-timeout': 'x', 'data-dir': '' } }).split('\n');
   assert.deepEqual(lines.map((line) => line.split(':')[0]!).sort(), ['--data-dir', '--election-timeout']);
 });
 
-test('an unknown setting in the file is refused with the nearest name', () => {
+test('an unknown setting in the file is rejected with the closest name', () => {
   assert.equal(
     refusal({ file: 'election_timeout: 1s' }),
     "quorate.yaml: 'election_timeout' is not a setting; did you mean 'election-timeout'?",
@@ -96,7 +96,7 @@ test('an unknown setting in the file is refused with the nearest name', () => {
   assert.equal(refusal({ file: 'zzz: 1' }), "quorate.yaml: 'zzz' is not a setting");
 });
 
-test('a variable with a slip is refused, one of Kubernetes or of the client is not', () => {
+test('a misspelled variable is rejected, but variables of Kubernetes and the CLI are not', () => {
   assert.match(refusal({ env: { QUORATE_ELECTON_TIMEOUT: '1s' } }), /did you mean QUORATE_ELECTION_TIMEOUT\?$/);
   parse({ env: { QUORATE_PORT: 'tcp://10.0.0.1:2379', QUORATE_SERVICE_HOST: '10.0.0.1', QUORATE_ENDPOINTS: 'x' } });
 });
@@ -105,7 +105,7 @@ test('an empty variable counts as unset', () => {
   assert.equal(parse({ env: { QUORATE_ELECTION_TIMEOUT: '' } }).electionTimeoutMs, 1000);
 });
 
-test('a file that is not there or not YAML is one line', () => {
+test('a missing or invalid YAML file is reported in one line', () => {
   const missing = (): never => {
     throw new Error("ENOENT: no such file or directory, open 'x.yaml'");
   };
@@ -117,7 +117,7 @@ test('a file that is not there or not YAML is one line', () => {
   assert.match(refusal({ file: '- a\n- b' }), /must be a YAML mapping, with lines like/);
 });
 
-test('durations, sizes and lists may be written as people write them', () => {
+test('durations, sizes and lists accept common notations', () => {
   const file = 'join: [http://a:1, http://b:2/]\nbootstrap-expect: 3\nmax-log-size: 1.5 GiB\nelection-timeout: 0.5s';
   const config = parse({ file });
   assert.deepEqual(config.formation, { kind: 'Expect', count: 3, urls: ['http://a:1', 'http://b:2'] });
@@ -126,7 +126,7 @@ test('durations, sizes and lists may be written as people write them', () => {
   assert.equal(parse({ flags: { 'max-log-size': '20000000' } }).maxLogBytes, 20_000_000);
 });
 
-test('addresses may be templates and IPv6', () => {
+test('addresses can be templates or IPv6', () => {
   const config = parse({
     flags: { 'listen-peer': '{{interface eth0}}:2380', 'listen-client': '[::1]:2379', name: '{{hostname}}-1' },
   });
@@ -134,7 +134,7 @@ test('addresses may be templates and IPv6', () => {
   assert.equal(config.advertiseClientUrl, 'http://[::1]:2379');
 });
 
-test('150 ms of election timeout with 50 ms of heartbeat is allowed, less than three heartbeats is not', () => {
+test('the election timeout must be at least three heartbeat intervals', () => {
   parse({ flags: { 'election-timeout': '150ms', 'heartbeat-interval': '50ms' } });
   assert.equal(
     refusal({ flags: { 'election-timeout': '299ms' } }),
@@ -143,7 +143,7 @@ test('150 ms of election timeout with 50 ms of heartbeat is allowed, less than t
   assert.match(refusal({ flags: { 'heartbeat-interval': '1s' } }), /^--election-timeout \(its default\): '1s'/);
 });
 
-test('a way to a cluster that is typed replaces another from the environment', () => {
+test('a bootstrap or join flag overrides a conflicting environment variable', () => {
   const env = { QUORATE_INITIAL_CLUSTER: 'a=http://h:1' };
   assert.equal(parse({ env, flags: { join: 'http://b:1' } }).formation.kind, 'Join');
   const others = { QUORATE_JOIN: 'http://b:1', QUORATE_BOOTSTRAP_EXPECT: '3' };
@@ -152,7 +152,7 @@ test('a way to a cluster that is typed replaces another from the environment', (
   assert.match(refusal({ env: { ...env, ...others } }), /choose one way/);
 });
 
-test('what contradicts itself is refused', () => {
+test('conflicting settings are rejected', () => {
   const cases: [Flags, RegExp][] = [
     [{ 'initial-cluster': 'a=http://h:1', join: 'http://b:1' }, /^--join: .* choose one way/],
     [{ 'bootstrap-expect': '3' }, /^--bootstrap-expect: '3' requires --join/],
@@ -169,7 +169,7 @@ test('what contradicts itself is refused', () => {
   for (const [flags, message] of cases) assert.match(refusal({ flags }), message);
 });
 
-test('certificates come as one value, and make the client URL https', () => {
+test('TLS files are grouped into one value, and switch the client URL to https', () => {
   const config = parse({
     flags: {
       'client-tls-cert': 'c',
@@ -193,7 +193,7 @@ test('every setting is read by the member', () => {
   assert.deepEqual(unread, []);
 });
 
-test('a command takes every setting as an option', () => {
+test('addSettings exposes every setting as an option', () => {
   const command = addSettings(new Command('node').exitOverride())
     .option('--json')
     .action(() => {});
@@ -202,7 +202,7 @@ test('a command takes every setting as an option', () => {
   assert.match(command.helpInformation(), /--join <URL,…>[\s\S]*QUORATE_JOIN/);
 });
 
-test('a value in the file means what is typed, as it does in a flag', () => {
+test('a value in the file is read literally, as in a flag', () => {
   const typed = ['007', '1.10', 'yes', '1e3', '0x10', '2026-01-02', '1_000', 'True'];
   for (const name of typed) {
     assert.equal(parse({ file: `name: ${name}` }).name, name);
@@ -214,14 +214,14 @@ test('a value in the file means what is typed, as it does in a flag', () => {
     assert.equal(parse({ file: `name: m1\njoin: ${unset}` }).formation.kind, 'Wait');
 });
 
-test('a value that YAML takes for something else is refused with the way to write it', () => {
+test('a value that YAML would misparse is rejected with advice on quoting', () => {
   for (const file of ['listen-client: {{private}}:2379', 'listen-client: [::1]:2379', 'name: {{hostname}}']) {
     assert.match(refusal({ file }), /needs quotes, as in listen-client: '\{\{private\}\}:2379'/, file);
   }
   assert.equal(parse({ file: "listen-client: '[::1]:2379'" }).listenClient, '[::1]:2379');
 });
 
-test('a path with what a shell would have taken away or filled in is refused, unless there is something', () => {
+test('a path with quotes or unexpanded shell syntax is rejected, unless it is already in use', () => {
   const mistakes = {
     '"/var/lib/quorate"': /^QUORATE_DATA_DIR: '"\/var\/lib\/quorate"' has quotes/,
     "'/data'": /has quotes/,
@@ -250,12 +250,12 @@ test('a path with what a shell would have taken away or filled in is refused, un
   }
 });
 
-test('the scheme of a URL may be in capitals', () => {
+test('a URL scheme is case-insensitive', () => {
   const config = parse({ flags: { 'advertise-client-url': 'HTTP://Host:2379' } });
   assert.equal(config.advertiseClientUrl, 'http://Host:2379');
 });
 
-test('a time is kept to the millisecond, or refused', () => {
+test('a duration that is not a whole number of milliseconds is rejected', () => {
   const timeout = (text: string): number => parse({ flags: { 'request-timeout': text } }).requestTimeoutMs;
   assert.deepEqual(['1.005s', '0.1m', '2500ms'].map(timeout), [1005, 6000, 2500]);
   assert.equal(parse({ flags: { 'auto-compaction-retention': '0m' } }).historyRetentionMs, 0);

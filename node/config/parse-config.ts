@@ -1,4 +1,6 @@
-/** Flags, variables and a file, in this order of precedence, become one `Config`. Pure: the file's text is given. */
+/**
+ * Merges flags, environment variables and a file, in that order of precedence, into a `Config`. It does no I/O itself.
+ */
 import { parse as parseYaml, YAMLParseError } from 'yaml';
 import type { z } from 'zod';
 import { reasonOf } from '../file-error-reason.ts';
@@ -8,7 +10,7 @@ import { aboutSetting, configFile, type SettingName, settingNames, settingVariab
 import { suggestName } from './suggest-name.ts';
 import { unexpandedPathProblem } from './unexpanded-path.ts';
 
-/** Thrown at mistakes of the user: the message has one line for each, and is complete without a stack. */
+/** A configuration error by the user. The message has one line per problem, and needs no stack trace. */
 export class ConfigError extends Error {
   constructor(problems: readonly string[]) {
     super(problems.join('\n'));
@@ -16,17 +18,17 @@ export class ConfigError extends Error {
   }
 }
 
-/** Values by the flag's name without dashes; a flag without a value is true. */
+/** Values by flag name, without the leading dashes. A flag without a value is `true`. */
 export type Flags = Readonly<Record<string, string | boolean | undefined>>;
 export type Environment = Readonly<Record<string, string | undefined>>;
 
-/** A setting's text, and where it was found in the words of a user. */
+/** A setting's raw text, and its source for error messages. */
 type Found = { readonly text: string; readonly where: string };
 
 /**
- * @param readFile reads the file that `--config` or `QUORATE_CONFIG` names
- * @param isInUse whether there is something at a path that looks like a mistake: then it is taken as it stands
- * @throws ConfigError naming each wrong setting, its value and what is allowed
+ * @param readFile reads the file named by `--config` or `QUORATE_CONFIG`
+ * @param isInUse whether a path that looks like a mistake is already in use, in which case it is accepted as is
+ * @throws ConfigError that names each invalid setting, its value and the allowed values
  */
 export function parseConfig(
   flags: Flags,
@@ -53,7 +55,9 @@ export function parseConfig(
   throw new ConfigError(problems);
 }
 
-/** Ways to form or join a cluster: one that is typed replaces another from the environment or the file. */
+/**
+ * Mutually exclusive ways to bootstrap or join. A flag overrides conflicting settings from the environment or the file.
+ */
 const excludedBy: { readonly [Name in SettingName]?: readonly SettingName[] } = {
   initialCluster: ['bootstrapExpect', 'join', 'replace'],
   bootstrapExpect: ['initialCluster', 'replace'],
@@ -85,7 +89,7 @@ function fromFlags(flags: Flags, flag: string): Found | undefined {
   return value === undefined ? undefined : { text: String(value), where: `--${flag}` };
 }
 
-/** An empty variable counts as unset: that is how Compose files and manifests leave one out. */
+/** An empty variable counts as unset, because Compose files and manifests omit values that way. */
 function fromEnvironment(env: Environment, flag: string): Found | undefined {
   const variable = variableOf(flag);
   const value = env[variable];
@@ -93,8 +97,8 @@ function fromEnvironment(env: Environment, flag: string): Found | undefined {
 }
 
 /**
- * Refuses a variable that differs from a known one by a letter or two. Other unknown ones are no mistake: Kubernetes
- * and the command line client have QUORATE_* variables of their own.
+ * Rejects a variable that is within two edits of a known one. Other unknown variables are allowed, because Kubernetes
+ * and the CLI have their own QUORATE_* variables.
  */
 function refuseAlmostKnown(env: Environment): void {
   for (const variable of Object.keys(env)) {
@@ -147,8 +151,8 @@ const QUOTES = "a value with braces, brackets or ': ' needs quotes, as in listen
 function parseFile(file: string, readFile: (file: string) => string): object {
   let content: unknown;
   try {
-    // All values are read as text: in a file they mean what they mean in a flag, be it 007, 1.10 or yes. Text that was
-    // copied from a page may have other spaces after a key, with which YAML would see no key.
+    // Read all values as strings, so that 007, 1.10 or yes mean the same as in a flag. Text copied from a web page may
+    // have a Unicode space after a key, which would stop YAML from recognizing the key.
     const text = readFile(file).replace(/^([\w-]+:)[^\S\n]/gm, '$1 ');
     content = parseYaml(text, { schema: 'failsafe', customTags: ['null'], logLevel: 'error' });
   } catch (error) {

@@ -1,6 +1,6 @@
 /**
- * Every setting of a member, once: the flags, the variables, the file's keys, the help and docs/reference/configuration.md all
- * come from this schema.
+ * The single definition of every member setting. The flags, environment variables, file keys, help text and
+ * docs/reference/configuration.md are all generated from this schema.
  */
 import { z } from 'zod';
 import { MAX_TXN_OPERATIONS } from '../store/txn-size.ts';
@@ -23,11 +23,11 @@ import {
 
 export type About = {
   readonly group: Group;
-  /** The flag without its dashes. The variable is made from it, and the file's key is the same. */
+  /** The flag name without the leading dashes. It is also the file key, and determines the environment variable. */
   readonly flag: string;
-  /** The word for the value in the help; null for a flag that takes none. */
+  /** The value's placeholder in the help; null for a flag that takes no value. */
   readonly placeholder: string | null;
-  /** The default as a user would write it; null when there is none. */
+  /** The default as a user would write it; null if there is none. */
   readonly fallback: string | null;
   readonly help: string;
 };
@@ -51,7 +51,7 @@ function always<T>(type: TextType<T>, group: Group, flag: string, fallback: stri
   return type.clone().register(about, { group, flag, fallback, placeholder: 'VALUE', ...words });
 }
 
-/** A setting that is null unless it is given. */
+/** An optional setting, which is null unless set. */
 function maybe<T>(type: TextType<T>, group: Group, flag: string, words: Words): z.ZodType<T | null> {
   return type.nullable().register(about, { group, flag, fallback: null, placeholder: 'VALUE', ...words });
 }
@@ -290,7 +290,7 @@ const shape = {
   }),
 };
 
-/** The settings, each validated by itself; config.ts checks how they fit together. */
+/** The individually validated settings. config.ts validates their combinations. */
 export type Settings = { readonly [Name in keyof typeof shape]: z.output<(typeof shape)[Name]> };
 
 export type SettingName = keyof Settings;
@@ -303,7 +303,7 @@ export function aboutSetting(setting: SettingName): About {
   return about.get(shape[setting])!;
 }
 
-/** The flag for the file with settings. It has to be known before all others. */
+/** The `--config` flag, which must be resolved before all others. */
 export const configFile: About = {
   group: 'Operation',
   flag: 'config',

@@ -1,6 +1,6 @@
-/** Finds the name that someone meant. */
+/** Suggests the intended name for a misspelled one. */
 
-/** The known name with the fewest edits, at most `maxEdits`; the first of several. */
+/** Returns the closest known name within `maxEdits` edits. The first one wins a tie. */
 export function suggestName(name: string, known: readonly string[], maxEdits: number): string | null {
   let best: string | null = null;
   let fewest = maxEdits + 1;
@@ -11,7 +11,7 @@ export function suggestName(name: string, known: readonly string[], maxEdits: nu
   return best;
 }
 
-/** How many letters have to be inserted, removed or replaced (Levenshtein). */
+/** The Levenshtein distance. */
 function editDistance(a: string, b: string): number {
   let previous = Array.from({ length: b.length + 1 }, (_, column) => column);
   for (let row = 1; row <= a.length; row++) {

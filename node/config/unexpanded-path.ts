@@ -1,10 +1,10 @@
 /**
- * Finds paths that are not what their user meant. A shell takes away quotes and fills in `~` and variables; an env
- * file, a YAML file or `--flag=~/x` does not. Such a path, taken as it is, lies below the working directory: in a
- * container, not on the volume.
+ * Detects paths that were written for a shell. A shell removes quotes and expands `~` and variables, but an env file, a
+ * YAML file or `--flag=~/x` does not. Used literally, such a path is relative to the working directory, which in a
+ * container is not on the volume.
  */
 
-/** What is wrong with the path, in words that follow it in a sentence; null when nothing is. */
+/** Describes the problem as a phrase that follows the path in a sentence; null if there is none. */
 export function unexpandedPathProblem(path: string): string | null {
   if (/^["'\u2018-\u201f]|["'\u2018-\u201f]$/.test(path))
     return 'has quotes, which would become part of the path: remove them';

@@ -1,10 +1,10 @@
-/** Kinds of values that a setting can have. Whatever the source, a value arrives as text. */
+/** Parsers for setting values. Values from every source arrive as strings. */
 import { z } from 'zod';
 import { parseDuration } from './duration.ts';
 
 export type TextType<T> = z.ZodType<T, string>;
 
-/** @param allowed the values that are allowed, which complete the sentence "must be …" */
+/** @param allowed describes the allowed values, completing the sentence "must be …" */
 function parsed<T>(allowed: string, parse: (text: string) => T | null): TextType<T> {
   return z.string().transform((text, context) => {
     const value = parse(text.trim());
@@ -33,7 +33,7 @@ export function integer(min: number, max: number): TextType<number> {
   return parsed(`a whole number from ${min} to ${max}`, (text) => (/^\d+$/.test(text) ? inRange(Number(text)) : null));
 }
 
-/** A duration, which becomes milliseconds. A number needs its unit, so that nobody has to guess; 0 is always 0. */
+/** Parses a duration into milliseconds. A unit is required to avoid ambiguity, except for 0. */
 export function durationMs(min: string, max: string): TextType<number> {
   const inRange = between(readDuration(min)!, readDuration(max)!);
   return parsed(`a duration such as 100ms, 1s, 5m or 2h, from ${min} to ${max}`, (text) => inRange(readDuration(text)));
@@ -47,12 +47,14 @@ export function durationOrHoursMs(min: string, max: string): TextType<number> {
     .pipe(durationMs(min, max));
 }
 
-/** The duration in milliseconds; null also when that is no whole number: a duration is kept exactly or not at all. */
+/**
+ * Returns milliseconds, or null if the duration is invalid or not a whole number of them. Durations are never rounded.
+ */
 function readDuration(text: string): number | null {
   const exactMs = parseDuration(text);
   if (exactMs === null) return null;
   const wholeMs = Math.round(exactMs);
-  // To a computer 1.005 s are not quite 1005 ms, so a tiny difference is allowed.
+  // Allow for floating-point error: 1.005 s is not exactly 1005 ms.
   return Math.abs(exactMs - wholeMs) <= 1e-6 * wholeMs ? wholeMs : null;
 }
 
@@ -69,13 +71,13 @@ const sizeUnits = {
   TiB: 2 ** 40,
 } as const;
 
-/** A size, which becomes bytes. */
+/** Parses a size into bytes. */
 export function sizeBytes(min: string, max: string): TextType<number> {
   const inRange = between(readSize(min)!, readSize(max)!);
   return parsed(`a size such as 512KiB, 64MiB or 1GB, from ${min} to ${max}`, (text) => inRange(readSize(text)));
 }
 
-/** The bytes in a size such as 512KiB; null where it is none. */
+/** Parses a size such as 512KiB into bytes; null if it is invalid. */
 export function readSize(text: string): number | null {
   const match = /^(\d+(?:\.\d+)?) ?([KMGT]iB|[kKMG]?B|)$/.exec(text);
   return match === null ? null : Math.round(Number(match[1]) * sizeUnits[match[2] as keyof typeof sizeUnits]);
@@ -86,8 +88,7 @@ function between(min: number, max: number): (value: number | null) => number | n
 }
 
 /**
- * An address: `host:port`, `[::1]:port`, or with a template for the host: `{{private}}:2380`. Templates are resolved
- * when the member starts.
+ * An address: `host:port`, `[::1]:port`, or a host template such as `{{private}}:2380`, which is expanded at startup.
  */
 export const hostAndPort: TextType<string> = parsed(
   'HOST:PORT, where HOST is a name, an IPv4 address, an IPv6 address in brackets or a template such as {{private}}',
@@ -98,7 +99,7 @@ export const hostAndPort: TextType<string> = parsed(
 );
 
 const urlPattern = /^https?:\/\/(?:\[[0-9a-fA-F:.]+\]|(?:[\w.-]|\{\{[^{}]+\}\})+)(?::\d+)?$/;
-/** Tidies a URL: a scheme in capitals means the same. */
+/** Normalizes a URL: removes a trailing slash and lowercases the scheme. */
 const tidied = (text: string): string => text.replace(/\/$/, '').replace(/^https?:/i, (scheme) => scheme.toLowerCase());
 
 /** A URL, whose host may be a template as in `hostAndPort`. */

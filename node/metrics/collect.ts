@@ -1,6 +1,6 @@
 /**
- * Reads a member's present state into the metrics, once a scrape: nothing has to be kept up to date in between. Gauges are set;
- * a total that somebody else counts goes through `setTotals`.
+ * Copies a member's current state into the metrics on each scrape, so nothing must be updated in between. Gauges are
+ * set directly, and totals counted elsewhere go through `setTotals`.
  */
 import type { Counter, LabelValues } from 'prom-client';
 import type { ParkedReason } from '../../client/types.ts';
@@ -14,13 +14,13 @@ import type { Metrics } from './metrics.ts';
 export type MetricSources = {
   status(): Promise<MemberStatus>;
   isReady(): boolean;
-  /** The size and the free space of the file system that holds the data folder. */
+  /** Size and free space of the data directory's file system. */
   disk(): Promise<{ readonly freeBytes: number; readonly sizeBytes: number }>;
-  /** When each certificate expires; empty without TLS. */
+  /** Expiry time of each certificate; empty without TLS. */
   certificates(): readonly { readonly use: 'peer' | 'client'; readonly notAfterMs: number }[];
   /** The state of the links to other members; empty while parked. */
   peers(): readonly PeerState[];
-  /** Counts of the member's work; all zero while parked. */
+  /** The member's activity counters; all zero while parked. */
   counts(): MemberCounts;
 };
 
@@ -97,7 +97,7 @@ function collectLimits(metrics: Metrics, limits: MemberCounts['limits']): void {
     [metrics.prefixPutsLimit, ({ limit }) => limit.writesPerSecond],
   ] as const satisfies readonly (readonly [unknown, (status: PrefixStatus) => number | null | undefined])[];
   for (const [gauge, read] of gauges) {
-    // Emptied first, so that a limit that was removed does not stay in it for ever.
+    // Reset first, so that a removed quota's series disappears.
     gauge.reset();
     for (const status of limits) {
       const value = read(status) ?? null;
@@ -107,7 +107,7 @@ function collectLimits(metrics: Metrics, limits: MemberCounts['limits']): void {
 }
 
 function collectPeers(metrics: Metrics, running: RunningStatus | null, peers: readonly PeerState[]): void {
-  // The gauge is emptied first, so that a removed member does not stay in it for ever.
+  // Reset first, so that a removed member's series disappears.
   metrics.peerEntriesBehind.reset();
   for (const { id, match } of running?.peers ?? []) {
     metrics.peerEntriesBehind.set({ peer: String(id) }, Math.max(0, running!.lastIndex - match));
@@ -134,7 +134,7 @@ function collectPeers(metrics: Metrics, running: RunningStatus | null, peers: re
   }
 }
 
-/** Makes a counter show these totals and no others. `inc` alone would add them to those of the scrape before. */
+/** Sets a counter to exactly these totals. `inc` alone would add them to those of the previous scrape. */
 function setTotals<Label extends string>(
   counter: Counter<Label>,
   totals: readonly (readonly [labels: LabelValues<Label>, total: number])[],

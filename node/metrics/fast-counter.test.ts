@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { Counter, Registry } from 'prom-client';
 import { FastCounter } from './fast-counter.ts';
 
-test('is shown as prom-client shows a counter', async () => {
+test('FastCounter exports the same text as a prom-client counter', async () => {
   const own = new Registry();
   const counts = new FastCounter<'method' | 'code'>(own, 'requests_total', 'Requests.', ['method', 'code']);
   const usual = new Registry();

@@ -1,6 +1,6 @@
 /**
- * A counter with labels that costs next to nothing to count in: prom-client's own finds its series by the text of the
- * labels, each time anew.
+ * A labeled counter that is cheap to increment. prom-client's own counter looks up its series by the label strings on
+ * every call.
  */
 import type { Metric, Registry } from 'prom-client';
 
@@ -14,11 +14,11 @@ export class FastCounter<L extends string> {
     this.name = name;
     this.help = help;
     this.labelNames = labelNames;
-    // The registry asks a metric only for its name and for what `get` resolves with.
+    // The registry uses only a metric's name and the result of `get`.
     registry.registerMetric(this as unknown as Metric<string>);
   }
 
-  /** Adds a series. The caller keeps it, and adds it only once for the same labels. */
+  /** Adds a series. The caller must keep it, and add each label set only once. */
   addSeries(labels: Readonly<Record<L, string>>): CountSeries {
     const series = new CountSeries(labels);
     this.#series.push(series);

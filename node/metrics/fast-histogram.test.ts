@@ -32,7 +32,7 @@ async function texts(
   return { own: await own.metrics(), usual: await usual.metrics() };
 }
 
-test('timings are shown as a histogram of prom-client is', async () => {
+test('FastHistogram exports the same text as a prom-client histogram', async () => {
   const fill = (observe: (seconds: number) => void, method: string): void => {
     for (const seconds of method === 'A' ? SECONDS : SECONDS.slice(3)) observe(seconds);
   };
@@ -42,7 +42,7 @@ test('timings are shown as a histogram of prom-client is', async () => {
   }
 });
 
-test('a series without labels is shown before anything was counted', async () => {
+test('an unlabeled series is exported before the first observation', async () => {
   const { own, usual } = await texts([], () => {});
   assert.equal(own, usual);
 });

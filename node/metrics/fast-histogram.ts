@@ -1,10 +1,10 @@
 /**
- * A histogram of seconds that costs next to nothing to count in, and leaves no garbage: prom-client's own finds its
- * bucket by the text of the bound and its series by the text of the labels, for each value anew.
+ * A histogram of seconds that is cheap to update and does not allocate. For every value, prom-client's own histogram
+ * looks up the bucket and the series by string keys.
  */
 import type { Metric, Registry } from 'prom-client';
 
-/** Upper bounds of the buckets: from an fsync on a fast disk to a request that waits out its timeout. */
+/** Bucket upper bounds, ranging from an fsync on a fast disk to a request that times out. */
 const BOUNDS = [
   0.000_05, 0.000_1, 0.000_25, 0.000_5, 0.001, 0.002_5, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
 ];
@@ -22,13 +22,13 @@ export class FastHistogram<L extends string = never> {
   readonly #series: TimingSeries[] = [];
   readonly #unlabelled: TimingSeries | null;
 
-  /** @param labelNames empty for a single series, which is shown before anything was counted */
+  /** @param labelNames empty for a single series, which is exported even before the first observation */
   constructor(registry: Registry, name: string, help: string, labelNames: readonly L[]) {
     this.name = name;
     this.help = help;
     this.labelNames = labelNames;
     this.#unlabelled = labelNames.length > 0 ? null : this.#add({});
-    // The registry asks a metric only for its name and for what `get` resolves with.
+    // The registry uses only a metric's name and the result of `get`.
     registry.registerMetric(this as unknown as Metric<string>);
   }
 
@@ -36,7 +36,7 @@ export class FastHistogram<L extends string = never> {
     this.#unlabelled?.observe(seconds);
   }
 
-  /** Adds a series. The caller keeps it, and adds it only once for the same labels. */
+  /** Adds a series. The caller must keep it, and add each label set only once. */
   addSeries(labels: Readonly<Record<L, string>>): TimingSeries {
     return this.#add(labels);
   }
@@ -55,9 +55,9 @@ export class FastHistogram<L extends string = never> {
 
 export class TimingSeries {
   readonly #labels: Readonly<Record<string, string>>;
-  /** How many values fell into each bucket; the last one is for values above all bounds. */
+  /** The count per bucket. The last one is for values above all bounds. */
   readonly #counts: Float64Array = new Float64Array(BOUNDS.length + 1);
-  /** The sum of all values. It lies in an array, where a number that changes needs no new memory. */
+  /** The sum of all values. It is stored in a typed array, so that updates do not allocate. */
   readonly #sum: Float64Array = new Float64Array(1);
 
   constructor(labels: Readonly<Record<string, string>>) {

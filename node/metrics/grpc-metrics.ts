@@ -1,4 +1,4 @@
-/** The part of the metrics that the etcd API fills. */
+/** Request metrics for the etcd API. */
 import type { CountSeries } from './fast-counter.ts';
 import type { TimingSeries } from './fast-histogram.ts';
 import type { Metrics } from './metrics.ts';
@@ -6,7 +6,7 @@ import { series } from './series-cache.ts';
 
 export type ObserveCall = (path: string, code: string, seconds: number) => void;
 
-/** Counts calls of the etcd API. Only paths of existing methods come here, so the number of series stays bounded. */
+/** Counts etcd API calls. Only paths of existing methods are passed in, which bounds the cardinality. */
 export function grpcMetrics(metrics: Metrics): ObserveCall {
   const known = new Map<string, { readonly timer: TimingSeries; readonly counts: Map<string, CountSeries> }>();
   return (path, code, seconds) => {

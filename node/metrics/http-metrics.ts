@@ -1,4 +1,4 @@
-/** The part of the metrics that the API fills, and the text of `GET /metrics`. */
+/** Request metrics for the HTTP API, and the body of `GET /metrics`. */
 import { collect, type MetricSources } from './collect.ts';
 import type { CountSeries } from './fast-counter.ts';
 import type { TimingSeries } from './fast-histogram.ts';
@@ -6,13 +6,13 @@ import type { Metrics } from './metrics.ts';
 import { series } from './series-cache.ts';
 
 export type HttpMetrics = {
-  /** Counts a request. `route` is a template such as `/v1/kv/:key`, so that the number of series stays bounded. */
+  /** Counts a request. `route` is a template such as `/v1/kv/:key`, which bounds the cardinality. */
   observeRequest(method: string, route: string, status: number, seconds: number): void;
   /** All metrics in the Prometheus text format. */
   exposition(): Promise<{ readonly contentType: string; readonly text: string }>;
 };
 
-/** The metrics of one method of one route: how long its answers took, and how many had each status. */
+/** The latency and the counts per status code for one method of one route. */
 type Answers = { readonly seconds: TimingSeries; readonly codes: Map<number, CountSeries> };
 
 export function httpMetrics(metrics: Metrics, sources: MetricSources): HttpMetrics {

@@ -134,7 +134,7 @@ function assertLine(text: string, line: string): void {
   assert.ok(text.split('\n').includes(line), `no line: ${line}\n${text}`);
 }
 
-test('the metrics that dashboards know are there with their types, and every one has its help', async () => {
+test('the metrics that dashboards use are exported with their types and help texts', async () => {
   const text = await scrape(createMetrics(), leading);
   const types = new Map([...text.matchAll(/^# TYPE (\S+) (\S+)$/gm)].map((match) => [match[1], match[2]]));
   const helps = new Map([...text.matchAll(/^# HELP (\S+) (.*)$/gm)].map((match) => [match[1], match[2]!]));
@@ -166,7 +166,7 @@ test('the metrics that dashboards know are there with their types, and every one
   for (const name of types.keys()) assert.ok(helps.get(name)!.length > 10, name);
 });
 
-test("the process's own metrics are there, the delay of the event loop among them", async () => {
+test('process metrics are exported, including the event loop delay', async () => {
   const text = await scrape(createMetrics(), parked);
   for (const name of [
     'process_cpu_seconds_total',
@@ -177,7 +177,7 @@ test("the process's own metrics are there, the delay of the event loop among the
   }
 });
 
-test('a prefix with limits shows them, and what there is once that is known', async () => {
+test('a prefix exports its quotas, and its usage once that is known', async () => {
   const metrics = createMetrics(false);
   const text = await scrape(metrics, leading);
   assertLine(text, 'quorate_prefix_keys{prefix="team/"} 70');
@@ -191,7 +191,7 @@ test('a prefix with limits shows them, and what there is once that is known', as
   assert.doesNotMatch(await scrape(metrics, parked), /quorate_prefix_\w+\{/);
 });
 
-test("a scrape reads the member's present state", async () => {
+test("a scrape reads the member's current state", async () => {
   const text = await scrape(createMetrics(false), leading);
   assertLine(text, 'quorate_info{version="1.2.3",format="1"} 1');
   assertLine(text, 'quorate_member_state{state="Member"} 1');
@@ -219,7 +219,7 @@ test("a scrape reads the member's present state", async () => {
   assertLine(text, 'quorate_corrupt_members 2');
 });
 
-test('a second scrape says the same, and a peer that is gone leaves no trace', async () => {
+test('a repeated scrape returns the same values, and a removed peer leaves no series', async () => {
   const metrics = createMetrics(false);
   await scrape(metrics, leading);
   assertLine(await scrape(metrics, leading), 'quorate_peer_sent_bytes_total{peer="2"} 1000');
@@ -230,7 +230,7 @@ test('a second scrape says the same, and a peer that is gone leaves no trace', a
   assertLine(later, 'quorate_parked{reason="NoData"} 1');
 });
 
-/** Reports one event of each kind that the driver knows. */
+/** Reports one driver event of each kind. */
 function reportEverything(observer: ReturnType<typeof metricsObserver>): void {
   observer.raftEvent({ kind: 'ElectionStarted', term: 2, reason: 'Timeout' });
   observer.raftEvent({ kind: 'ElectionLost', term: 2, why: 'Rejected' });
@@ -250,7 +250,7 @@ function reportEverything(observer: ReturnType<typeof metricsObserver>): void {
   observer.snapshotBytes('received', 200);
 }
 
-test('each metric that is declared is filled', async () => {
+test('every declared metric has a value', async () => {
   const metrics = createMetrics(false);
   const filled = new Set<string | symbol>();
   const observed = new Proxy(metrics, {
@@ -268,7 +268,7 @@ test('each metric that is declared is filled', async () => {
   assert.deepEqual(forgotten, [], 'collect.ts or observer.ts has to fill them, else they show 0 for ever');
 });
 
-test('what the driver tells of is counted', async () => {
+test('driver events are counted', async () => {
   const metrics = createMetrics(false);
   reportEverything(metricsObserver(metrics));
   const text = await scrape(metrics, leading);
@@ -298,7 +298,7 @@ test('what the driver tells of is counted', async () => {
   }
 });
 
-test('a change of leader is counted once, and the same leader again is none', async () => {
+test('a leader change is counted once, and reelection of the same leader is not counted', async () => {
   const metrics = createMetrics(false);
   const observer = metricsObserver(metrics);
   for (const leader of [1, 0, 1, 2, 2]) observer.raftEvent({ kind: 'RoleChanged', role: 'Follower', term: 1, leader });
@@ -315,7 +315,7 @@ test('requests are counted by method, route and code', async () => {
   assertLine(text, 'quorate_http_request_seconds_count{method="PUT",route="/v1/kv/:key"} 2');
 });
 
-test('calls of the etcd API are counted by method and code and timed by method', async () => {
+test('etcd API calls are counted by method and code, and timed by method', async () => {
   const metrics = createMetrics(false);
   const observe = grpcMetrics(metrics);
   observe('/etcdserverpb.KV/Put', 'OK', 0.002);

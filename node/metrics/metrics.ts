@@ -1,26 +1,23 @@
 /**
- * Every Prometheus metric of a member, with its help text. They are filled by the driver through `metricsObserver`, by
- * the API through `observeRequest`, and at each scrape by `collect`, which reads the member's present state.
+ * Declares all of a member's Prometheus metrics. The driver updates them through `metricsObserver` and the API through
+ * `observeRequest`. On each scrape, `collect` adds the member's current state.
  */
 import { Counter, collectDefaultMetrics, Gauge, Registry } from 'prom-client';
 import { FastCounter } from './fast-counter.ts';
 import { FastHistogram } from './fast-histogram.ts';
 
 /**
- * How often the event loop's delay is measured. Each measurement wakes an idle process; the measured delay includes
- * this time.
+ * Sampling interval for the event loop delay. Each sample wakes an idle process, and the measured delay includes this
+ * interval.
  */
 const EVENT_LOOP_LOOKS_MS = 25;
 
 export type Metrics = Readonly<ReturnType<typeof declareMetrics>> & { readonly registry: Registry };
 
-/**
- * @param withProcess false leaves out the metrics of the process itself (CPU, memory, event loop delay, garbage
- * collection)
- */
+/** @param withProcess whether to include process metrics (CPU, memory, event loop delay, garbage collection) */
 export function createMetrics(withProcess = true): Metrics {
   const registry = new Registry();
-  // The process's metrics have their usual names, which ready-made dashboards know.
+  // Process metrics keep their standard names, which existing dashboards expect.
   if (withProcess) {
     collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: EVENT_LOOP_LOOKS_MS });
   }

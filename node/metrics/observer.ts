@@ -1,4 +1,4 @@
-/** Counts and times what the driver reports. */
+/** Records the driver's events as metrics. */
 import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
 import type { Observer } from '../server/observer.ts';
 import type { Metrics } from './metrics.ts';

@@ -1,9 +1,6 @@
-/**
- * Remembers series: to look one up by its labels costs more than to count in it, and each request would pay for that
- * twice.
- */
+/** Caches series. Looking one up by its labels costs more than updating it, and each request would need two lookups. */
 
-/** @param name the name of the series among those that are known */
+/** @param name the series' key in `known` */
 export function series<K, T>(known: Map<K, T>, name: K, create: () => T): T {
   const found = known.get(name);
   if (found !== undefined) return found;

@@ -20,7 +20,7 @@ function subject(containerBytes: number, usedBytes: number) {
   return { clock, heap, room: new BufferGc(clock, containerBytes, heap) };
 }
 
-test('the heap has room for as long as large entries come in a row, and again when they come again', () => {
+test('the heap gets headroom during each run of large entries, and loses it in between', () => {
   const { clock, heap, room } = subject(1024 * MIB, 32 * MIB);
   for (let round = 0; round < 2; round += 1) {
     for (let second = 0; second < 20; second += 1) {
@@ -33,7 +33,7 @@ test('the heap has room for as long as large entries come in a row, and again wh
   }
 });
 
-test('small entries make no room, however many, nor does a large one now and then', () => {
+test('small entries and occasional large ones grant no headroom', () => {
   const { clock, heap, room } = subject(1024 * MIB, 32 * MIB);
   for (let n = 0; n < 20; n += 1) {
     room.appended(10_000, 10 * MIB);
@@ -43,20 +43,20 @@ test('small entries make no room, however many, nor does a large one now and the
   }
 });
 
-test('a small container and a large heap are left to V8', () => {
+test('a small container or a large heap keeps V8’s default policy', () => {
   for (const { heap, room } of [subject(256 * MIB, 32 * MIB), subject(1024 * MIB, 200 * MIB)]) {
     room.appended(10, 15 * MIB);
     assert.equal(heap.percent, 0);
   }
 });
 
-test('the chunks of a snapshot make room as large entries do', () => {
+test('snapshot chunks grant headroom like large entries', () => {
   const { heap, room } = subject(1024 * MIB, 32 * MIB);
   for (let chunks = 0; chunks < 4; chunks++) room.chunkPassed(MIB);
   assert.equal(heap.percent, 200);
 });
 
-test('what is young is collected every few megabytes of chunks, in a small container too', () => {
+test('the young generation is collected every few megabytes of chunks, even in a small container', () => {
   const room = new BufferGc(new ManualClock(), 256 * MIB);
   const profiler = new GCProfiler();
   profiler.start();
@@ -65,6 +65,6 @@ test('what is young is collected every few megabytes of chunks, in a small conta
   assert.ok(young >= 20 && young < 40, `${young} collections`);
 });
 
-test('this V8 knows the flag: it would only complain of one that it does not', () => {
+test('V8 supports --heap-growing-percent, since it would only warn about an unknown flag', () => {
   assert.match(execFileSync(process.execPath, ['--v8-options'], { encoding: 'utf8' }), /--heap-growing-percent /);
 });

@@ -1,30 +1,32 @@
 /**
- * Spares a member full collections while large entries or the chunks of a snapshot come in a row. Buffers lie outside V8's heap and
- * hardly fill its young generation, but V8 counts them against the growth that it allows the heap, which for a member's small heap
- * is 8 MiB. It would mark all objects for every third large value, and that is half of what the value costs. So the heap is
- * given room, and chunks are freed while they are young. Members whose entries are small keep V8's own rule, and with it their size.
+ * Avoids frequent full garbage collections during a stream of large entries or snapshot chunks.
+ *
+ * Buffers live outside V8's heap and barely fill the young generation, but V8 counts them toward the heap's growth
+ * allowance, which is 8 MiB for a member's small heap. Every third large value would trigger a full marking, which is
+ * half of the value's total cost. So this module gives the heap more headroom, and frees chunks while they are young.
+ * Members with small entries keep V8's default policy and its smaller footprint.
  */
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import type { Clock } from '../server/clock.ts';
 import { type Collector, exposeCollector } from './garbage-collector.ts';
 
-/** More would be of no use: after so many bytes of buffers V8 collects, whatever the heap may grow by. */
+/** More headroom would not help: V8 collects after this many bytes of buffers, regardless of the growth allowance. */
 const ROOM_BYTES = 64 << 20;
-/** A smaller container has no such room to spare. */
+/** A smaller container cannot spare the headroom. */
 const MIN_CONTAINER_BYTES = 512 << 20;
 const LARGE_ENTRY_BYTES = 16 << 10;
-/** There is room from the moment in which a period has had so many bytes of buffers, until one has had fewer. */
+/** Headroom is granted once a period sees this many bytes of buffers, until a period sees fewer. */
 const BUSY_BYTES = 4 << 20;
 const PERIOD_MS = 5000;
-/** V8 lets a member's heap grow by this much at the most, so a large heap has the room anyway. */
+/** The most that V8 lets a member's heap grow by default. A large heap therefore has enough headroom already. */
 const OWN_GROWTH_PERCENT = 60;
-/** More than is on its way at once, so that no chunk lives through two collections and becomes old. */
+/** More than the chunks in flight, so that no chunk survives two collections and is promoted to the old generation. */
 const BYTES_PER_COLLECTION = 4 << 20;
 
-/** V8, as far as it is needed here. */
+/** The parts of V8 that this module uses. */
 export type Heap = {
   usedBytes(): number;
-  /** Says by how much the heap may grow from one full collection to the next; 0 leaves that to V8. */
+  /** Sets how much the heap may grow between full collections. 0 restores V8's default. */
   setGrowthPercent(percent: number): void;
   collectYoung(): void;
 };
@@ -33,7 +35,7 @@ export class BufferGc {
   readonly #clock: Clock;
   readonly #containerBytes: number;
   readonly #heap: Heap;
-  /** The bytes of buffers in this period; null between periods. */
+  /** Bytes of buffers seen in the current period; null between periods. */
   #bytes: number | null = null;
   #uncollectedBytes = 0;
 
@@ -43,12 +45,14 @@ export class BufferGc {
     this.#heap = heap;
   }
 
-  /** Notes one write of the log. */
+  /** Records one log write. */
   appended(entries: number, bytes: number): void {
     if (bytes > entries * LARGE_ENTRY_BYTES) this.#makeRoom(bytes);
   }
 
-  /** Notes a chunk of a snapshot, sent or received. Unlike an entry, which the log keeps, it is soon of no more use. */
+  /**
+   * Records a sent or received snapshot chunk. Unlike an entry, which the log retains, a chunk soon becomes garbage.
+   */
   chunkPassed(bytes: number): void {
     this.#makeRoom(bytes);
     this.#uncollectedBytes += bytes;
@@ -77,7 +81,7 @@ export class BufferGc {
   }
 }
 
-/** The flags are not given at the start of the process: see collector.ts. */
+/** Sets V8 flags at runtime, not at process startup. See garbage-collector.ts. */
 function heapOfV8(): Heap {
   let collect: Collector | null = null;
   return {

@@ -1,4 +1,4 @@
-/** How much memory the container that this process runs in may have, in bytes; infinite without a limit. */
+/** The container's memory limit in bytes; Infinity if there is none. */
 export function containerMemoryBytes(): number {
   const limitBytes = process.constrainedMemory();
   return limitBytes === 0 ? Number.POSITIVE_INFINITY : limitBytes;

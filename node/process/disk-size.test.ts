@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { type DiskSize, diskSizeOf, lastMeasured } from './disk-size.ts';
 
-test('a disk that hangs is as full as it was', async () => {
+test('a hung disk reports its last measurement', async () => {
   const measured = [
     { freeBytes: 2, sizeBytes: 4 },
     { freeBytes: 1, sizeBytes: 4 },
@@ -20,7 +20,7 @@ test('a disk that hangs is as full as it was', async () => {
   }
 });
 
-test('a folder has a disk, and one that is not there has none', async () => {
+test('the disk size is reported for an existing directory, but not for a missing one', async () => {
   const { freeBytes, sizeBytes } = await diskSizeOf(import.meta.dirname);
   assert.ok(freeBytes <= sizeBytes && sizeBytes > 0);
   const disk = lastMeasured(() => diskSizeOf(`${import.meta.dirname}/none`));

@@ -1,4 +1,4 @@
-/** Tells how full the file system under a folder is. */
+/** Reports the size and free space of a directory's file system. */
 import { statfs } from 'node:fs/promises';
 
 export type DiskSize = { readonly freeBytes: number; readonly sizeBytes: number };
@@ -9,8 +9,8 @@ export async function diskSizeOf(directory: string): Promise<DiskSize> {
 }
 
 /**
- * Answers at once with what was measured last, and measures again for the next question: a disk that hangs must not keep
- * a member from saying how it is. Null before the first measurement, and after one that failed.
+ * Returns a function that immediately returns the last measurement and starts a new one, so that a hung disk cannot
+ * block status requests. It returns null before the first measurement and after a failed one.
  */
 export function lastMeasured(measure: () => Promise<DiskSize>): () => DiskSize | null {
   let last: DiskSize | null = null;

@@ -1,13 +1,13 @@
-/** Gives access to V8's collector of garbage. */
+/** Exposes V8's garbage collector. */
 import { setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 
-/** Collects everything, or with `minor` only what is young. */
+/** Runs a full collection, or with `minor` a young-generation collection. */
 export type Collector = (options?: { readonly type: 'minor' }) => void;
 
 /**
- * The flag is set for a moment only. A process that is started with it takes twice as long to load Node's own modules:
- * V8 refuses what was compiled under other flags.
+ * Sets `--expose-gc` only briefly. A process started with that flag takes twice as long to load Node's built-in
+ * modules, because V8 rejects code that was compiled with different flags.
  */
 export function exposeCollector(): Collector {
   setFlagsFromString('--expose-gc');

@@ -17,19 +17,19 @@ function linesOf(
   return lines;
 }
 
-test('a line is JSON with level, time, member, event and fields', () => {
+test('a log line is JSON with level, time, member, event and fields', () => {
   const [line] = linesOf('info', (log) => log('info', 'role_changed', { role: 'Leader', term: 7 }));
   const { time, ...rest } = line as { time: string };
   assert.deepEqual(rest, { level: 'info', member: 'm1', event: 'role_changed', role: 'Leader', term: 7 });
   assert.equal(new Date(time).toISOString(), time);
 });
 
-test('lines below the level are left out', () => {
+test('lines below the log level are omitted', () => {
   assert.equal(linesOf('warn', (log) => log('info', 'role_changed', {})).length, 0);
   assert.equal(linesOf('silent', (log) => log('error', 'disk_failed', {})).length, 0);
 });
 
-test('an error in the fields comes with its message', () => {
+test('an error field is logged with its message', () => {
   const [line] = linesOf('info', (log) => log('error', 'disk_failed', { err: new Error('EIO') }));
   assert.equal((line as { err: { message: string } }).err.message, 'EIO');
 });
@@ -46,13 +46,13 @@ const lastWords = (lines: number): string[] => [
   });`,
 ];
 
-test('what was logged before a sudden exit is on standard error', () => {
+test('lines logged before an abrupt exit reach standard error', () => {
   const { stderr } = spawnSync(process.execPath, lastWords(1000), { encoding: 'utf8', input: 'now' });
   assert.equal(stderr.trimEnd().split('\n').length, 1000, stderr.slice(0, 500));
   assert.match(stderr, /"line":999,"event":"last_words"\}\n$/);
 });
 
-test('a process ends although nobody reads its last words', async () => {
+test('a process exits even if nothing reads its final log lines', async () => {
   const child = spawn(process.execPath, lastWords(1000), { stdio: ['pipe', 'ignore', 'pipe'] });
   child.stderr.destroy();
   await once(child.stderr, 'close');
@@ -60,7 +60,7 @@ test('a process ends although nobody reads its last words', async () => {
   assert.deepEqual(await once(child, 'exit'), [1, null]);
 });
 
-test('a process ends although the reader of its last words has stopped', async () => {
+test('a process exits even if the reader of its final log lines has stalled', async () => {
   const child = spawn(process.execPath, lastWords(20_000), { stdio: ['pipe', 'ignore', 'pipe'] });
   child.stderr.pause();
   child.stdin.write('now');
@@ -68,7 +68,7 @@ test('a process ends although the reader of its last words has stopped', async (
   child.stderr.destroy();
 });
 
-test('a process that has nothing more to do ends although the reader of its log has stopped', async (t) => {
+test('an idle process exits even if the reader of its log has stalled', async (t) => {
   const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-log-'));
   const pipe = path.join(directory, 'pipe');
   spawnSync('mkfifo', [pipe]);
@@ -80,7 +80,7 @@ test('a process that has nothing more to do ends although the reader of its log 
   assert.throws(() => {
     for (;;) writeSync(stderr, Buffer.alloc(4096));
   }, /EAGAIN/);
-  // The program has one thread: when it has looked at a folder, it has tried to write the line.
+  // The program has one thread, so once it has accessed a directory, it has also tried to write the line.
   const source = `
     import { stat } from 'node:fs';
     import { createLogger } from ${JSON.stringify(path.join(import.meta.dirname, 'logging.ts'))};

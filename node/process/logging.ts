@@ -1,6 +1,6 @@
 /**
- * Writes log lines: JSON, one event a line, by name. The names are stable, because people search and alert by them; a
- * line never holds a key or a value of a user.
+ * Structured logging: one JSON line per named event. Event names are stable, because users search and alert on them. A
+ * line never contains a user's keys or values.
  */
 import { type DestinationStream, type Logger as PinoLogger, pino, stdTimeFunctions } from 'pino';
 import type { Observer } from '../server/observer.ts';
@@ -8,15 +8,15 @@ import { StandardError } from './standard-error.ts';
 
 export type Logger = {
   readonly log: Observer['log'];
-  /** Writes lines that are still in memory, synchronously: for the last words of a process. */
+  /** Synchronously writes buffered lines. Call it before the process exits. */
   flush(): void;
 };
 
 export type LoggerOptions = {
   readonly level: 'debug' | 'info' | 'warn' | 'error' | 'silent';
-  /** The member's name, which stands in every line as `member`. */
+  /** The member's name, included in every line as `member`. */
   readonly member: string;
-  /** Where lines go; standard error unless given. */
+  /** Defaults to standard error. */
   readonly destination?: DestinationStream & { flushSync?(): void };
 };
 
@@ -26,9 +26,9 @@ export function createLogger({ level, member, destination: stream }: LoggerOptio
 }
 
 /**
- * Opens a log. The operator uses the same lines, so that people search both in one way.
+ * Opens a log. The operator uses the same line format, so that both logs can be searched the same way.
  *
- * @param base fields that stand in every line
+ * @param base fields included in every line
  */
 export function openLines(
   level: LoggerOptions['level'],

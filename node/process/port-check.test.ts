@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { freePorts } from '../../test/harness/free-ports.ts';
 import { assertCanListen } from './port-check.ts';
 
-test('one place for two listeners is refused, whatever the two call it', async () => {
+test('two listeners on the same address are rejected, however the address is written', async () => {
   const port = await freePorts(2);
   const free = { host: '127.0.0.1', port: port + 1 };
   for (const [one, other] of [
@@ -28,7 +28,7 @@ test('one place for two listeners is refused, whatever the two call it', async (
   }
 });
 
-test('a port that somebody else has is told as that, and all others are let go of', async () => {
+test('a port in use is reported as such, and all other ports are released', async () => {
   const port = await freePorts(3);
   const [first, second, third] = [0, 1, 2].map((more) => ({ host: '127.0.0.1', port: port + more }));
   const all = { listenClient: first!, listenPeer: second!, listenHealth: third! };
@@ -42,7 +42,7 @@ test('a port that somebody else has is told as that, and all others are let go o
   await assertCanListen(all);
 });
 
-test('who dials a port while it is tried does not hold the start up', async () => {
+test('a connection during the port check does not block startup', async () => {
   const port = await freePorts(2);
   let isOver = false;
   let dialled: Socket | null = null;
@@ -55,7 +55,7 @@ test('who dials a port while it is tried does not hold the start up', async () =
   };
   dial();
   try {
-    // Names are looked up while the ports are open, so the connection is there by then.
+    // Names are resolved while the ports are open, so the connection is established by then.
     const [listenClient, listenPeer] = [0, 1].map((more) => ({ host: 'localhost', port: port + more }));
     for (let n = 0; n < 40; n += 1)
       await assertCanListen({ listenClient: listenClient!, listenPeer: listenPeer!, listenHealth: null });

@@ -1,6 +1,6 @@
 /**
- * Tries a member's addresses before it starts. The peer port is otherwise opened only when the member belongs to a
- * cluster: a member that cannot open it would be added, and count, and never answer.
+ * Checks at startup that a member can listen on its addresses. The peer port is otherwise opened only after joining a
+ * cluster, so a member that cannot open it would be added and counted, but never respond.
  */
 import { createServer, type Server } from 'node:net';
 import type { Addresses } from '../addresses.ts';
@@ -10,8 +10,8 @@ import { formatAddress, type HostPort } from '../transport/address.ts';
 type Listener = { readonly flag: string; readonly at: HostPort };
 
 /**
- * @throws ConfigError when nothing can listen at one of the addresses at present, or when two of them are one place,
- * whatever they are called
+ * @throws ConfigError if an address cannot be bound, or if two addresses conflict even though they are written
+ * differently
  */
 export async function assertCanListen({
   listenClient,
@@ -23,8 +23,8 @@ export async function assertCanListen({
     { flag: '--listen-peer', at: listenPeer },
   ];
   if (listenHealth !== null) listeners.push({ flag: '--listen-health', at: listenHealth });
-  // The addresses are held together: only the system knows whether `localhost` and 127.0.0.1, or [::] and everything,
-  // are one place.
+  // Bind all addresses at once, because only the OS knows whether `localhost` and 127.0.0.1, or [::] and any address,
+  // conflict.
   const held: Server[] = [];
   try {
     for (const [index, listener] of listeners.entries()) {
@@ -70,11 +70,10 @@ async function isFree(at: HostPort): Promise<boolean> {
   return true;
 }
 
-/** Listens at an address. A text is the code of the system's refusal. */
+/** Listens on an address. Returns the error code on failure. */
 function listen({ host, port }: HostPort): Promise<Server | string> {
   return new Promise((resolve) => {
-    // Peers dial again and again. A connection that was taken and never read would keep this server from closing, for
-    // ever.
+    // Peers keep dialing. A connection that is accepted but never read would prevent this server from closing.
     const server = createServer((socket) => socket.destroy());
     server.once('error', (error: NodeJS.ErrnoException) => resolve(error.code ?? error.message));
     server.listen(port, host, () => resolve(server));

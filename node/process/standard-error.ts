@@ -1,16 +1,16 @@
 /**
- * Standard error for log lines. It is written beside the event loop, since a slow reader of the pipe would stop
- * heartbeats, or the renewal of the operator's lease. Pino's own destination does that too, but its last synchronous
- * write tries again without end where nobody reads any more, and the process never ends.
+ * Writes log lines to standard error asynchronously, because a slow pipe reader would otherwise block heartbeats or the
+ * operator's lease renewal. Pino's own destination is asynchronous too, but its final synchronous write retries forever
+ * if the reader has stopped, so the process never exits.
  */
 import { write, writeSync } from 'node:fs';
 
 const STANDARD_ERROR = 2;
-/** The most bytes of lines that wait; more are dropped while nobody reads. */
+/** Maximum size of the buffered lines. Further lines are dropped until the reader catches up. */
 const MAX_WAITING_BYTES = 4 * 1024 * 1024;
-/** How long to wait after the kernel's buffer was found full. */
+/** Retry delay when the kernel's buffer is full. */
 const RETRY_MS = 10;
-/** How long a process that ends may wait for a reader that has stopped, where the descriptor does not block. */
+/** How long an exiting process waits for a stalled reader, if the descriptor is nonblocking. */
 const MAX_FLUSH_MS = 1000;
 
 export class StandardError {
@@ -24,11 +24,11 @@ export class StandardError {
     this.#wait(Buffer.from(lines));
     if (this.#isWriting) return;
     this.#isWriting = true;
-    // The lines of one turn are written together, and until then all of them can be flushed.
+    // Batch the lines of one event loop iteration. Until then, `flushSync` can still write all of them.
     setImmediate(() => this.#writeWaiting());
   }
 
-  /** Writes the waiting lines before it returns, unless nobody reads. */
+  /** Writes the buffered lines synchronously, unless the reader has stopped. */
   flushSync(): void {
     let bytes = this.#take();
     const deadlineMs = performance.now() + MAX_FLUSH_MS;
@@ -55,8 +55,7 @@ export class StandardError {
     }
     const rest = error === null ? bytes.subarray(written) : bytes;
     if (rest.length > 0) this.#wait(rest, 'First');
-    // The timer must not keep a process alive that has nothing else to do: that one flushes what is left, which has an
-    // end.
+    // The timer must not keep an otherwise idle process alive. At exit, the remaining lines are flushed with a timeout.
     if (error === null) this.#writeWaiting();
     else setTimeout(() => this.#writeWaiting(), RETRY_MS).unref();
   }

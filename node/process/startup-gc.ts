@@ -1,17 +1,17 @@
 /**
- * Frees the memory that a member needed only to start: sources, the log's segments as they were read, a connection to
- * each founder. V8 collects when memory is asked for, so in a process that rests it would stay. The collection stops
- * the member for 0.1 to 0.2 s, so it is made once, and not while clients wait.
+ * Frees the memory that a member needed only during startup: source code, log segment buffers, and connections to the
+ * initial members. V8 collects only on allocation, so an idle process would keep that memory. The collection pauses the
+ * member for 0.1 to 0.2 s, so it runs once, and only when the member is idle.
  */
 import type { Member } from '../server/types.ts';
 import { exposeCollector } from './garbage-collector.ts';
 
-/** How long to wait until everything that runs only once is over. */
+/** How long to wait for one-time startup work to finish. */
 const DELAY_MS = 500;
-/** A process whose event loop works for more than this share of the time does not rest. */
+/** The event loop utilization above which the process is not considered idle. */
 const MOST_UTILIZATION_AT_REST = 0.25;
 
-/** Collects garbage when the member first rests, each time that it has begun to serve. */
+/** Each time the member starts serving, collects garbage once as soon as it is idle. */
 export function collectAfterStart(
   member: Pick<Member, 'onEvent'>,
   isServing: boolean,

@@ -1,4 +1,4 @@
-/** The certificates that the settings name: for the ports of this member, and for its calls to other members. */
+/** Loads the configured certificates, for this member's ports and for its calls to other members. */
 import { ConfigError } from '../config/parse-config.ts';
 import type { Observer } from '../server/observer.ts';
 import { TlsFileError } from '../transport/pem-files.ts';
@@ -9,7 +9,7 @@ type Log = Observer['log'];
 
 type CertificateFiles = { readonly certFile: string; readonly keyFile: string; readonly caFile: string | null };
 
-/** @throws ConfigError when the files cannot be used at the start; later versions of them are taken when they can be */
+/** @throws ConfigError if the files are unusable at startup. Later versions are loaded only if they are usable. */
 export function reloadingTls(
   use: 'peer' | 'client',
   { certFile, keyFile, caFile }: CertificateFiles,
@@ -34,10 +34,7 @@ export function reloadingTls(
   }
 }
 
-/**
- * The certificate that this member shows, and the authorities that it trusts, when it calls the client port of another
- * member or its own.
- */
+/** The certificate and trusted CAs that this member uses to call a client port, its own or another member's. */
 export function clientCredentials(clientTls: ReloadingTls): { ca?: string; cert: string; key: string } {
   const { cert, key, ca } = clientTls.material;
   const own = { cert: cert.toString(), key: key.toString() };

@@ -1,4 +1,4 @@
-/** Turns a member's log into the one that the transport uses: a function for each level, fields before the event. */
+/** Adapts a member's log to the transport's interface: one method per level, with the fields before the event name. */
 import type { Observer } from '../server/observer.ts';
 import type { TransportLog } from '../transport/logger.ts';
 

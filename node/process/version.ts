@@ -1,11 +1,10 @@
-/** The version that this build tells as member, operator and command line. */
+/** The version that the member, the operator and the CLI report. */
 import type { ApiVersion } from '../../client/types.ts';
 import packageJson from '../../package.json' with { type: 'json' };
 
 /**
- * The versions. Two fields are as etcd's: its clients want to know which of its versions they talk to, and some refuse
- * old ones. It is the version whose answers test/etcd/beside-etcd compares with ours; 3.7 is the first with
- * `RangeStream`.
+ * The two etcd fields exist because etcd clients check the server version, and some reject old ones. They name the etcd
+ * version that test/etcd/beside-etcd compares against. 3.7 is the first version with `RangeStream`.
  */
 export const VERSION: ApiVersion = {
   etcdserver: '3.7.4',
