@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { BackupError } from './error.ts';
 import { ifDiskIsFull } from './full-disk.ts';
 
-test('a full disk is told in our words, by whomever it was noticed', {
+test('translates a full disk, whichever layer reports it', {
   skip: process.platform !== 'linux' && 'platform: needs /dev/full',
 }, async () => {
   const ofSystem: unknown = await writeFile('/dev/full', 'x').catch((error: unknown) => error);

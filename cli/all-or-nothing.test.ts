@@ -15,7 +15,7 @@ function temporaryDirectory(t: TestContext): string {
   return directory;
 }
 
-test('what is made appears when it is whole, in folders that need not be there', async (t) => {
+test('the result appears only when complete, and parent directories are created', async (t) => {
   const directory = temporaryDirectory(t);
   const path = join(directory, 'a', 'b');
   const result = await makeWhole(path, async (unfinished) => {
@@ -27,7 +27,7 @@ test('what is made appears when it is whole, in folders that need not be there',
   assert.deepEqual([readFileSync(path, 'utf8'), readdirSync(join(directory, 'a'))], ['content', ['b']]);
 });
 
-test('what fails leaves nothing', async (t) => {
+test('a failure leaves nothing behind', async (t) => {
   const directory = temporaryDirectory(t);
   const making = makeWhole(join(directory, 'a'), async (unfinished) => {
     await writeFile(unfinished, 'half');
@@ -37,7 +37,7 @@ test('what fails leaves nothing', async (t) => {
   assert.deepEqual(readdirSync(directory), []);
 });
 
-test('a folder that cannot be written is named, and not the temporary file in it', async (t) => {
+test('an error names the unwritable directory instead of the temporary file', async (t) => {
   const directory = temporaryDirectory(t);
   const make = (path: string) => makeWhole(path, (unfinished) => writeFile(unfinished, ''));
   const file = join(directory, 'file');
@@ -46,7 +46,7 @@ test('a folder that cannot be written is named, and not the temporary file in it
     const message = `cannot create the directory ${inPlace} because a file is in the way: choose another path`;
     await assert.rejects(make(join(inPlace, 'a')), { name: 'UserError', message });
   }
-  // Tests may run as root, whom no rights keep out.
+  // Tests may run as root, which ignores permissions.
   t.mock.method(fs, 'access', () => Promise.reject(Object.assign(new Error('denied'), { code: 'EACCES' })));
   syncBuiltinESMExports();
   t.after(() => {
@@ -57,7 +57,7 @@ test('a folder that cannot be written is named, and not the temporary file in it
   await assert.rejects(make(join(directory, 'a')), { name: 'UserError', message });
 });
 
-test('what a signal breaks off leaves nothing', async (t) => {
+test('a signal leaves nothing behind', async (t) => {
   const directory = temporaryDirectory(t);
   const program = `
     const { mkdir, writeFile } = await import('node:fs/promises');

@@ -14,7 +14,7 @@ const file = (content: string): string => {
   return path;
 };
 
-/** Who the client says it is, with these variables and arguments. */
+/** The client's credentials for these variables and arguments. */
 async function identity(env: Readonly<Record<string, string>>, args: readonly string[]): Promise<object> {
   Object.assign(process.env, env);
   try {
@@ -30,7 +30,7 @@ async function identity(env: Readonly<Record<string, string>>, args: readonly st
   }
 }
 
-test('who one is on the command line counts, whatever the environment says', async () => {
+test('credentials on the command line override those in the environment', async () => {
   const [token, password] = [file('a-token'), file('typed')];
   const user = { QUORATE_USER: 'root:from-env' };
   assert.deepEqual(await identity(user, []), { user: 'root', password: 'from-env' });

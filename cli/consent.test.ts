@@ -3,7 +3,7 @@ import { PassThrough, Readable } from 'node:stream';
 import { test } from 'node:test';
 import { isConsentTyped } from './consent.ts';
 
-test('consent is the whole word, and not the end of the input', async () => {
+test('only the word yes confirms', async () => {
   for (const [typed, isConsent] of [
     ['yes\n', true],
     [' yes \n', true],
@@ -15,7 +15,7 @@ test('consent is the whole word, and not the end of the input', async () => {
   }
 });
 
-test('after the answer nobody reads on, which would keep the program from ending', async () => {
+test('stops reading after the reply, so that the process can exit', async () => {
   const terminal = new PassThrough();
   terminal.write('yes\n');
   assert.equal(await isConsentTyped('Go on?', terminal), true);

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 
 const MODULE = new URL('./end-process.ts', import.meta.url).href;
 
-/** A program whose work is this script. */
+/** Starts a program that runs this script as its work. */
 function program(work: string) {
   const script = `
     import { connect } from 'node:net';
@@ -17,7 +17,7 @@ function program(work: string) {
   return spawn(process.execPath, ['--input-type=module', '-e', script], { stdio: ['ignore', 'pipe', 'pipe'] });
 }
 
-test('a connection that was forgotten does not hold the process, which ends with its exit code', async (t) => {
+test('exits with the exit code despite a forgotten connection', async (t) => {
   const server = createServer();
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => {
@@ -29,13 +29,13 @@ test('a connection that was forgotten does not hold the process, which ends with
   assert.deepEqual(await once(child, 'exit'), [3, null]);
 });
 
-test('output that is read late is there to its end', async () => {
+test('flushes all output to a slow reader', async () => {
   const child = program(`process.stdout.write('x'.repeat(3_000_000)); process.stderr.write('written');`);
   await once(child.stderr, 'data');
   assert.equal((await text(child.stdout)).length, 3_000_000);
 });
 
-test('work that can never be done is a failure, and told', async () => {
+test('reports work that can never finish as a failure', async () => {
   const child = program('await new Promise(() => {});');
   const said = text(child.stderr);
   assert.deepEqual(await once(child, 'exit'), [1, null]);

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
 
-/** Exit codes: 3 when the program that was loaded heard the signal, 4 when nobody did. */
+/** Exit code 3 means that the loaded program received the signal, and 4 that no handler did. */
 async function exitCode(load: string): Promise<number> {
   const program = `
     import { endWhileLoading } from ${JSON.stringify(new URL('./end-while-loading.ts', import.meta.url))};
@@ -20,14 +20,14 @@ async function exitCode(load: string): Promise<number> {
   return code as number;
 }
 
-test('SIGTERM ends a program that is being loaded', async () => {
+test('SIGTERM ends a program during startup', async () => {
   assert.equal(await exitCode('killed(); await new Promise(() => setInterval(() => {}, 1000));'), 0);
 });
 
-test('SIGTERM in the last moment of loading is heard by what was loaded', async () => {
+test('SIGTERM at the end of startup reaches the loaded program', async () => {
   assert.equal(await exitCode('killed(); return run;'), 3);
 });
 
-test('a program that was loaded is left alone without it', async () => {
+test('without a signal, the loaded program keeps running', async () => {
   assert.equal(await exitCode('return run;'), 4);
 });

@@ -8,7 +8,7 @@ const keys = (key: string, end?: string): GrantedKeys => ({
   ...(end === undefined ? {} : { range_end: base64(end) }),
 });
 
-test('keys are shown as they are given', () => {
+test('formats key ranges as they were given', () => {
   const cases: [Parameters<typeof grantedKeys>, GrantedKeys, string][] = [
     [['a', undefined, {}], keys('a'), 'a'],
     [['a', 'c', {}], keys('a', 'c'), 'a c'],
@@ -25,7 +25,7 @@ test('keys are shown as they are given', () => {
   assert.equal(describeKeys({ key: '/w==' }), 'base64:/w==');
 });
 
-test('what names no keys is refused', () => {
+test('rejects an empty key range', () => {
   const cases: [Parameters<typeof grantedKeys>, RegExp][] = [
     [['', undefined, {}], /the key is empty/],
     [['a', 'a', {}], /'a' must sort after 'a'/],

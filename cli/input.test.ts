@@ -9,12 +9,12 @@ import { reportError } from './report-error.ts';
 
 const WHY = 'permission denied: fix the file permissions, or run as a user with access';
 
-/** A file that this process may not read until the test ends. */
+/** A file that this process cannot read until the test ends. */
 async function closedFile(t: TestContext): Promise<string> {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-input-'));
   const file = join(directory, 'file');
   await writeFile(file, '', { mode: 0 });
-  // The tests may be run by root, who is allowed everything.
+  // Tests may run as root, which ignores permissions.
   const isRoot = process.geteuid!() === 0;
   if (isRoot) process.seteuid!(65_534);
   t.after(async () => {
@@ -24,7 +24,7 @@ async function closedFile(t: TestContext): Promise<string> {
   return file;
 }
 
-test('whoever may not read a file that a command names is told what to do', async (t) => {
+test('an unreadable file produces an error with a remedy', async (t) => {
   const file = await closedFile(t);
   await assert.rejects(readInput(file), { name: 'UserError', message: `cannot read ${file}: ${WHY}` });
   assert.throws(() => readCaCertificates(file), { name: 'TlsFileError', message: `cannot use ${file}: ${WHY}` });

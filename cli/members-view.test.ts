@@ -21,7 +21,7 @@ const status: ApiStatus = {
   uptime_seconds: 1,
 };
 
-test('rows show the lag behind the newest commit, and why a member is not well', () => {
+test('rows show the lag behind the newest commit, and why a member is unhealthy', () => {
   const behind = { ...status, name: 'm2', role: 'Follower' as const, commit: 100, applied: 100 };
   const { term: _, commit: __, applied: ___, db_size_bytes: ____, role: _____, ...bare } = status;
   const parked: ApiStatus = { ...bare, name: 'm3', state: 'Parked', reason: 'NoData' };
@@ -41,7 +41,7 @@ test('rows show the lag behind the newest commit, and why a member is not well',
   );
 });
 
-test('members that an endpoint knows of are asked too, and each once', async () => {
+test('queries each discovered member once', async () => {
   const ready = { ready: true, checks: [{ name: 'leader', ok: true }] };
   const notReady = { ready: false, checks: [{ name: 'leader', ok: false, message: 'no leader known' }] };
   await using second = await FakeMember.start((response, asked) =>

@@ -9,7 +9,7 @@ const members = [
 ];
 const cluster = { members } as unknown as ApiCluster;
 
-test('a member that etcdctl has announced, whose name nobody knows yet, is named by its address', () => {
+test('a member that has not joined yet is shown by its address', () => {
   assert.throws(() => memberId(cluster, 'm4'), {
     message: "member 'm4' not found; the members are 1 (m1), 4 (10.0.0.4:2380, has not joined yet)",
   });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseMoment } from './moment.ts';
 
-test('a moment is a revision, an hour of today on this machine, or a whole time', () => {
+test('parses a revision, a local time of day, or a full timestamp', () => {
   assert.equal(parseMoment('412'), 412);
   const time = new Date(parseMoment('14:05'));
   assert.deepEqual([time.getHours(), time.getMinutes(), time.getSeconds()], [14, 5, 0]);

@@ -4,13 +4,13 @@ import { missingFlags } from './small-memory.ts';
 
 const flags = ['--max-semi-space-size=4', '--max-old-space-size=300'];
 
-test('flags that are given stay, with whatever value', () => {
+test('keeps flags that are already set', () => {
   assert.deepEqual(missingFlags(flags, [], 600), flags);
   assert.deepEqual(missingFlags(flags, ['--max-semi-space-size=16', '--max-old-space-size=400'], 600), []);
   assert.deepEqual(missingFlags(flags, ['--max-old-space-size=4000'], Number.POSITIVE_INFINITY), flags.slice(0, 1));
 });
 
-test('a heap for a larger container than this one is replaced, and once', () => {
+test('replaces a heap limit that is too large for the container, once', () => {
   const given = ['--max-semi-space-size=4', '--max-old-space-size=512'];
   assert.deepEqual(missingFlags(flags, given, 600), ['--max-old-space-size=300']);
   assert.deepEqual(missingFlags(flags, [...given, '--max-old-space-size=300'], 300), []);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { formatBytes, renderTable } from './table.ts';
 
-test('columns are as wide as their widest cell, numbers stand to the right, null is a dash', () => {
+test('fits column widths, right-aligns numbers, and shows null as a dash', () => {
   assert.deepEqual(
     renderTable(
       ['NAME', 'N', 'TEXT'],
@@ -15,7 +15,7 @@ test('columns are as wide as their widest cell, numbers stand to the right, null
   );
 });
 
-test('a table without rows is its headers', () => {
+test('a table without rows has only its headers', () => {
   assert.deepEqual(renderTable(['A', 'B'], []), ['A  B']);
 });
 

@@ -17,7 +17,7 @@ const newKey = 'b'.repeat(64);
 
 const content = Buffer.concat(Array.from({ length: 30_000 }, (_, at) => Buffer.from(`row ${at * at}\n`)));
 
-test('what is packed comes out as it was, however it is cut on its way', async () => {
+test('pack and unpack round-trip with any chunk boundaries', async () => {
   for (const keys of [[], parsed(newKey)]) {
     for (const original of [content, content.subarray(0, 100), Buffer.alloc(0)]) {
       const packed = await buffer(pack(inPieces(original, 1000), keys));
@@ -28,13 +28,13 @@ test('what is packed comes out as it was, however it is cut on its way', async (
   }
 });
 
-test('zstd opens it without us', async () => {
+test('plain zstd can decompress an unencrypted object', async () => {
   const packed = await buffer(pack(inPieces(content, 1000), []));
   assert.ok(packed.length < content.length / 2);
   assert.ok(zstdDecompressSync(packed).equals(content));
 });
 
-test('what is damaged, cut off, or of somebody else is refused', async () => {
+test('rejects corrupt, truncated and foreign objects', async () => {
   const packed = await buffer(pack(inPieces(content, 1000), []));
   const flipped = Buffer.from(packed);
   flipped[packed.length >> 1]! ^= 1;
@@ -57,7 +57,7 @@ test('what is damaged, cut off, or of somebody else is refused', async () => {
   }
 });
 
-test('an error of the source stays what it is', async () => {
+test('passes errors of the source through unchanged', async () => {
   const lost = new Error('the connection is lost');
   const broken = async function* (): AsyncGenerator<Buffer, void> {
     yield (await buffer(pack(inPieces(content, 1000), []))).subarray(0, 5000);
@@ -67,7 +67,7 @@ test('an error of the source stays what it is', async () => {
   await assert.rejects(buffer(pack(broken(), [])), lost);
 });
 
-test('the connection that an object comes from is closed, also where its header is refused', async () => {
+test('closes the source stream, also when the header is rejected', async () => {
   const object = await buffer(pack(inPieces(content, 1000), parsed(oldKey)));
   for (const [text, stored, pieceBytes] of [
     [newKey, object, 1000],
@@ -88,7 +88,7 @@ test('the connection that an object comes from is closed, also where its header 
   }
 });
 
-test('after a change of the key, old objects are read with the old one', async () => {
+test('reads old objects with the old key after a key rotation', async () => {
   const object = await buffer(pack(inPieces(content, 1000), parsed(oldKey)));
   const read = (text: string): Promise<Buffer> => buffer(unpack(inPieces(object, 1000), parsed(text)));
   assert.ok((await read(`${newKey}\n${oldKey}\n`)).equals(content));
@@ -103,9 +103,9 @@ test('after a change of the key, old objects are read with the old one', async (
   }
 });
 
-test('what was encrypted cannot be changed, cut off or put in another order unnoticed', async () => {
+test('detects modified, truncated and reordered encrypted data', async () => {
   const keys = parsed(newKey);
-  // What cannot be compressed fills several pieces.
+  // Incompressible data fills several chunks.
   const noise = createHash('shake256', { outputLength: 300_000 }).update('noise').digest();
   const object = await buffer(pack(inPieces(noise, 1000), keys));
   const headerEnd = 8 + object.readUInt32LE(4);

@@ -24,7 +24,7 @@ async function unreadable(catalog: Catalog): Promise<string> {
 
 const content = (text: string): Readable => Readable.from([Buffer.from(text)]);
 
-test('each cluster has a folder of its own, with its backups in order', async (t) => {
+test('each cluster has its own directory, and its backups are ordered', async (t) => {
   const destination = await emptyDestination(t);
   const mine = new Catalog(destination, 'c1');
   const other = new Catalog(destination, 'c2');
@@ -41,7 +41,7 @@ test('each cluster has a folder of its own, with its backups in order', async (t
   assert.equal((await other.records()).length, 1);
 });
 
-test('a snapshot without a record is no backup, and is found once nobody can be making it', async (t) => {
+test('a snapshot without a record is not listed, and is later found as abandoned', async (t) => {
   const catalog = new Catalog(await emptyDestination(t), 'c1');
   const record = compared({ taken_at: '2026-12-01T10:00:00.000Z' });
   for (const id of [record.id, '8-20261201T100000Z', '9-20261223T100000Z']) {
@@ -52,7 +52,7 @@ test('a snapshot without a record is no backup, and is found once nobody can be 
   assert.deepEqual(await catalog.unprovedBefore(new Date('2026-12-20')), ['8-20261201T100000Z']);
 });
 
-test('a record that is damaged, or of a later version, is named, and the others are there', async (t) => {
+test('reports a corrupt or newer record, and still lists the others', async (t) => {
   const catalog = new Catalog(await emptyDestination(t), 'c1');
   await catalog.destination.create('c1/snapshots/a.json', content('{"format":1}'));
   await catalog.destination.create('c1/snapshots/b.json', content('{"format":2}'));
@@ -65,7 +65,7 @@ test('a record that is damaged, or of a later version, is named, and the others 
   await assert.rejects(pruneBackups(catalog, 1), /a\.json is corrupt or is not a backup record/);
 });
 
-test('a backup that is pruned while others are listed is left out', async (t) => {
+test('omits a backup that is pruned during the listing', async (t) => {
   const catalog = new Catalog(await emptyDestination(t), 'c1');
   for (const revision of [1, 2]) await catalog.add(compared({ revision }));
   const { destination } = catalog;
@@ -75,7 +75,7 @@ test('a backup that is pruned while others are listed is left out', async (t) =>
   assert.deepEqual(await catalog.records(), [compared({ revision: 2 })]);
 });
 
-test('a record whose first request got no answer, and was sent again, is there', async (t) => {
+test('adding a record succeeds when the request is retried after a lost response', async (t) => {
   const catalog = new Catalog(await emptyDestination(t), 'c1');
   const { destination } = catalog;
   const create = destination.create.bind(destination);

@@ -10,7 +10,7 @@ const records = [
   readBack({ revision: 40 }),
 ];
 
-test('a restore takes the newest backup at or below a revision', () => {
+test('selects the newest backup at or before a revision', () => {
   assert.equal(newestUpTo(records).revision, 40);
   assert.equal(newestUpTo(records, 40).revision, 40);
   assert.equal(newestUpTo(records, 39).revision, 30);
@@ -18,12 +18,12 @@ test('a restore takes the newest backup at or below a revision', () => {
   assert.throws(() => newestUpTo([]), /no backups found/);
 });
 
-test('a backup is found by its id', () => {
+test('finds a backup by its ID', () => {
   assert.equal(withId(records, records[1]!.id).revision, 20);
   assert.throws(() => withId(records, '20'), /backup 20 not found/);
 });
 
-test('the newest backups stay, and the newest that was compared', () => {
+test('keeps the newest backups, and the newest that was compared', () => {
   const revisions = (keep: number): number[] => outdated(records, keep).map(({ revision }) => revision);
   assert.deepEqual(revisions(1), [10, 30]);
   assert.deepEqual(revisions(3), [10]);

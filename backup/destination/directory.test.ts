@@ -21,7 +21,7 @@ async function emptyDirectory(): Promise<string> {
 
 testPromises(async () => new DirectoryDestination(join(await emptyDirectory(), 'new')));
 
-/** Has each link end with this error, after what `first` does. */
+/** Makes every link call fail with this code, after running `first`. */
 function failLinks(t: TestContext, code: string, first: typeof fs.link = async () => {}): void {
   t.mock.method(fs, 'link', async (...paths: Parameters<typeof fs.link>) => {
     await first(...paths);
@@ -34,7 +34,7 @@ function failLinks(t: TestContext, code: string, first: typeof fs.link = async (
   });
 }
 
-test('a volume without hard links keeps the same promises', async (t) => {
+test('fulfills the contract on a volume without hard links', async (t) => {
   failLinks(t, 'ENOTSUP');
   const destination = new DirectoryDestination(await emptyDirectory());
   await destination.create('a', Readable.from([Buffer.from('first')]));
@@ -43,7 +43,7 @@ test('a volume without hard links keeps the same promises', async (t) => {
   assert.deepEqual(await destination.list(''), ['a']);
 });
 
-test('a file whose making was not answered is not taken for that of another', async (t) => {
+test('recognizes its own file after a repeated link request', async (t) => {
   const { link } = fs;
   failLinks(t, 'EEXIST', link);
   const destination = new DirectoryDestination(await emptyDirectory());
@@ -51,7 +51,7 @@ test('a file whose making was not answered is not taken for that of another', as
   assert.equal((await buffer(destination.read('a'))).toString(), 'first');
 });
 
-test('a file in the place of the folder is named', async () => {
+test('reports a file at the destination path', async () => {
   const file = join(await emptyDirectory(), 'file');
   await writeFile(file, '');
   for (const path of [file, join(file, 'below')]) {
@@ -60,7 +60,7 @@ test('a file in the place of the folder is named', async () => {
   }
 });
 
-test('what a killed process has left behind goes away after a while, and is never listed', async () => {
+test('never lists abandoned temporary files, and removes them later', async () => {
   const directory = await emptyDirectory();
   for (const name of ['.unfinished-old', '.unfinished-young']) await writeFile(join(directory, name), 'half');
   await utimes(join(directory, '.unfinished-old'), 0, 0);
@@ -70,13 +70,13 @@ test('what a killed process has left behind goes away after a while, and is neve
   assert.deepEqual((await readdir(directory)).sort(), ['.unfinished-young', 'a']);
 });
 
-test('a folder that goes away, as with its volume, is waited for and not made anew', async () => {
+test('does not recreate a directory that disappeared with its volume', async () => {
   const root = join(await emptyDirectory(), 'volume');
   const destination = new DirectoryDestination(root);
   const put = (name: string) => destination.create(name, Readable.from([Buffer.from(name)]));
   await put('cluster/log/1');
   await rename(root, `${root}.away`);
-  // What is left of a volume that is not mounted is the empty folder where it was.
+  // An unmounted volume leaves an empty mount point.
   for (const remains of [async () => undefined, () => mkdir(root)]) {
     await remains();
     await assert.rejects(put('cluster/log/2'), { name: 'BackupError', message: /cluster\/log has disappeared/ });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { partBytesFor } from './part-size.ts';
 
-test('an object of any size has fewer parts than S3 takes, each of a size that it takes', () => {
+test('part counts and part sizes stay within the limits of S3', () => {
   for (const sizeBytes of [0, 1e9, 200e9, 5e12]) {
     const partBytes = partBytesFor(sizeBytes);
     assert.ok(sizeBytes / partBytes < 10_000);

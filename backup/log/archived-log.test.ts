@@ -29,7 +29,7 @@ async function openArchive(t: TestContext) {
   return { destination, archive, entriesAfter };
 }
 
-test('entries are read back in order up to a gap, also where two have archived the same', async (t) => {
+test('reads entries in order up to a gap, also from overlapping objects', async (t) => {
   const { archive, entriesAfter } = await openArchive(t);
   const all = Array.from({ length: 20 }, (_, at) => entry(at + 2, Buffer.alloc(100_000, at)));
   await archive.add(all.slice(0, 7));
@@ -50,7 +50,7 @@ test('entries are read back in order up to a gap, also where two have archived t
   assert.equal(await archive.lastAfter(1), 1);
 });
 
-test('an object that does not hold what its name says is refused', async (t) => {
+test('rejects an object whose entries do not match its name', async (t) => {
   const { destination, archive, entriesAfter } = await openArchive(t);
   await archive.add([entry(2), entry(3)]);
   const content = destination.read('c1/log/0000000000000002-0000000000000003.entries');
@@ -58,7 +58,7 @@ test('an object that does not hold what its name says is refused', async (t) => 
   await assert.rejects(entriesAfter(1), { name: 'BackupError', message: /cannot use \S+4-0{15}5\.entries: / });
 });
 
-test('an object of format 1 is read', async (t) => {
+test('reads an object of format 1', async (t) => {
   const { destination, entriesAfter } = await openArchive(t);
   const stored =
     'USpNGBUAAAB7InF1b3JhdGVfYXJjaGl2ZSI6MX0otS/9BFiNAQAEAlFCQVRji7XGJwAAAAECAAcAAwAFAAAAc2V2ZW4AAAAABgA1ywEZg4HBIAjBmfsCyPsjog==';

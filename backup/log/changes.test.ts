@@ -10,12 +10,12 @@ import { visitChanges } from './changes.ts';
 
 const DAY_MS = 86_400_000;
 
-test('the archived log tells who has written, and where it lacks something', async (t) => {
+test('reports the authors of changes, and the gaps in the archived log', async (t) => {
   const { subject, catalog, scratchDirectory, take } = await backedUpStore(t);
   const archive = new ArchivedLog(catalog);
   const began = Date.now();
   const dayOf = (day: number): string => new Date(began + day * DAY_MS).toISOString();
-  /** What happens on a day, an hour after it has begun. */
+  /** Applies a command one hour into a day. */
   const write = async (
     day: number,
     command: Command,
@@ -53,7 +53,7 @@ test('the archived log tells who has written, and where it lacks something', asy
   await write(1, put('config/colour', 'red'), { user: 'ann' });
   await write(2, put('other', 'x'), { user: 'ann' });
   await write(3, del('config/colour'), { user: 'deploy' });
-  // What is compacted in the cluster is still known here.
+  // The archive keeps history that the cluster has compacted.
   await write(4, { kind: 'Compact', revision: subject.store.revision });
   await write(4, put('config/size', 'x'.repeat(2000)));
   const all = [

@@ -18,7 +18,10 @@ import { followLog } from './follow.ts';
 const clusterId = 'c1';
 const entry = (index: number): Entry => ({ index, term: 1, kind: EntryKind.Normal, data: Buffer.from(`${index}`) });
 
-/** A cluster whose members have the entries from `first` through `last`, and stop after each answer. One may be away. */
+/**
+ * A fake member with the entries `first` through `last`. It ends its stream after each response, and can be
+ * unavailable.
+ */
 type Member = { first: number; last: number; isAway?: true };
 
 async function start(t: TestContext, members: Readonly<Record<string, Member>>) {
@@ -32,7 +35,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
   const news: string[] = [];
   const troubles: (string | null)[] = [];
   const asked: string[] = [];
-  /** What each call of the store meets before it does anything. */
+  /** A hook that runs before each store call. */
   const store = { trouble: async (_call: 'list' | 'create'): Promise<void> => {} };
   const troubled: Destination = {
     list: async (name) => {
@@ -81,7 +84,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
       },
     }),
   };
-  /** Follows until this holds. */
+  /** Archives until the condition holds. */
   const followUntil = async (holds: () => Promise<boolean>): Promise<void> => {
     const following = followLog({
       client,
@@ -111,7 +114,7 @@ async function indexesAfter(archive: ArchivedLog, index: number): Promise<number
   return indexes;
 }
 
-test('the archive begins with a backup and goes on where it ends, at any member that has the next entry', async (t) => {
+test('starts with a base backup, and resumes from any member that has the next entry', async (t) => {
   const members = { a: { first: 8, last: 10 }, b: { first: 2, last: 5 } };
   const { archive, catalog, asked, followUntil } = await start(t, members);
   await catalog.add(compared({ cluster_id: clusterId, index: 3 }));
@@ -123,7 +126,7 @@ test('the archive begins with a backup and goes on where it ends, at any member 
   assert.equal((await catalog.records()).length, 1);
 });
 
-test('a member that is away holds nothing up: it is asked once, for a short time', async (t) => {
+test('tries an unavailable member once, with a short timeout', async (t) => {
   const members = { a: { first: 1, last: 0, isAway: true }, b: { first: 8, last: 10 } } as const;
   const { archive, catalog, asked, followUntil } = await start(t, members);
   await catalog.add(compared({ cluster_id: clusterId, index: 7 }));
@@ -131,14 +134,14 @@ test('a member that is away holds nothing up: it is asked once, for a short time
   assert.deepEqual(asked.slice(0, 3), ['a from 1', 'b from 1', 'b from 8']);
 });
 
-test('while no member answers that is said once', async (t) => {
+test('reports an unreachable cluster only once', async (t) => {
   const { asked, news, followUntil } = await start(t, { a: { first: 1, last: 0, isAway: true } });
   await followUntil(async () => asked.length === 3);
   assert.equal(news.length, 1);
   assert.match(news[0]!, /^log archiving has been failing since \S+Z: connection refused; retrying$/);
 });
 
-test('where no member has the next entry it goes on with the present, and a new backup begins at once', async (t) => {
+test('skips to the current entries and takes a base backup if no member has the next entry', async (t) => {
   const members = { a: { first: 8, last: 10 }, b: { first: 7, last: 10 } };
   const { archive, catalog, news, followUntil } = await start(t, members);
   await catalog.add(compared({ cluster_id: clusterId, revision: 3, index: 3 }));
@@ -151,7 +154,7 @@ test('where no member has the next entry it goes on with the present, and a new 
   assert.deepEqual(await indexesAfter(archive, 10), [11, 12]);
 });
 
-test('a backup from after the gap is enough, however much log is archived when it is there', async (t) => {
+test('any base backup after the gap is enough', async (t) => {
   const { archive, catalog, news, takeBackup, followUntil } = await start(t, { a: { first: 8, last: 12 } });
   await catalog.add(compared({ cluster_id: clusterId, revision: 3, index: 3 }));
   await archive.add([entry(8), entry(9), entry(10)]);
@@ -161,7 +164,7 @@ test('a backup from after the gap is enough, however much log is archived when i
   assert.equal(takeBackup.mock.callCount(), 1);
 });
 
-test('a store that fails costs nothing but time, wherever that happens', async (t) => {
+test('a store failure at any step only delays archiving', async (t) => {
   const { archive, catalog, news, troubles, store, asked, takeBackup, followUntil } = await start(t, {
     a: { first: 1, last: 3 },
   });
@@ -174,7 +177,7 @@ test('a store that fails costs nothing but time, wherever that happens', async (
   };
   await followUntil(async () => (await archive.last()) === 3 && asked.length === 2);
   assert.deepEqual(await indexesAfter(archive, 0), [1, 2, 3]);
-  // What the member had sent already was not asked for again: under load it would have been cut meanwhile.
+  // Received entries were not requested again. Under load they would already be truncated.
   assert.deepEqual(asked, ['a from 1', 'a from 4']);
   const since = /since \S+Z/.exec(news[0]!)![0];
   const failing = `log archiving has been failing ${since}: cannot`;
@@ -188,7 +191,7 @@ test('a store that fails costs nothing but time, wherever that happens', async (
   assert.equal(takeBackup.mock.callCount(), 0);
 });
 
-test('a backup that fails is taken again', async (t) => {
+test('retries a failed base backup', async (t) => {
   const { catalog, news, followUntil, takeBackup } = await start(t, { a: { first: 8, last: 10 } });
   takeBackup.mock.mockImplementationOnce(() => Promise.reject(new Error('the disk is full')));
   await followUntil(async () => (await catalog.records()).length === 1);
@@ -196,7 +199,7 @@ test('a backup that fails is taken again', async (t) => {
   assert.ok(news.some((line) => /^base backups have been failing since \S+Z: the disk is full; retrying$/.test(line)));
 });
 
-test('what time does not mend ends it, and no member goes on sending its log', async (t) => {
+test('a permanent error ends archiving and closes all log streams', async (t) => {
   const ofBackup = await start(t, { a: { first: 8, last: 10 } });
   ofBackup.takeBackup.mock.mockImplementation(() => Promise.reject(new LastingError('the key is missing')));
   await assert.rejects(

@@ -4,10 +4,10 @@ import { entry, put } from '../../node/store/testing/store-under-test.ts';
 import type { CommittedEntry } from '../../node/store/types.ts';
 import { findPlaces, isAfter, type Note } from './places-of-time.ts';
 
-/** What a leader appends at a second of leader time: a write, or a note of what the wall clock shows. */
+/** An entry at a second of leader time: a write, or a note of the wall clock. */
 type Appended = { readonly term: number; readonly at: number; readonly shows?: number };
 
-/** The entries of a log, which begins with index 2. */
+/** The entries of a log that starts at index 2. */
 function logOf(appended: readonly Appended[]): CommittedEntry[] {
   return appended.map(({ term, at, shows }, place) => {
     const timeMs = at * 1000;
@@ -16,13 +16,13 @@ function logOf(appended: readonly Appended[]): CommittedEntry[] {
   });
 }
 
-/** The last entries from before the time, one for each time that the clock showed it; `+` where a later one follows. */
+/** The last index before each occurrence of the time, with `+` if a later entry follows. */
 async function lastBefore(
   time: number,
   log: readonly CommittedEntry[],
   { before = null, through = Number.POSITIVE_INFINITY }: { before?: Note | null; through?: number } = {},
 ): Promise<string> {
-  // Pieces of any size have to come to the same.
+  // The result must not depend on the batch size.
   const found = [1, 2, 100].map(async (size) => {
     const pieces = async function* () {
       for (let from = 0; from < log.length; from += size) yield log.slice(from, from + size);
@@ -36,7 +36,7 @@ async function lastBefore(
   return one!;
 }
 
-test('entries are dated by the next note of their leader, and the last ones by the one before', async () => {
+test('dates entries by the next note of their leader, or else by its last note', async () => {
   const log = logOf([
     { term: 1, at: 1 },
     { term: 1, at: 2, shows: 102 },
@@ -50,7 +50,7 @@ test('entries are dated by the next note of their leader, and the last ones by t
   );
 });
 
-test('while nobody leads leader time stands still, and what was written before and after is dated rightly', async () => {
+test('dates entries correctly around a period without a leader', async () => {
   const log = logOf([
     { term: 1, at: 0, shows: 100 },
     { term: 1, at: 5 },
@@ -65,7 +65,7 @@ test('while nobody leads leader time stands still, and what was written before a
   ]);
 });
 
-test('a backup knows the last note before the log that follows it', async () => {
+test('uses the last note in the base backup', async () => {
   const log = logOf([
     { term: 1, at: 5 },
     { term: 1, at: 8 },
@@ -76,7 +76,7 @@ test('a backup knows the last note before the log that follows it', async () => 
   assert.equal(await lastBefore(109, []), '1');
 });
 
-test('without notes nothing is taken for older than the time, until a note follows', async () => {
+test('treats no entry as older than the time until a note follows', async () => {
   const log = logOf([
     { term: 1, at: 5 },
     { term: 2, at: 8 },
@@ -86,7 +86,7 @@ test('without notes nothing is taken for older than the time, until a note follo
   assert.deepEqual([await lastBefore(106, noted), await lastBefore(110, noted)], ['2+', '4']);
 });
 
-test('a time that a clock showed twice, because it was set back, has two places', async () => {
+test('finds two positions for a time that occurred twice', async () => {
   const log = logOf([
     { term: 1, at: 0, shows: 1000 },
     { term: 1, at: 50 },
@@ -99,11 +99,11 @@ test('a time that a clock showed twice, because it was set back, has two places'
   assert.equal(await lastBefore(1055, log), '3,6+');
   assert.equal(await lastBefore(1055, log, { through: 4 }), '3+');
   assert.equal(await lastBefore(1070, log), '6+');
-  // The clock was set back for good: the second place is the end.
+  // The clock stays behind, so the second position is the end of the log.
   assert.equal(await lastBefore(1055, log.slice(0, 5)), '3,6');
 });
 
-test('the clocks of two leaders differ a little: that is no second time', async () => {
+test('small clock skew between leaders does not make a time ambiguous', async () => {
   const log = logOf([
     { term: 1, at: 0, shows: 100 },
     { term: 1, at: 5 },
@@ -113,7 +113,7 @@ test('the clocks of two leaders differ a little: that is no second time', async 
   assert.equal(await lastBefore(104.8, log), '2+');
 });
 
-test('damage after the time does not matter, damage before it does', async () => {
+test('ignores corruption after the time, but not before it', async () => {
   const log = logOf([
     { term: 1, at: 0, shows: 100 },
     { term: 1, at: 10, shows: 110 },

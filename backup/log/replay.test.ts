@@ -8,7 +8,7 @@ import { del, put, range, StoreUnderTest } from '../../node/store/testing/store-
 import type { Command } from '../../node/store/types.ts';
 import { replay } from './replay.ts';
 
-/** A log that goes on with these commands where the store is. */
+/** An archive that continues the store's log with these commands. */
 function archiveOf({ store }: StoreUnderTest, ...commands: readonly Command[]) {
   const entries = commands.map((command, n): Entry => {
     const proposal = { origin: 1, sequence: n + 1, timeMs: 0, idempotency: null, command };
@@ -21,7 +21,7 @@ function archiveOf({ store }: StoreUnderTest, ...commands: readonly Command[]) {
   };
 }
 
-test('a large delete is finished when the log is played, so that a snapshot can be taken', async () => {
+test('replay finishes a large delete, so that a snapshot can be taken', async () => {
   const options = { maxQueuedBytesPerWatch: 0 };
   const subject = await StoreUnderTest.found(options);
   await subject.applyAll(Array.from({ length: 6000 }, (_, n) => put(`k${n}`, 'x')));
@@ -33,7 +33,7 @@ test('a large delete is finished when the log is played, so that a snapshot can 
   assert.equal(replayed.isSettled, true);
 });
 
-test('the log of a cluster that has taken over without its source is played no further than to the revision that is wanted', async () => {
+test('replay does not pass the target revision at a failover', async () => {
   const subject = await StoreUnderTest.found();
   const follow = { kind: 'Follow', revision: 1, auth: null } as const;
   const archive = archiveOf(

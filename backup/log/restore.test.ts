@@ -5,7 +5,7 @@ import { put } from '../../node/store/testing/store-under-test.ts';
 import { backedUpStore } from '../snapshots/testing/backed-up-store.ts';
 import { type Restored, restore } from './restore.ts';
 
-test('a backup that holds later entries than the time is passed over, whatever the clock says that dated it', async (t) => {
+test('skips a backup with entries after the time, whatever its own timestamp says', async (t) => {
   const { subject, catalog, scratchDirectory, take } = await backedUpStore(t);
   let restores = 0;
   const restoreTo = async (time: number): Promise<Restored> => {
@@ -14,7 +14,7 @@ test('a backup that holds later entries than the time is passed over, whatever t
   };
   const began = Date.now();
   const first = await take();
-  // The leader's clock is an hour ahead of that of whoever takes backups.
+  // The leader's clock is one hour ahead of the backup client's.
   await subject.apply({ kind: 'NoteTime', timeMs: 0, wallMs: began + 3_600_000 });
   await subject.apply(put('a', 'later'));
   const second = await take();

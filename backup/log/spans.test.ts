@@ -14,7 +14,7 @@ const chain = (text: string, index: number): string =>
     .map(({ first, last }) => `${first}-${last}`)
     .join(' ');
 
-test('spans are followed up to the first gap, and those that add nothing are left out', () => {
+test('the chain ends at the first gap and omits redundant spans', () => {
   assert.equal(chain('2-5 6-9 12-14', 1), '2-5 6-9');
   assert.equal(chain('2-5 6-9 12-14', 11), '12-14');
   assert.equal(chain('2-5 4-9 3-7 8-12', 1), '2-5 4-9 8-12');
@@ -23,7 +23,7 @@ test('spans are followed up to the first gap, and those that add nothing are lef
   assert.equal(chain('4-9', 1), '');
 });
 
-test('whatever the spans, the chain reaches as far as they do without a gap', () => {
+test('the chain covers all contiguous entries for arbitrary spans', () => {
   const span = fc.tuple(fc.integer({ min: 1, max: 30 }), fc.integer({ min: 0, max: 6 }));
   fc.assert(
     fc.property(fc.array(span), fc.integer({ min: 0, max: 30 }), (drawn, index) => {

@@ -8,13 +8,13 @@ import { backedUpStore } from '../snapshots/testing/backed-up-store.ts';
 import { ArchivedLog } from './archived-log.ts';
 import { verifyReplay } from './verify-replay.ts';
 
-/** The entry as the log has it. */
+/** Encodes a put as a log entry. */
 function logged(index: number, key: string, value: string): Entry {
   const { term, proposal } = entry(index, put(key, value));
   return { index, term, kind: EntryKind.Normal, data: encodeProposal(proposal!) };
 }
 
-test('the archived log has to lead from a backup to the keys of the next', async (t) => {
+test('replaying the log onto a backup must produce the keys of the next', async (t) => {
   const { subject, catalog, scratchDirectory, take } = await backedUpStore(t);
   const archive = new ArchivedLog(catalog);
   const verify = async (record = second): Promise<string> => {
@@ -31,7 +31,7 @@ test('the archived log has to lead from a backup to the keys of the next', async
   await assert.rejects(verify(), /the archive ends too early/);
   await archive.add([logged(second.index + 1, 'c', '3')]);
   await assert.rejects(verify(), /the archive has a gap between them/);
-  // What comes later belongs to no backup yet.
+  // The later entry is not part of any backup yet.
   await archive.add([logged(second.index, 'b', '2'), logged(second.index + 1, 'c', '3')]);
   assert.equal(await verify(), first.id);
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { compared, readBack } from '../catalog/testing/records.ts';
 import { restsUntil } from './comparison.ts';
 
-test('members are left alone for ten times as long as a comparison took, unless it was short', () => {
+test('a long comparison is followed by a cooldown of ten times its duration', () => {
   const takenAt = '2026-12-23T10:00:00.000Z';
   const record = compared({ taken_at: takenAt, proof: { kind: 'compared', took_ms: 60_000 } });
   const at = (time: string): string | undefined =>

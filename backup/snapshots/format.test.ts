@@ -1,4 +1,4 @@
-/** Reads backups that were taken with each format so far: `testing/` has one of each kind. */
+/** Reads the stored sample backups of every format from `testing/`. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,7 +10,7 @@ import { DirectoryDestination } from '../destination/directory.ts';
 import { readBack } from './read-back.ts';
 import { readBackup } from './read-snapshot.ts';
 
-test('backups of format 1 are read, plain and encrypted', async (t) => {
+test('reads plain and encrypted backups of format 1', async (t) => {
   const scratch = await mkdtemp(join(tmpdir(), 'quorate-format-'));
   t.after(() => rm(scratch, { recursive: true, force: true }));
   const destination = new DirectoryDestination(join(import.meta.dirname, 'testing/format-1'));

@@ -25,7 +25,7 @@ async function handOut(
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}/`, directory, close };
 }
 
-test('several fetch the same bytes at once', async (t) => {
+test('concurrent clients fetch the same bytes', async (t) => {
   const content = randomBytes(1_000_000);
   const { url, directory } = await handOut(t, content);
   const files = ['a', 'b', 'c'].map((name) => join(directory, name));
@@ -33,7 +33,7 @@ test('several fetch the same bytes at once', async (t) => {
   for (const file of files) assert.ok(readFileSync(file).equals(content));
 });
 
-test('whoever does not know the token reads nothing', async (t) => {
+test('a client without the token cannot read the snapshot', async (t) => {
   const { url, directory } = await handOut(t, Buffer.from('everything'));
   const stranger = fetchHandedOut(url, 'another token', join(directory, 'a'));
   await assert.rejects(stranger, {
@@ -44,7 +44,7 @@ test('whoever does not know the token reads nothing', async (t) => {
   assert.ok(raw.length > 0 && !raw.includes('everything'));
 });
 
-test('a file that is gone, and a server that is gone, are told', async (t) => {
+test('reports a missing file and an unreachable server', async (t) => {
   const { url, directory, close } = await handOut(t, Buffer.from('everything'));
   rmSync(join(directory, 'snapshot'));
   await assert.rejects(fetchHandedOut(url, 'the token', join(directory, 'a')), { name: 'BackupError' });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { loadSnapshot } from './scratch-store.ts';
 import { backedUpStore } from './testing/backed-up-store.ts';
 
-test('the connection that a snapshot comes from is closed when the disk does not take it', async (t) => {
+test('closes the source stream when the disk is full', async (t) => {
   const { subject } = await backedUpStore(t);
   let isOpen = true;
   const rows = [{ key: Buffer.from('a'), value: Buffer.from('b') }];

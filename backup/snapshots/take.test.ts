@@ -4,7 +4,7 @@ import { put } from '../../node/store/testing/store-under-test.ts';
 import type { TakeOptions } from './take.ts';
 import { backedUpStore } from './testing/backed-up-store.ts';
 
-test('a backup holds the revision that it is named after, whatever is written meanwhile', async (t) => {
+test('a backup contains exactly the revision in its name, despite concurrent writes', async (t) => {
   const { subject, client, catalog, take } = await backedUpStore(t);
   const { revision } = subject.store;
   const record = await take({
@@ -23,27 +23,27 @@ test('a backup holds the revision that it is named after, whatever is written me
   assert.deepEqual(await catalog.records(), [record]);
 });
 
-test('a backup that differs from what a quorum has is not kept', async (t) => {
+test('discards a backup that differs from the quorum', async (t) => {
   const { client, destination, take } = await backedUpStore(t);
   const keysHash = async (): Promise<string> => 'f'.repeat(64);
   await assert.rejects(take({ client: { ...client, keysHash } }), /its keys differ from those of a quorum/);
   assert.deepEqual(await destination.list('c1/snapshots'), []);
 });
 
-test('a backup that nobody could compare says why', async (t) => {
+test('records why a backup could not be compared', async (t) => {
   const { client, take } = await backedUpStore(t);
   const keysHash = (): Promise<string> => Promise.reject(new Error('revision 3 was compacted'));
   const { proof } = await take({ client: { ...client, keysHash } });
   assert.deepEqual(proof, { kind: 'read back', reason: 'revision 3 was compacted' });
 });
 
-test('a bad record does not keep later backups from being taken', async (t) => {
+test('a corrupt record does not block later backups', async (t) => {
   const { destination, take } = await backedUpStore(t);
   await destination.create('c1/snapshots/bad.json', (async function* () {})());
   assert.equal((await take()).proof.kind, 'compared');
 });
 
-test('a snapshot that breaks off leaves nothing', async (t) => {
+test('an interrupted snapshot leaves nothing behind', async (t) => {
   const { client, destination, take } = await backedUpStore(t);
   const firstThree = async function* (): AsyncGenerator<Uint8Array, void> {
     let count = 0;
@@ -57,7 +57,7 @@ test('a snapshot that breaks off leaves nothing', async (t) => {
   assert.deepEqual(await destination.list('c1'), []);
 });
 
-test('a snapshot that comes back changed is not kept', async (t) => {
+test('discards a snapshot that is corrupt when read back', async (t) => {
   const { destination, take } = await backedUpStore(t);
   const changing: TakeOptions['destination'] = {
     list: (directory) => destination.list(directory),
@@ -75,7 +75,7 @@ test('a snapshot that comes back changed is not kept', async (t) => {
   assert.deepEqual(await destination.list('c1/snapshots'), []);
 });
 
-test('no member goes on working for a backup that has failed', async (t) => {
+test('a failed backup cancels its work on the members', async (t) => {
   const { client, destination, take } = await backedUpStore(t);
   const signals: (AbortSignal | undefined)[] = [];
   const watched: TakeOptions['client'] = {

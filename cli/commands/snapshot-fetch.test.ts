@@ -36,7 +36,7 @@ test('a file is fetched once', async (t) => {
   assert.equal(requests, 1);
 });
 
-test('a file of a volume that is mounted here is copied', async (t) => {
+test('copies a file URL', async (t) => {
   const { directory } = await serve(t, () => {});
   const [source, file] = [join(directory, 'of etcd'), join(directory, 'snapshot')];
   writeFileSync(source, 'content');
@@ -45,7 +45,7 @@ test('a file of a volume that is mounted here is copied', async (t) => {
   assert.equal(statSync(file).mode & 0o777, 0o600);
 });
 
-test('what is refused or breaks off leaves nothing', async (t) => {
+test('a rejected or interrupted download leaves nothing behind', async (t) => {
   const { url, directory } = await serve(t, (request, response) => {
     if (request.url === '/snapshot') {
       response.writeHead(404).end();
@@ -62,7 +62,7 @@ test('what is refused or breaks off leaves nothing', async (t) => {
   assert.deepEqual(readdirSync(directory), []);
 });
 
-test('a file is fetched through the proxy that the usual variables name', async (t) => {
+test('honors the standard proxy variables', async (t) => {
   const asked: (string | undefined)[] = [];
   const { url, directory } = await serve(t, (request, response) => {
     asked.push(request.url);
@@ -70,14 +70,14 @@ test('a file is fetched through the proxy that the usual variables name', async 
   });
   process.env['HTTP_PROXY'] = new URL(url).origin;
   t.after(() => delete process.env['HTTP_PROXY']);
-  // The name does not exist, so nothing but the proxy can lead there.
+  // The name does not resolve, so only the proxy can reach the server.
   await fetchSnapshot('http://backups.invalid/snapshot', join(directory, 'a'), good);
   assert.deepEqual(asked, ['http://backups.invalid/snapshot']);
   process.env['HTTP_PROXY'] = 'http://no url';
   await assert.rejects(fetchSnapshot(url, join(directory, 'b'), good), /cannot use the proxy in HTTP_PROXY .*: /);
 });
 
-test('what has arrived before a connection broke is not fetched again', async (t) => {
+test('resumes a download after a broken connection', async (t) => {
   const ranges: (string | undefined)[] = [];
   const { url, directory } = await serve(t, ({ headers: { range } }, response) => {
     ranges.push(range);
@@ -91,7 +91,7 @@ test('what has arrived before a connection broke is not fetched again', async (t
   assert.deepEqual(ranges, [undefined, 'bytes=3-']);
 });
 
-test('what an error says holds no secret of a presigned URL', async (t) => {
+test('errors do not reveal the secret of a presigned URL', async (t) => {
   const { url, directory } = await serve(t, (_, response) => void response.writeHead(403).end());
   await assert.rejects(fetchSnapshot(`${url}?signature=secret`, join(directory, 'a'), good), ({ message }: Error) => {
     assert.match(message, /\/snapshot answers 403/);
@@ -99,7 +99,7 @@ test('what an error says holds no secret of a presigned URL', async (t) => {
   });
 });
 
-test('what is no backup does not get the name of one', async (t) => {
+test('an invalid download is not stored under the target name', async (t) => {
   const { url, directory } = await serve(t, (_, response) => void response.end('an error page'));
   const fetched = fetchSnapshot(url, join(directory, 'a'), () => Promise.reject(new Error('no whole snapshot')));
   await assert.rejects(fetched, /no whole snapshot/);

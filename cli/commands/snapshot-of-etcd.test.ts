@@ -9,7 +9,7 @@ import { makeOwn } from './snapshot-of-etcd.ts';
 
 const SNAPSHOT = new URL('../../node/etcd/snapshot-file/testing/etcd-3.7.snapshot.gz', import.meta.url);
 
-test('a snapshot of etcd that was fetched becomes one of Quorate, once', async () => {
+test('converts a fetched etcd snapshot in place, once', async () => {
   await using directory = await temporaryDirectory();
   const file = join(directory.path, 'fetched');
   await writeFile(file, gunzipSync(await readFile(SNAPSHOT)));

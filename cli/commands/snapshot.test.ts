@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseInitialCluster } from './snapshot.ts';
 
-test('members of a restored cluster are names with peer addresses', () => {
+test('parses --initial-cluster into names and peer addresses', () => {
   assert.deepEqual(parseInitialCluster('m1=10.0.0.1:2380, m2=[::1]:2380'), [
     { name: 'm1', peerAddress: '10.0.0.1:2380' },
     { name: 'm2', peerAddress: '[::1]:2380' },

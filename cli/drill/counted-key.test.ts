@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { CountedKey } from './counted-key.ts';
 
-/** A key with this many acknowledged writes, and one more that nobody has answered yet. */
+/** A key with this many acknowledged writes, and one more in flight. */
 function written(acknowledged: number): CountedKey {
   const key = new CountedKey('k');
   for (let n = 0; n < acknowledged; n++) {
@@ -15,13 +15,13 @@ function written(acknowledged: number): CountedKey {
 
 const found = (value: number, version = value) => ({ value: String(value), version });
 
-test('a write without an answer may be there or not', () => {
+test('an unacknowledged write may or may not be visible', () => {
   assert.equal(written(3).beginRead()(found(3)), null);
   assert.equal(written(3).beginRead()(found(4)), null);
   assert.equal(written(0).beginRead()(null), null);
 });
 
-test('a lost write, one that is there twice, and one that nobody has sent', () => {
+test('detects lost, duplicated and unknown writes', () => {
   assert.match(written(3).beginRead()(found(2))!, /write 3 was acknowledged, but a later read returned 2/);
   assert.match(written(3).beginRead()(null)!, /returned 0/);
   assert.match(written(3).beginRead()(found(3, 4))!, /3 writes were applied 4 times/);
@@ -30,7 +30,7 @@ test('a lost write, one that is there twice, and one that nobody has sent', () =
   assert.match(written(3).beginRead()({ value: 'mine', version: 4 })!, /found mine/);
 });
 
-test('a read may find what was acknowledged while it was on its way, and none goes back', () => {
+test('a read may see concurrent writes, but must not be stale', () => {
   const key = written(3);
   const judge = key.beginRead();
   key.acknowledge();

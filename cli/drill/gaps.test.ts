@@ -9,7 +9,7 @@ function begun(): Gaps {
   return gaps;
 }
 
-test('a gap is told with the errors of its time, and an ordinary pause is none', () => {
+test('reports a gap with its errors, and ignores ordinary pauses', () => {
   const gaps = begun();
   assert.equal(gaps.end(20, 1020), null);
   for (let ms = 40; ms < 200; ms += LOOK_EVERY_MS) gaps.look(ms);
@@ -21,14 +21,14 @@ test('a gap is told with the errors of its time, and an ordinary pause is none',
   assert.deepEqual(gaps.longest, [gap]);
 });
 
-test('the time in which this process did not run is told apart', () => {
+test('reports stalls of this process separately', () => {
   const gaps = begun();
   gaps.look(20);
   gaps.end(30, 30);
   assert.equal(gaps.end(530, 530)?.stalled_ms, 480);
 });
 
-test('only the longest are kept', () => {
+test('keeps only the longest gaps', () => {
   const gaps = begun();
   for (let n = 1, ms = 0; n <= 1000; n++) {
     ms += 50 + n;
@@ -39,7 +39,7 @@ test('only the longest are kept', () => {
   assert.equal(gaps.longest[0]?.gap_ms, 1050);
 });
 
-test('a gap that lasts is told after a second, and each time that it has doubled', () => {
+test('reports an ongoing gap after a second, and whenever it doubles', () => {
   const gaps = begun();
   gaps.noteError('refused');
   const told = [];
@@ -53,7 +53,7 @@ test('a gap that lasts is told after a second, and each time that it has doubled
   assert.equal(gaps.lasting(21_500, 21_500)?.gap_ms, 1000);
 });
 
-test('of the gaps of a busy machine the report has the longest alone', () => {
+test('keeps only the longest of the gaps that a busy machine causes', () => {
   const gaps = begun();
   for (let ms = 60; ms <= 6000; ms += 60) gaps.end(ms, ms);
   assert.equal(gaps.longest.length, 1);

@@ -7,14 +7,14 @@ const at = new Date(2026, 0, 1, 12, 0, 30).getTime();
 const gap = { time_ms: at, gap_ms: 60, stalled_ms: 0, errors: [] };
 const told = (given: Partial<Gap>) => linesOf({ kind: 'Gap', ...gap, ...given });
 
-test('people are told of the gaps that say something of the cluster', () => {
+test('prints only notable gaps', () => {
   assert.deepEqual(told({}), []);
   assert.deepEqual(told({ gap_ms: 900, stalled_ms: 850 }), []);
   assert.deepEqual(told({ errors: ['refused'] }), ['12:00:30  no write for 60 ms; refused']);
   assert.deepEqual(told({ gap_ms: 900 }), ['12:00:30  no write for 900 ms']);
 });
 
-test('a cluster that is away is told of while it is', () => {
+test('prints an outage while it lasts', () => {
   const news = { ...gap, kind: 'NoWrite', gap_ms: 8000, errors: ['refused'] } as const;
   assert.deepEqual(linesOf(news), ['12:00:30  no write since 12:00:22; refused']);
 });

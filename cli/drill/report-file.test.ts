@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { handIn } from './report-file.ts';
 
-test('the verdict is told where the report cannot be written', async () => {
+test('prints the verdict even if the report cannot be written', async () => {
   const told: string[] = [];
   const handing = handIn({ verdict: 'PASSED' }, '/dev/null/report', (line) => told.push(line));
   await assert.rejects(handing, /\/dev\/null\/report/);

@@ -4,7 +4,7 @@ import { QuorateError } from '../../client/errors.ts';
 import { CountedKey } from './counted-key.ts';
 import { checkedRead, Violation } from './writers.ts';
 
-/** Reads a key that had a write and is not there. @param lease what members say of its lease */
+/** Reads a key that was written and is now missing. @param lease the members' response about its lease */
 function readGone(lease: () => Promise<never>): Promise<void> {
   const key = new CountedKey('k');
   key.next();
@@ -12,7 +12,7 @@ function readGone(lease: () => Promise<never>): Promise<void> {
   return checkedRead({ get: async () => null, lease }, key, '7', new AbortController().signal);
 }
 
-test('a key that has gone with its lease is not called a lost write', async () => {
+test('a key that expired with its lease is not a lost write', async () => {
   const expired = new QuorateError('lease_not_found', 'no such lease');
   await assert.rejects(
     readGone(() => Promise.reject(expired)),

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { Client } from '../../client/client.ts';
 import { revisionOf } from './revision-of.ts';
 
-test('a time that the clock showed twice is no moment', async () => {
+test('rejects an ambiguous time', async () => {
   const answer = { revision: 9, time: '2026-12-18T14:04:57Z', first_revision: 3 };
   const client = { revisionAt: async () => answer } as unknown as Client;
   const time = new Date('2026-12-18T14:05:00Z');

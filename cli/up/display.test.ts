@@ -15,7 +15,7 @@ function members(...roles: (ApiRole | null)[]): LocalMember[] {
   });
 }
 
-test('in a pipe the table comes once there is a leader, then a line for each change', () => {
+test('in a pipe, prints the table once there is a leader, then one line per change', () => {
   let output = '';
   const display = new LineDisplay((text) => {
     output += text;
@@ -32,7 +32,7 @@ test('in a pipe the table comes once there is a leader, then a line for each cha
   assert.equal(output, 'm2 is not responding\nm2 is Follower in term 2\n');
 });
 
-test('lines of the table are cut to the width of the terminal, for a wrapped one could not be drawn over', () => {
+test('truncates lines to the terminal width, so that they can be redrawn', () => {
   let output = '';
   const display = new LiveDisplay(
     (text) => {
@@ -44,7 +44,7 @@ test('lines of the table are cut to the width of the terminal, for a wrapped one
   assert.ok(output.split('\n').every((line) => line.length < 20));
 });
 
-test('in a terminal the table is drawn over itself, and notes stay above it', () => {
+test('on a terminal, redraws the table below the events', () => {
   let output = '';
   const display = new LiveDisplay(
     (text) => {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lastWordsIn } from './last-words.ts';
 
-test('the reason is found, whoever has written it', () => {
+test('finds the exit reason in every kind of log line', () => {
   const info = '{"level":"info","event":"serving"}\n';
   const fatal = JSON.stringify({
     level: 'error',

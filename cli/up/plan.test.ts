@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { decidePlan, plannedMembers, recordOf } from './plan.ts';
 
-test('three members on 2379, 2381, 2383 with peer ports one above, unless wished otherwise', () => {
+test('defaults to three members on ports 2379, 2381 and 2383, with peer ports one higher', () => {
   const members = plannedMembers(decidePlan({}, null, 'data'));
   assert.deepEqual(
     members.map(({ name, clientPort, peerPort, directory, endpoint }) => [
@@ -21,7 +21,7 @@ test('three members on 2379, 2381, 2383 with peer ports one above, unless wished
   assert.deepEqual(decidePlan({ members: 5, port: 4001 }, null, 'data'), { memberCount: 5, firstPort: 4001 });
 });
 
-test('what a folder holds is what is run, and other wishes are refused', () => {
+test('reuses the stored plan, and rejects conflicting options', () => {
   const recorded = recordOf({ memberCount: 5, firstPort: 4001 });
   assert.deepEqual(decidePlan({}, recorded, 'data'), { memberCount: 5, firstPort: 4001 });
   assert.deepEqual(decidePlan({ members: 5 }, recorded, 'data'), { memberCount: 5, firstPort: 4001 });
@@ -32,7 +32,7 @@ test('what a folder holds is what is run, and other wishes are refused', () => {
   assert.throws(() => decidePlan({ port: 4003 }, recorded, 'data'), /data contains a cluster of 5/);
 });
 
-test('a folder of another version, or with something else in it, is refused', () => {
+test('rejects a cluster.json that is invalid or from another version', () => {
   const newer = recordOf({ memberCount: 3, firstPort: 2379 }).replace('"format":1', '"format":2');
   assert.throws(
     () => decidePlan({}, newer, 'data'),
@@ -43,7 +43,7 @@ test('a folder of another version, or with something else in it, is refused', ()
   }
 });
 
-test('more members or higher ports than there are is a mistake on the command line', () => {
+test('too many members or too high a port is a usage error', () => {
   for (const [wishes, message] of [
     [{ members: 8 }, /--members: '8' must be from 1 to 7/],
     [{ port: 65_531 }, /--port: '65531' is too high, 3 members need ports up to 65536/],

@@ -1,4 +1,4 @@
-/** `quorate backup` with Azure Blob Storage and without a key, as a pod with a workload identity has it. */
+/** `quorate backup` with Azure Blob Storage and a workload identity instead of a key. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -15,7 +15,7 @@ import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const TENANT = '11111111-2222-3333-4444-555555555555';
 
-test('the token of a ServiceAccount opens the container', async (t) => {
+test('authenticates with the token of a ServiceAccount', async (t) => {
   await using directory = await temporaryDirectory();
   const files = makeTlsPaths(t);
   await issue(await makeCa('azure'), files, ['127.0.0.1']);
@@ -23,7 +23,7 @@ test('the token of a ServiceAccount opens the container', async (t) => {
   writeFileSync(federatedToken, 'token-of-the-pod');
   const store = new AzureStore();
   let url = '';
-  /** Microsoft Entra ID, as the documents of OpenID Connect and OAuth 2.0 have it. */
+  /** A fake Microsoft Entra ID that follows OpenID Connect and OAuth 2.0. */
   const logIn = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
     const form = new URLSearchParams(await text(request));
     response.setHeader('content-type', 'application/json');
@@ -57,7 +57,7 @@ test('the token of a ServiceAccount opens the container', async (t) => {
     AZURE_TENANT_ID: TENANT,
     AZURE_CLIENT_ID: 'backups',
     AZURE_FEDERATED_TOKEN_FILE: federatedToken,
-    // Nobody but the server of this test is asked for an identity.
+    // Only this test's server is asked for an identity.
     AZURE_TOKEN_CREDENTIALS: 'WorkloadIdentityCredential',
   };
   const { code, stdout, stderr } = await run(['backup', 'list', '--from', 'azure://backups/quorate'], { env });

@@ -1,4 +1,4 @@
-/** `quorate backup follow` as users run it, and the way back to a moment between two backups. */
+/** `quorate backup follow`, and point-in-time recovery between two backups. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { UpCluster } from './testing/cluster.ts';
 import { run, start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
-test('what was written while the log was followed can be restored, to any revision', { timeout: 240_000 }, async () => {
+test('restores any revision that was written while the log was archived', { timeout: 240_000 }, async () => {
   await using cluster = await UpCluster.start();
   await using directory = await temporaryDirectory();
   const backups = join(directory.path, 'backups');
@@ -35,7 +35,7 @@ test('what was written while the log was followed can be restored, to any revisi
     assert.equal(stderr, '');
     return stdout;
   };
-  // A member sends what was written within 5 s, and an end in good order archives what has come.
+  // A member sends new entries within 5 s, and a graceful stop archives everything received.
   while (!(await restore('latest')).includes(`revision ${last}, `));
   const taken = await cluster.run(['backup', 'run', '--to', backups]);
   assert.equal(taken.code, 0, taken.stderr);

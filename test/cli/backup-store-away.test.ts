@@ -1,4 +1,4 @@
-/** `quorate backup` as users run it, with a store that does not always answer. */
+/** `quorate backup` with an unreliable object store. */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -12,7 +12,7 @@ import { UpCluster } from './testing/cluster.ts';
 import { start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
-test('log archiving has resumed once the store is back, and until then its probe says why not', async () => {
+test('archiving resumes after a store outage, and the probe reports the reason meanwhile', async () => {
   let trouble: Trouble = null;
   await using store = await startS3Store({ trouble: () => trouble });
   useS3Store(store.url);
@@ -44,7 +44,7 @@ test('log archiving has resumed once the store is back, and until then its probe
   assert.match(stdout, new RegExp(`contains revision ${revision}`));
 });
 
-test('a command ends with its error, also while the store has not sent everything', async () => {
+test('a failed command exits even while a response is incomplete', async () => {
   let isStuck = false;
   await using store = await startS3Store({
     trouble: ({ operation, key }) =>

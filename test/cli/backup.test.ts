@@ -1,4 +1,4 @@
-/** `quorate backup` as users run it, with a cluster and a folder. */
+/** `quorate backup` with a real cluster and a directory. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { appendFile, mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
@@ -41,9 +41,9 @@ describe('quorate backup', { timeout: 240_000 }, () => {
   };
   const take = async (): Promise<BackupRecord> => JSON.parse(await ok('run', '--to', backups, '--json'));
 
-  test('from a running cluster to a new one, as it was at a revision', async () => {
+  test('restores a backup of a running cluster into a new cluster', async () => {
     const { client } = cluster;
-    // A value of this size lies in history alone, and a lease and a compaction are part of the state, too.
+    // A value of this size is stored only in history. Leases and compactions are part of the state too.
     await client.put('large', 'x'.repeat(100_000));
     const { id: lease } = await client.grantLease(3600);
     await client.put('leased', 'kept', { lease });
@@ -73,7 +73,7 @@ describe('quorate backup', { timeout: 240_000 }, () => {
       ['then', 100_000, lease],
     );
 
-    // The copy is another cluster, and has a folder of its own.
+    // The copy is a different cluster, with its own directory.
     const ofCopy = await run(['backup', 'run', '--to', backups, '--endpoints', copy.endpoints[0]!, '--json']);
     const { cluster_id } = JSON.parse(ofCopy.stdout) as BackupRecord;
     assert.match(
@@ -97,7 +97,7 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     assert.match(await refused('verify', '--from', backups, '--cluster-id', 'f0'), /no backups of cluster f0 found in/);
   });
 
-  test('to a bucket, encrypted, and read after a change of the key', async (t) => {
+  test('backs up to a bucket with encryption, and reads the backup after a key rotation', async (t) => {
     t.after(await startMoto('bucket'));
     const keys = join(directory.path, 'keys');
     await writeFile(keys, `${'a'.repeat(64)}\n`);
@@ -112,7 +112,7 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     assert.equal((await run(['snapshot', 'status', out])).code, 0);
   });
 
-  test('a run removes old backups, reports to a program, and is proved where nothing can be removed', async () => {
+  test('run prunes old backups, writes a report, and succeeds even if pruning fails', async () => {
     const to = join(directory.path, 'kept');
     const report = join(directory.path, 'report');
     const run = async (): Promise<BackupReport> => {
@@ -126,7 +126,7 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     assert.deepEqual(JSON.parse(await ok('list', '--from', to, '--json')), [second.backup]);
     assert.equal(second.oldest_taken_at, second.backup.taken_at);
     assert.equal(second.every_revision_since, second.backup.taken_at);
-    // A folder where a file should be cannot be removed as one.
+    // Removing the file fails if a directory is in its place.
     const old = join(to, second.backup.cluster_id, 'snapshots', `${second.backup.id}.snapshot`);
     await rm(old);
     await mkdir(join(old, 'in the way'), { recursive: true });
@@ -136,7 +136,7 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     assert.equal(JSON.parse(await ok('list', '--from', to, '--json')).at(-1).id, third.backup.id);
   });
 
-  test('the newest state says so when a gap in the log keeps later ones away', async () => {
+  test('restore warns when a gap in the log hides later states', async () => {
     const from = join(directory.path, 'with-gap');
     const { cluster_id }: BackupRecord = JSON.parse(await ok('run', '--to', from, '--json'));
     const restore = (name: string): Promise<string> =>
@@ -150,7 +150,7 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     );
   });
 
-  test('a backup is restored although the log after it, or the record of another, is damaged', async () => {
+  test('restores a backup despite a corrupt log after it, or another corrupt record', async () => {
     const from = join(directory.path, 'with-damage');
     const { cluster_id, revision, index }: BackupRecord = JSON.parse(await ok('run', '--to', from, '--json'));
     const next = String(index + 1).padStart(16, '0');
@@ -167,7 +167,7 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     assert.match(restored, new RegExp(`contains revision ${revision}, `));
   });
 
-  test('one restore is handed out to several, and the same again after a restart', async () => {
+  test('serves the same restore to several clients, also after a restart', async () => {
     const from = join(directory.path, 'handed-out');
     const [token, out, ...copies] = ['token', 'out', 'first', 'second'].map((name) =>
       join(directory.path, `${name}.of`),
@@ -189,7 +189,7 @@ describe('quorate backup', { timeout: 240_000 }, () => {
       const { backup, is_target } = JSON.parse(await readFile(report, 'utf8'));
       assert.match(backup, /^\d+-\d+T\d+Z$/);
       assert.equal(is_target, true);
-      // What is written from here on is in the archive, and not in what some founders have already.
+      // Later writes reach the archive, but not the file that some members have already fetched.
       await cluster.client.put('a', 'after the restore');
       await ok('run', '--to', from);
       server.child.kill('SIGTERM');
@@ -199,8 +199,8 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     assert.ok(first!.equals(second!));
   });
 
-  test('an interrupted run leaves nothing', async () => {
-    // A member that begins to send a snapshot, and then no more.
+  test('an interrupted run leaves nothing behind', async () => {
+    // A member that starts to send a snapshot and then stalls.
     const member = createServer((_request, response) => void response.write(Buffer.from('QSNP')));
     member.listen(0, '127.0.0.1');
     await once(member, 'listening');
@@ -222,7 +222,7 @@ describe('quorate backup', { timeout: 240_000 }, () => {
     }
   });
 
-  test('mistakes are told in one line', async () => {
+  test('reports user errors in one line', async () => {
     const empty = join(directory.path, 'nothing');
     assert.match(await refused('verify', '--from', empty), /no backups found in/);
     assert.match(

@@ -1,4 +1,4 @@
-/** `quorate blame` and `quorate backup blame`, as two users of one cluster run them. */
+/** `quorate blame` and `quorate backup blame` with two users. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -11,7 +11,7 @@ import { temporaryDirectory } from './testing/temporary-directory.ts';
 const ROOT = '--user=root:secret';
 const ANN = '--user=ann:hers';
 
-test('who has written a key is told by the cluster, and by the archived log', { timeout: 240_000 }, async () => {
+test('reports authors from the cluster and from the archived log', { timeout: 240_000 }, async () => {
   await using cluster = await UpCluster.start();
   await using directory = await temporaryDirectory();
   const ok = async (...args: readonly string[]): Promise<string> => {
@@ -38,7 +38,7 @@ test('who has written a key is told by the cluster, and by the archived log', { 
   const backups = join(directory.path, 'backups');
   await using follower = start(['backup', 'follow', '--to', backups, '--endpoints', cluster.endpoints.join(), ROOT]);
   await follower.printed('is complete');
-  // Each member takes writes; two of them hand them on to the third.
+  // Every member accepts writes, and the followers forward them to the leader.
   for (const [at, [user, ...args]] of [
     [ANN, 'put', 'config/colour', 'red'],
     [ROOT, 'del', 'config/colour'],

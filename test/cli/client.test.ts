@@ -8,7 +8,7 @@ import { UpCluster } from './testing/cluster.ts';
 const limits = { timeout: 180_000 };
 
 test(
-  'while leaders are killed, every counted write happens once, and a watch sees each once and in order',
+  'while leaders are killed, every write is applied once, and a watch sees each once and in order',
   limits,
   async () => {
     await using cluster = await UpCluster.start();
@@ -41,7 +41,7 @@ test(
   },
 );
 
-test('a lock passes to the next in line, ends with its lease, and a campaign leads under it', limits, async () => {
+test('a lock passes to the next waiter and ends with its lease, and a campaign elects its holder', limits, async () => {
   await using cluster = await UpCluster.start(1);
   const { client } = cluster;
   const first = await acquireLock(client, 'lock', { value: 'first' });
@@ -62,7 +62,7 @@ test('a lock passes to the next in line, ends with its lease, and a campaign lea
   assert.equal(await lockHolder(client, 'lock'), null);
 });
 
-/** Kills the member that leads among those that `up` runs, which is then started again. Null while nobody leads. */
+/** Kills the current leader, which `up` then restarts. Returns null if there is no leader. */
 async function killLeader(cluster: UpCluster): Promise<1 | null> {
   const views = await cluster.client.statuses();
   const leader = views.find((view) => 'status' in view && view.status.role === 'Leader');

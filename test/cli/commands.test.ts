@@ -34,7 +34,7 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
     assert.equal(await ok(['get', 'kv/a']), 'one');
     await ok(['put', 'kv/b'], 'from\nstandard input');
     const first = `--endpoints=${cluster.endpoints[0]}`;
-    // The member may be behind until it has answered a linearizable read.
+    // The member may lag until it has served a linearizable read.
     for (const consistency of [[], ['--serializable']])
       assert.equal(await ok(['get', 'kv/b', first, ...consistency]), 'from\nstandard input');
     assert.equal(await ok(['get', 'kv/', '--prefix', '--keys-only']), 'kv/a\nkv/b\n');
@@ -54,7 +54,7 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
     assert.match((await cluster.run(['del', '', '--prefix'])).stderr, /use --all to delete all keys\n$/);
   });
 
-  test('watch prints what happens, over several members', async () => {
+  test('watch prints changes across several members', async () => {
     const { revision } = await cluster.client.put('watched/a', '1');
     await using program = start(['watch', 'watched/', '--prefix', `--start-revision=${revision}`], {
       env: cluster.env,
@@ -66,7 +66,7 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
     assert.equal((await program.ended).code, 0);
   });
 
-  test('a key or value with line ends stays in the line that a change or a key has', async () => {
+  test('a key or value with newlines stays on one output line', async () => {
     const value = 'name: web\nport: 80\n9\tdelete\tlines/b\n';
     const { revision } = await cluster.client.put('lines/a', value);
     await cluster.client.put('lines/tab\tand\nend', 'plain');
@@ -81,7 +81,7 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
     assert.equal((await ok(['del', 'lines/', '--prefix', '--prev'])).split('\n').length, 4);
   });
 
-  test('txn reads JSON and says which branch it took', async () => {
+  test('txn reads JSON and prints the branch that ran', async () => {
     const txn = JSON.stringify({
       if: [{ key: 'txn/leader', version: 0 }],
       then: [{ put: { key: 'txn/leader', value: 'me' } }],
@@ -95,7 +95,7 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
     assert.match(stderr, /^quorate: the transaction is not JSON: .*\n$/);
   });
 
-  test('lease: a revoked lease takes its keys along', async () => {
+  test('lease revoke deletes the attached keys', async () => {
     const id = (await ok(['lease', 'grant', '60'])).trim();
     await ok(['put', 'leased', 'x', '--lease', id]);
     assert.match(await ok(['lease', 'status', id]), /of 60 s left\nleased\n$/);
@@ -115,7 +115,7 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
     await ok(['lease', 'status', id]);
   });
 
-  test('compact forgets, and says so to who asks for it', async () => {
+  test('compact discards history, and reads of it fail', async () => {
     await ok(['put', 'compacted', '1']);
     const { revision } = JSON.parse(await ok(['put', 'compacted', '2', '--json']));
     assert.equal(await ok(['compact', String(revision)]), `history now starts at revision ${revision}\n`);
@@ -124,7 +124,7 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
   });
 
   test('status, member list, transfer-leader and version', async () => {
-    // On a busy machine there may be an election: members without a leader are not healthy, and a hand-over is in vain.
+    // A busy machine may cause an election, during which members are unhealthy and a transfer fails.
     const table = await until('three healthy members', async () => {
       const { code, stdout } = await cluster.run(['status', `--endpoints=${cluster.endpoints[0]}`]);
       return code === 0 ? stdout : null;
@@ -151,7 +151,7 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
     assert.match(await ok(['version']), /^quorate \d+\.\d+\.\d+ .*\nmember +\d+\.\d+\.\d+\n$/);
   });
 
-  test('a backup is saved, checked and restored as a new cluster that up runs', async () => {
+  test('saves, verifies and restores a snapshot, and up runs the new cluster', async () => {
     await using directory = await temporaryDirectory();
     await ok(['put', 'kept', 'safe']);
     const file = `${directory.path}/backup`;
@@ -185,7 +185,7 @@ describe('quorate with a cluster', { timeout: 240_000 }, () => {
   });
 });
 
-test('a restore of an earlier version that was broken off is not started as an empty cluster', async () => {
+test('up rejects an interrupted restore of an earlier version', async () => {
   await using directory = await temporaryDirectory();
   await mkdir(`${directory.path}/m1`);
   await writeFile(`${directory.path}/m1/identity`, '');
@@ -197,7 +197,7 @@ test('a restore of an earlier version that was broken off is not started as an e
   );
 });
 
-test('whoever has a file that is no whole snapshot is told what to do', async () => {
+test('an invalid snapshot produces an error with a remedy', async () => {
   await using directory = await temporaryDirectory();
   const file = `${directory.path}/cut`;
   await writeFile(file, '');
@@ -209,7 +209,7 @@ test('whoever has a file that is no whole snapshot is told what to do', async ()
   );
 });
 
-test('mistakes on the command line get one line and exit code 2', async () => {
+test('usage errors get one line and exit code 2', async () => {
   for (const [args, message] of [
     [['get'], /specify a key/],
     [['put', 'a', 'b', '--if-revision', 'x'], /argument 'x' is invalid\. It must be a whole number/],
@@ -228,7 +228,7 @@ test('mistakes on the command line get one line and exit code 2', async () => {
   }
 });
 
-test('a transaction that is not UTF-8 is refused before anything is sent, and an empty variable is none', async () => {
+test('rejects a transaction that is not UTF-8, and ignores an empty variable', async () => {
   const env = { QUORATE_TOKEN_FILE: '', QUORATE_ENDPOINTS: `http://127.0.0.1:${await freePorts(1)}` };
   const latin1 = Buffer.from('{"then":[{"put":{"key":"m\u00fcnchen","value":"1"}}]}', 'latin1');
   const mangled = await run(['txn'], { env, input: latin1 });
@@ -237,7 +237,7 @@ test('a transaction that is not UTF-8 is refused before anything is sent, and an
   assert.match(stderr, /^quorate: no member answered/);
 });
 
-test('an output that cannot be written is told in one line', async () => {
+test('reports unwritable output in one line', async () => {
   const full = await open('/dev/full', 'w');
   const child = spawn(process.execPath, ['cli/main.ts', '--version'], { stdio: ['ignore', full.fd, 'pipe'] });
   const [stderr, [code]] = await Promise.all([text(child.stderr!), once(child, 'exit')]);
@@ -246,27 +246,27 @@ test('an output that cannot be written is told in one line', async () => {
   assert.match(stderr, /^quorate: cannot write to standard output: ENOSPC: .*\n$/);
 });
 
-test('help and the version are where one looks for them', async () => {
+test('prints the help and the version', async () => {
   const { stdout } = await run(['get', '--help']);
   assert.deepEqual(await run(['help', 'get']), { code: 0, stdout, stderr: '' });
   assert.match((await run(['--version'])).stdout, /^\d+\.\d+\.\d+\n$/);
 });
 
-test('without a cluster the version of this program is said all the same, and why none of a member', async () => {
+test('without a cluster, version prints its own version and the connection error', async () => {
   const port = await freePorts(1);
   const { code, stdout } = await run(['version', '--endpoints', `http://127.0.0.1:${port}`, '--timeout', '2s']);
   assert.equal(code, 0);
   assert.match(stdout, /^quorate \d+\.\d+\.\d+ .*\nmember +unknown: no member answered: .*: connection refused\n$/);
 });
 
-test('a new member that does not run is told as that, and not as a cluster that does not', async () => {
+test('member add distinguishes an unreachable new member from an unreachable cluster', async () => {
   const newcomer = `http://127.0.0.1:${await freePorts(1)}`;
   const { code, stderr } = await run(['member', 'add', newcomer, '--timeout', '2s']);
   assert.equal(code, 1);
   assert.match(stderr, /^quorate: the new member does not respond; .*: connection refused\n$/);
 });
 
-test('without a cluster a command says so within its timeout', async () => {
+test('without a cluster, a command fails within its timeout', async () => {
   const port = await freePorts(1);
   const { code, stderr } = await run(['get', 'a', '--endpoints', `http://127.0.0.1:${port}`, '--timeout', '2s']);
   assert.equal(code, 1);

@@ -1,4 +1,4 @@
-/** What users see who start Quorate with etcd's data directory, flags or environment variables. */
+/** Starting Quorate with etcd's data directory, flags or environment variables. */
 import assert from 'node:assert/strict';
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -18,20 +18,20 @@ describe('the examples', { timeout: 120_000 }, () => {
     return stdout;
   };
 
-  test('three generals agree on one time, and so do three more who ask later', async () => {
+  test('three generals agree on one time, and so do three later ones', async () => {
     const runs = await Promise.all([example('three-generals').ended, example('three-generals').ended]);
     const times = runs.flatMap((run) => [...outputOf(run).matchAll(/ attacks at (\w+)/g)].map(([, time]) => time));
     assert.equal(times.length, 6);
     assert.equal(new Set(times).size, 1);
   });
 
-  test('a counter raised from three terminals loses no step', async () => {
+  test('a counter incremented by three processes loses no update', async () => {
     const runs = await Promise.all([1, 2, 3].map(() => example('counter', '20').ended));
     for (const run of runs) assert.match(outputOf(run), /incremented the counter 20 times/);
     assert.equal((await cluster.client.get('counter'))?.value, '60');
   });
 
-  test('a lock is held by one at a time, and its fence refuses who held it before', async () => {
+  test('a lock has one holder at a time, and its fencing token rejects former holders', async () => {
     const runs = await Promise.all(['Alice', 'Bob', 'Carol'].map((name) => example('lock', name).ended));
     const outputs = runs.map(outputOf);
     for (const output of outputs) assert.match(output, /fence \d+\n.*: done\n.*: refused\n$/);
@@ -40,7 +40,7 @@ describe('the examples', { timeout: 120_000 }, () => {
     assert.equal((await cluster.client.get('account'))?.value, '30');
   });
 
-  test('configuration is followed from what is there through every change', async () => {
+  test('the configuration example sees the initial state and every change', async () => {
     await cluster.client.put('config/color', 'red');
     await using program = example('configuration');
     await program.printed('now: color=red\n');

@@ -34,7 +34,7 @@ class Machine {
     return start(['node', `--name=${this.name}`, `--data-dir=${this.directory}`, ...listen, ...args]);
   }
 
-  /** Resolves with the first status that fulfils the condition. */
+  /** Resolves with the first status that satisfies the condition. */
   async status(isWanted: (status: ApiStatus) => boolean): Promise<ApiStatus> {
     for (;;) {
       const status = await this.client.status();
@@ -53,7 +53,7 @@ const isMember = (status: ApiStatus): boolean => status.state === 'Member';
 const hasNoData = (status: ApiStatus): boolean => status.reason === 'NoData';
 
 test(
-  '--initial-cluster forms only when the last one is there; a wiped member stays out until it is replaced',
+  '--initial-cluster bootstraps only with all members, and a wiped member stays out until it is replaced',
   limits,
   async () => {
     await using directory = await temporaryDirectory();
@@ -99,7 +99,7 @@ test(
   },
 );
 
-test('a forming that broke off after one member had accepted goes on with its record', limits, async () => {
+test('a bootstrap that was interrupted after one member resumes with the same record', limits, async () => {
   await using directory = await temporaryDirectory();
   const [one, two] = (await machines(2, directory.path)) as [Machine, Machine];
   await using _first = one.start();
@@ -109,11 +109,11 @@ test('a forming that broke off after one member had accepted goes on with its re
   await one.client.bootstrap(record);
   assert.equal(await formCluster(one.client, [one, two]), '00000000000000ab');
   await two.status(isMember);
-  // Forming is repeated, as after a restart of whoever formed: nothing changes.
+  // Repeating the bootstrap, as after a restart of its client, changes nothing.
   assert.equal(await formCluster(one.client, [one, two]), '00000000000000ab');
 });
 
-test('a member that is told of fewer addresses than members ends, and says what to list', limits, async () => {
+test('a member with too few --join addresses exits and says what to list', limits, async () => {
   await using directory = await temporaryDirectory();
   const [one] = (await machines(1, directory.path)) as [Machine];
   await using program = one.start('--bootstrap-expect=3', `--join=${one.endpoint}`);
@@ -122,7 +122,7 @@ test('a member that is told of fewer addresses than members ends, and says what 
   assert.match(stderr, /quorate: --bootstrap-expect is 3, but --join has 1 URLs: list the client URLs of all 3/);
 });
 
-test('members join a cluster of one by --join, and leave it by member remove', limits, async () => {
+test('members join a one-member cluster with --join, and leave with member remove', limits, async () => {
   await using directory = await temporaryDirectory();
   const [one, two, three] = (await machines(3, directory.path)) as [Machine, Machine, Machine];
   await using _first = one.start('--bootstrap-expect=1');
@@ -145,7 +145,7 @@ test('members join a cluster of one by --join, and leave it by member remove', l
   assert.equal((await two.status(({ state }) => state === 'Parked')).reason, 'Removed');
 });
 
-test('members that know each other by IPv6 addresses alone form a cluster; listening on [::] they serve IPv4, too', {
+test('members with only IPv6 addresses bootstrap a cluster, and serve IPv4 too when they listen on [::]', {
   ...limits,
 }, async () => {
   await using directory = await temporaryDirectory();

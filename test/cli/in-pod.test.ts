@@ -1,7 +1,4 @@
-/**
- * Tests the runbooks' commands beside a member on Kubernetes: they need nothing but what the operator puts into its
- * pod.
- */
+/** The runbooks' commands must work in a member's pod with only what the operator provides there. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { glob } from 'node:fs/promises';
@@ -17,7 +14,7 @@ import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const RUNBOOKS = path.join(import.meta.dirname, '../../docs/runbooks');
 
-test('the commands of the runbooks work where clients must show certificates', { timeout: 120_000 }, async (t) => {
+test("the runbooks' commands work when client certificates are required", { timeout: 120_000 }, async (t) => {
   const files = makeTlsPaths(t);
   await issue(await makeCa('quorate test'), files, ['localhost', '127.0.0.1']);
   await using directory = await temporaryDirectory();

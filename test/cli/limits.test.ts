@@ -1,4 +1,4 @@
-/** Tests limits of prefixes with a cluster: whoever is asked, by whatever API, and what becomes of them in a new cluster. */
+/** Prefix quotas in a real cluster: on every member, through every API, and after a restore. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
@@ -29,7 +29,7 @@ describe('quorate limit', { timeout: 240_000 }, () => {
     return stderr;
   };
 
-  test('every member keeps to it, for each API, and nobody else is refused', async () => {
+  test('every member enforces a quota for every API, and other prefixes are unaffected', async () => {
     await ok('limit', 'set', 'a/', '--keys=2');
     await cluster.client.put('a/1', '1');
     await cluster.client.put('a/2', '1');
@@ -51,7 +51,7 @@ describe('quorate limit', { timeout: 240_000 }, () => {
     await cluster.client.put('a/3', '1');
   });
 
-  test('limits are listed and removed, and a wrong one is explained', async () => {
+  test('lists and removes quotas, and explains invalid ones', async () => {
     await ok('limit', 'set', 'a/', '--bytes=1MiB', '--writes-per-second=5000');
     assert.match(await ok('limit', 'list'), /^PREFIX +KEYS +BYTES +WRITES\/S\na\/ +2 +\d+ B of 1.0 MiB +5000\n$/);
     assert.match(await refused('limit', 'set', 'a/'), /specify at least one of --keys/);
@@ -61,7 +61,7 @@ describe('quorate limit', { timeout: 240_000 }, () => {
     assert.match(await refused('limit', 'remove', 'a/'), /'a\/' has no quota/);
   });
 
-  test('a new cluster from a snapshot has them, but for one of etcd', async (t) => {
+  test("quotas survive a restore, except from a snapshot in etcd's format", async (t) => {
     await using directory = await temporaryDirectory();
     await ok('limit', 'set', 'a/', '--keys=2');
     const port = await freePorts(4);
@@ -88,7 +88,7 @@ describe('quorate limit', { timeout: 240_000 }, () => {
     }
   });
 
-  test('who has rights to a prefix alone sets no limits, and sees none', async () => {
+  test('a user with only prefix permissions can neither set nor list quotas', async () => {
     const root = '--user=root:secret';
     await cluster.run(['user', 'add', 'root', '--new-password-file=-'], 'secret\n');
     await ok('auth', 'enable');

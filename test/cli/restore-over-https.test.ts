@@ -1,4 +1,4 @@
-/** A restore from a server whose certificate is of the user's own authority: `podTemplate` gives the container that fetches all it needs. */
+/** A restore from a server with a private CA, configured as `podTemplate` would for the fetching container. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { clusterOf, desired } from '../../operator/resources/testing/specs.ts';
 import { run } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
-test("a snapshot is fetched from a server of the user's own authority, once it is named", async (t) => {
+test('fetches a snapshot from a server with a private CA once that CA is configured', async (t) => {
   const files = makeTlsPaths(t);
   await issue(await makeCa('the company'), files, ['localhost']);
   const server = createServer({ cert: readFileSync(files.certPath), key: readFileSync(files.keyPath) }, (_, response) =>

@@ -19,7 +19,7 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     assert.equal(code, 0, stderr);
     return stdout;
   };
-  /** Keys with what a change can alter, without the revisions. */
+  /** The keys with their values and leases, without revisions. */
   const contents = async (prefix: string): Promise<unknown[]> => {
     const items = [];
     for await (const { keyBytes, valueBytes, lease } of cluster.client.range({ prefix })) {
@@ -28,7 +28,7 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     return items;
   };
 
-  test('what was deleted, changed and new is as it was, in one revision that watchers see', async () => {
+  test('undoes deletes, updates and creations in one revision that watchers see', async () => {
     const { client } = cluster;
     const binary = Uint8Array.from([...Buffer.from('mixed/'), 0xff, 0x00, 0x80]);
     await client.put('mixed/deleted', '1');
@@ -61,7 +61,7 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     assert.equal(await rewind('mixed/', '--prefix', `--to=${revision}`, '--yes'), '');
   });
 
-  test('where nothing differs, says what may have been forgotten', async () => {
+  test('suggests likely mistakes when nothing differs', async () => {
     const { client } = cluster;
     await client.put('forgotten/a', '1');
     const { revision } = await client.deletePrefix('forgotten/');
@@ -72,7 +72,7 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     assert.match(single.stderr, /: nothing to change; use --prefix to include all keys that start with this key; /);
   });
 
-  test('a single key goes back, and not those that begin with it', async () => {
+  test('rewinds a single key without the keys that start with it', async () => {
     const { client } = cluster;
     await client.put('single/a', '1');
     const { revision } = await client.put('single/a/b', '1');
@@ -84,7 +84,7 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     assert.equal((await client.get('single/a/b'))?.value, '2');
   });
 
-  test('a key gets its lease back while that lives; one whose lease has ended stays as it is', async () => {
+  test('restores the lease of a key if it still exists, and otherwise skips the key', async () => {
     const { client } = cluster;
     const [living, ended] = [await client.grantLease(600), await client.grantLease(600)];
     await client.put('leased/living', '1', { lease: living.id });
@@ -97,7 +97,7 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     assert.equal(await client.get('leased/ended'), null);
   });
 
-  test('more than a transaction takes goes back in steps', async () => {
+  test('splits changes that exceed one transaction', async () => {
     const { client } = cluster;
     const large = 'x'.repeat(1.5 * 1024 * 1024);
     await client.put('many/0-large', large);
@@ -114,7 +114,7 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     assert.deepEqual(await contents('many/'), past);
   });
 
-  test('a step in which a key has changed since is refused as a whole, and names it', async () => {
+  test('a step with a concurrently changed key fails as a whole, and names the key', async () => {
     const { client } = cluster;
     const { revision } = await client.put('guarded/a', '1');
     const past = await client.get('guarded/a');
@@ -127,7 +127,7 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     assert.equal(await client.get('guarded/b'), null);
   });
 
-  test('goes back to a time', async () => {
+  test('rewinds to a time', async () => {
     const { client } = cluster;
     const { revision } = await client.put('timed', '1');
     const time = await until('the time of the revision to be noted', async () => {
@@ -141,7 +141,7 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     assert.match(stderr, /no revision is recorded for 2001-02-03T04:05:06.000Z: the oldest recorded time is 20/);
   });
 
-  test('says how far history reaches', async () => {
+  test('reports the oldest available revision', async () => {
     const { client } = cluster;
     await client.put('history', '1');
     const { revision } = await client.put('history', '2');
@@ -151,8 +151,8 @@ describe('quorate rewind', { timeout: 120_000 }, () => {
     assert.match(stderr, new RegExp(`compacted: the oldest that can be read is ${revision}\n$`));
   });
 
-  // It comes last: from here on the cluster serves nobody but its users.
-  test('needs no rights but those to its keys', async () => {
+  // This test must be last, because it enables authentication.
+  test('needs permissions only for its keys', async () => {
     const [endpoint] = cluster.endpoints;
     const administer = async (call: string, body: object): Promise<{ token?: string }> => {
       const answer = await fetch(`${endpoint}/v3/auth/${call}`, { method: 'POST', body: JSON.stringify(body) });

@@ -11,9 +11,9 @@ import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 const limits = { timeout: 120_000 };
 
-test('two members over TLS form by themselves, and serve who shows a certificate', limits, async (t) => {
+test('two members bootstrap over TLS, and serve clients with a certificate', limits, async (t) => {
   const files = makeTlsPaths(t);
-  // Nobody has the certificate of the root, as where a company's authority has certified one for servers.
+  // The root certificate is not available, as when a company's CA has signed an intermediate for servers.
   await issue(await makeCa('issuing', await makeCa('root')), files, ['127.0.0.1']);
   await using directory = await temporaryDirectory();
   const port = await freePorts(4);
@@ -54,32 +54,25 @@ test('two members over TLS form by themselves, and serve who shows a certificate
   }
 });
 
-test(
-  'a file of certificates that cannot be used is named, and not a member that does not answer',
-  limits,
-  async (t) => {
-    const files = makeTlsPaths(t);
-    await issue(await makeCa('quorate test'), files, ['127.0.0.1']);
-    const { certPath, keyPath, caPath } = files;
-    const binary = `${caPath}.der`;
-    writeFileSync(binary, new X509Certificate(readFileSync(caPath)).raw);
-    const cases: readonly [args: readonly string[], why: string][] = [
-      [[`--ca=${keyPath}`], `${keyPath}: it contains no PEM certificate`],
-      [[`--ca=${binary}`], `${binary}: it contains no PEM certificate`],
-      [[`--cert=${certPath}`, `--key=${caPath}`], `${caPath}: it contains no PEM private key`],
-      [
-        [`--cert=${caPath}`, `--key=${keyPath}`, `--ca=${caPath}`],
-        `${keyPath}: it is not the private key of ${caPath}`,
-      ],
-    ];
-    for (const [args, why] of cases) {
-      const { code, stderr } = await run(['get', 'a', '--endpoints=https://127.0.0.1:1', ...args]);
-      assert.deepEqual([code, stderr], [1, `quorate: cannot use ${why}\n`]);
-    }
-  },
-);
+test('an unusable certificate file is reported as such, not as an unreachable member', limits, async (t) => {
+  const files = makeTlsPaths(t);
+  await issue(await makeCa('quorate test'), files, ['127.0.0.1']);
+  const { certPath, keyPath, caPath } = files;
+  const binary = `${caPath}.der`;
+  writeFileSync(binary, new X509Certificate(readFileSync(caPath)).raw);
+  const cases: readonly [args: readonly string[], why: string][] = [
+    [[`--ca=${keyPath}`], `${keyPath}: it contains no PEM certificate`],
+    [[`--ca=${binary}`], `${binary}: it contains no PEM certificate`],
+    [[`--cert=${certPath}`, `--key=${caPath}`], `${caPath}: it contains no PEM private key`],
+    [[`--cert=${caPath}`, `--key=${keyPath}`, `--ca=${caPath}`], `${keyPath}: it is not the private key of ${caPath}`],
+  ];
+  for (const [args, why] of cases) {
+    const { code, stderr } = await run(['get', 'a', '--endpoints=https://127.0.0.1:1', ...args]);
+    assert.deepEqual([code, stderr], [1, `quorate: cannot use ${why}\n`]);
+  }
+});
 
-test('administrative calls need the token where one is set, others do not', limits, async () => {
+test('only administrative requests need the admin token', limits, async () => {
   await using directory = await temporaryDirectory();
   const tokenFile = `${directory.path}/token`;
   writeFileSync(tokenFile, 'correct-horse-battery-staple\n');

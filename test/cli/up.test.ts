@@ -18,7 +18,7 @@ function endpointsFrom(port: number): string[] {
   return [0, 2, 4].map((offset) => `http://127.0.0.1:${port + offset}`);
 }
 
-test('up runs a cluster, stops all of it on Ctrl-C, and goes on with the same data', limits, async () => {
+test('up runs a cluster, stops it on Ctrl-C, and restarts with the same data', limits, async () => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(6);
   const args = ['up', `--port=${port}`, `--data-dir=${directory.path}/data`];
@@ -48,7 +48,7 @@ test('up runs a cluster, stops all of it on Ctrl-C, and goes on with the same da
   assert.match(elsewhere.stderr, new RegExp(`^quorate: port ${port}, which member m1 needs, is in use: .*\n$`));
 });
 
-test('up says in one line that a port is in use, before it starts anything', limits, async () => {
+test('up reports a port in use before it starts anything', limits, async () => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(6);
   const other = createServer().listen(port + 3, '127.0.0.1');
@@ -59,35 +59,31 @@ test('up says in one line that a port is in use, before it starts anything', lim
   assert.match(stderr, new RegExp(`^quorate: port ${port + 3}, which member m2 needs, is in use: .*\n$`));
 });
 
-test(
-  'up starts a member again that was killed, and its members end with it when it is killed itself',
-  limits,
-  async () => {
-    await using directory = await temporaryDirectory();
-    const port = await freePorts(2);
-    await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`]);
-    await program.printed('The cluster is ready');
-    const client = createClient({ endpoints: [`http://127.0.0.1:${port}`], timeoutMs: 60_000 });
-    await client.put('a', '1');
-    const [member] = await childrenOf(program.child.pid!);
-    process.kill(member!, 'SIGKILL');
-    await program.printed('m1 was killed by SIGKILL; restarting it in 0.5 s');
-    assert.equal((await client.get('a'))?.value, '1');
+test('up restarts a killed member, and its members exit when it is killed', limits, async () => {
+  await using directory = await temporaryDirectory();
+  const port = await freePorts(2);
+  await using program = start(['up', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`]);
+  await program.printed('The cluster is ready');
+  const client = createClient({ endpoints: [`http://127.0.0.1:${port}`], timeoutMs: 60_000 });
+  await client.put('a', '1');
+  const [member] = await childrenOf(program.child.pid!);
+  process.kill(member!, 'SIGKILL');
+  await program.printed('m1 was killed by SIGKILL; restarting it in 0.5 s');
+  assert.equal((await client.get('a'))?.value, '1');
 
-    const [restarted] = await childrenOf(program.child.pid!);
-    assert.notEqual(restarted, member);
-    program.child.kill('SIGKILL');
-    await program.ended;
-    while (isAlive(restarted!)) await new Promise((resolve) => setTimeout(resolve, 20));
-  },
-);
+  const [restarted] = await childrenOf(program.child.pid!);
+  assert.notEqual(restarted, member);
+  program.child.kill('SIGKILL');
+  await program.ended;
+  while (isAlive(restarted!)) await new Promise((resolve) => setTimeout(resolve, 20));
+});
 
 for (const signal of ['SIGTERM', 'SIGKILL'] as const) {
-  test(`npm start that ends by ${signal} takes the cluster along`, limits, async () => {
+  test(`the cluster stops when npm start receives ${signal}`, limits, async () => {
     await using directory = await temporaryDirectory();
     const port = await freePorts(2);
     const args = ['start', '--', '--members=1', `--port=${port}`, `--data-dir=${directory.path}/data`];
-    // It would ask the registry for a newer npm.
+    // npm would otherwise ask the registry for updates.
     const env = { ...process.env, npm_config_update_notifier: 'false' };
     const npm = spawn('npm', args, { cwd: ROOT, env, stdio: ['ignore', 'pipe', 'inherit'] });
     for await (const line of createInterface({ input: npm.stdout }))
@@ -127,7 +123,7 @@ test('a second Ctrl-C kills members that do not stop', limits, async () => {
   assert.equal(isAlive(member!), false);
 });
 
-test('up whose folder was removed says so, starts nothing in its place, and stops in order', limits, async () => {
+test('up reports a removed data directory, restarts no member, and stops gracefully', limits, async () => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(2);
   const dataDir = `${directory.path}/data`;
@@ -141,7 +137,7 @@ test('up whose folder was removed says so, starts nothing in its place, and stop
   assert.deepEqual([(await program.ended).code, (await program.ended).stderr], [0, '']);
 });
 
-test('node says in one line what is wrong, and exits 1', limits, async () => {
+test('node reports a problem in one line, and exits with code 1', limits, async () => {
   await using directory = await temporaryDirectory();
   const port = await freePorts(2);
   await using other = createServer().listen(port, '127.0.0.1');
@@ -158,7 +154,7 @@ test('node says in one line what is wrong, and exits 1', limits, async () => {
   const inUse = (flag: string) => new RegExp(`^quorate: cannot listen on .*:${port}: the port is in use.* ${flag}\n$`);
   for (const [args, message] of [
     [own, inUse('--listen-client')],
-    // A member opens its peer port only when it joins, so it would have been added already.
+    // A member opens its peer port only when it joins, so a late check would fail after it was added.
     [[own[0]!, `--listen-client=127.0.0.1:${port + 1}`, `--listen-peer=127.0.0.1:${port}`], inUse('--listen-peer')],
     [['--listen-client=192.0.2.1:1', own[0]!], /192\.0\.2\.1:1: this machine has no such address/],
     [
@@ -197,7 +193,7 @@ function isAlive(pid: number): boolean {
   }
 }
 
-test('a data folder that cannot be made ends `up` with a sentence, where Node tries for ever', async () => {
+test('up fails with a message for a data directory that Node would try to create forever', async () => {
   const { code, stderr } = await run(['up', '--data-dir=/proc/none']);
   assert.equal(code, 1);
   assert.match(stderr, /^quorate: cannot use the data directory \/proc\/none: .*: choose another with --data-dir\n$/);

@@ -1,4 +1,4 @@
-/** Tests users and roles as somebody keeps them who has only this program, and a terminal. */
+/** Managing users and roles with only the CLI and a terminal. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -9,7 +9,7 @@ import { UpCluster } from './testing/cluster.ts';
 import { run } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
-describe('users, roles and rights', { timeout: 240_000 }, () => {
+describe('users, roles and permissions', { timeout: 240_000 }, () => {
   let cluster: UpCluster;
   let directory: Awaited<ReturnType<typeof temporaryDirectory>>;
   let passwords: { root: string; app: string };
@@ -39,7 +39,7 @@ describe('users, roles and rights', { timeout: 240_000 }, () => {
     return stderr;
   };
 
-  test('the first user is root, and from then on everybody must be one', async () => {
+  test('enabling authentication needs root, and then every request needs a user', async () => {
     assert.equal(await ok(['auth', 'status']), 'disabled: requests need no user\n');
     assert.match(await refused(['auth', 'enable']), /root user does not exist: add it with: quorate user add root/);
     await ok(['user', 'add', 'root', '--new-password-file=-'], 'secret\n');
@@ -61,7 +61,7 @@ describe('users, roles and rights', { timeout: 240_000 }, () => {
     assert.match(await refused(['user', 'delete', 'root', ...root]), /the root user and the root role are required/);
   });
 
-  test('a user may what its roles permit', async () => {
+  test('a user has the permissions of its roles', async () => {
     await ok(['user', 'add', 'app', `--new-password-file=${passwords.app}`, ...root]);
     await ok(['role', 'add', 'app', ...root]);
     await ok(['role', 'grant-permission', 'app', 'readwrite', 'app/', '--prefix', ...root]);
@@ -87,7 +87,7 @@ describe('users, roles and rights', { timeout: 240_000 }, () => {
     assert.match(await refused(['user', 'delete', 'app', ...root]), /user name not found/);
   });
 
-  test('a password is asked for on the terminal, and not shown', async () => {
+  test('prompts for a password without echo', async () => {
     const added = await onTerminal(['user', 'add', 'me', ...root], ['typed', 'typed']);
     assert.match(added, /new password for me: \r\nrepeat the password: \r\nadded user 'me'/);
     assert.match(
@@ -95,13 +95,13 @@ describe('users, roles and rights', { timeout: 240_000 }, () => {
       /^password for me: \r\n.*lacks read permission/,
     );
     assert.match(await onTerminal(['user', 'passwd', 'me', ...root], ['one', 'two']), /the passwords do not match/);
-    // A process that leads a session of its own has no terminal, wherever the tests were started.
+    // A session leader has no controlling terminal, wherever the tests were started.
     const alone = spawn(process.execPath, ['cli/main.ts', 'get', 'a', '--user=me'], { detached: true });
     const [why] = await Promise.all([text(alone.stderr), once(alone, 'close')]);
     assert.equal(why, 'quorate: cannot prompt for the password without a terminal: use --password-file\n');
   });
 
-  /** Runs the program in a terminal of its own, and types a line at each colon that it prints. */
+  /** Runs the program in its own terminal, and types a line at each prompt. */
   async function onTerminal(args: readonly string[], lines: readonly string[]): Promise<string> {
     const command = [process.execPath, 'cli/main.ts', ...args].map((word) => `'${word}'`).join(' ');
     const child = spawn('script', ['--quiet', '--return', '--command', command, '/dev/null'], {
@@ -117,7 +117,7 @@ describe('users, roles and rights', { timeout: 240_000 }, () => {
     return output;
   }
 
-  test('everybody is let in again', async () => {
+  test('disabling authentication admits every client again', async () => {
     await ok(['auth', 'disable', ...root]);
     assert.equal(await ok(['get', 'a']), '1');
   });

@@ -21,7 +21,7 @@ describe('Azure Blob Storage', () => {
   };
   testPromises(open);
 
-  /** Has the first requests of these kinds meet a trouble, as often as they are named. */
+  /** Injects a fault into one request for each listed kind. */
   const meetOnce = (trouble: ReturnType<typeof store.trouble>, ...kinds: string[]): void => {
     store.trouble = (what) => {
       const at = kinds.indexOf(what);
@@ -31,7 +31,7 @@ describe('Azure Blob Storage', () => {
     };
   };
 
-  test('a blob whose answer was lost is not taken for that of another', async () => {
+  test('recognizes its own blob after a lost response', async () => {
     const destination = await open();
     meetOnce('lost', 'PUT blob', 'PUT blocklist');
     await destination.create('small', pieces(Buffer.from('small')));
@@ -39,7 +39,7 @@ describe('Azure Blob Storage', () => {
     await assert.rejects(destination.create('large', pieces(LARGE)), ObjectExists);
   });
 
-  test('a large blob goes on where it broke off, both ways', async () => {
+  test('resumes interrupted uploads and downloads of a large blob', async () => {
     const destination = await open(60_000);
     meetOnce({ status: 500, code: 'InternalError' }, ...Array.from({ length: 4 }, () => 'PUT block'));
     await destination.create('large', pieces(LARGE));
@@ -56,7 +56,7 @@ describe('Azure Blob Storage', () => {
     });
   });
 
-  test("the variables of Azure's own tools say which account, and what opens it", async (t) => {
+  test("takes the account and credentials from Azure's standard environment variables", async (t) => {
     const { AZURE_STORAGE_ACCOUNT: account, AZURE_STORAGE_SERVICE_ENDPOINT: endpoint } = process.env;
     const before = { ...process.env };
     t.after(() => {

@@ -1,4 +1,4 @@
-/** How stores answer that are not AWS, or that are set up in another way than a new bucket, as their documentation says. */
+/** The documented quirks of S3-compatible stores and of special bucket configurations. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BackupError } from '../../error.ts';
@@ -17,7 +17,7 @@ async function open(habits: Habits, patienceMs = 0): Promise<{ store: S3Store; d
   return { store, destination: new S3Destination({ bucket: 'b', prefix: 'p/', endpoint: null, patience }) };
 }
 
-test('a bucket with Object Lock takes objects of every size, as each part has a checksum', async () => {
+test('sends a checksum with every part, as Object Lock requires', async () => {
   const { store, destination } = await open({
     trouble: ({ operation, headers }) =>
       /^(?:PutObject|UploadPart)$/.test(operation) && headers['content-md5'] === undefined
@@ -34,13 +34,13 @@ test('a bucket with Object Lock takes objects of every size, as each part has a 
   }
 });
 
-test('what is not there can be removed, also where the store says so', async () => {
+test('removing a missing object succeeds even if the store responds with 404', async () => {
   const { store, destination } = await open({ missesWhatIsDeleted: true });
   await using _ = store;
   await destination.remove('nothing');
 });
 
-test('a store that knows no conditions takes objects, but none in place of another', async () => {
+test('does not overwrite objects in a store without conditional writes', async () => {
   const { store, destination } = await open({
     trouble: ({ headers }) => ('if-none-match' in headers ? { status: 501, code: 'NotImplemented' } : null),
   });
@@ -51,14 +51,14 @@ test('a store that knows no conditions takes objects, but none in place of anoth
   assert.equal((await contentOf(destination, 'small')).toString(), 'first');
 });
 
-test('a list ends where there is no next page, also with an empty token', async () => {
+test('a listing ends at an empty continuation token', async () => {
   const { store, destination } = await open({ hasEmptyTokens: true });
   await using _ = store;
   await destination.create('a', pieces());
   assert.deepEqual(await destination.list(''), ['a']);
 });
 
-test('half of a list is not taken for all', async () => {
+test('rejects a truncated listing', async () => {
   const { store, destination } = await open({ cutsLists: true });
   await using _ = store;
   await destination.create('a', pieces());
@@ -67,7 +67,7 @@ test('half of a list is not taken for all', async () => {
   });
 });
 
-/** Has the first requests of these operations meet a trouble, as often as they are named. */
+/** Injects a fault into one request for each listed operation. */
 function once(trouble: Trouble, ...operations: string[]): Habits {
   return {
     trouble: ({ operation }) => {
@@ -79,7 +79,7 @@ function once(trouble: Trouble, ...operations: string[]): Habits {
   };
 }
 
-test('an object whose answer was lost is not taken for that of another', async () => {
+test('recognizes its own object after a lost response', async () => {
   const { store, destination } = await open(once('lost', 'PutObject', 'CompleteMultipartUpload'));
   await using _ = store;
   await destination.create('small', pieces(Buffer.from('small')));
@@ -88,7 +88,7 @@ test('an object whose answer was lost is not taken for that of another', async (
   await assert.rejects(destination.create('large', pieces(LARGE)), ObjectExists);
 });
 
-test('a large object is read on where the connection broke off', async () => {
+test('resumes a download after a broken connection', async () => {
   const { store, destination } = await open(once('cut', 'GetObject', 'GetObject'), 60_000);
   await using _ = store;
   await destination.create('large', pieces(LARGE));
@@ -98,7 +98,7 @@ test('a large object is read on where the connection broke off', async () => {
   assert.ok(ranges.slice(1).every((range) => range !== undefined && range !== 'bytes=0-'));
 });
 
-test('another object that has taken its place is not read on with', async () => {
+test('does not resume the download of a replaced object', async () => {
   const { store, destination } = await open(once('cut', 'GetObject'), 60_000);
   await using _ = store;
   await destination.create('a', pieces(LARGE));
@@ -114,7 +114,7 @@ test('another object that has taken its place is not read on with', async () => 
   await assert.rejects(reading, { name: 'BackupError', message: 's3://b/p/a was replaced during the download' });
 });
 
-test('a part is sent again for as long as the store may come back', async () => {
+test('retries a part while the store is unavailable', async () => {
   const parts = Array.from({ length: 4 }, () => 'UploadPart');
   const { store, destination } = await open(once({ status: 500, code: 'InternalError' }, ...parts), 60_000);
   await using _ = store;
@@ -124,13 +124,13 @@ test('a part is sent again for as long as the store may come back', async () => 
   assert.ok((await contentOf(destination, 'large')).equals(LARGE));
 });
 
-test('a refusal is read although the object is large', async () => {
+test('reports an early rejection of a large upload', async () => {
   const { store, destination } = await open({ refusesUnread: true });
   await using _ = store;
   await assert.rejects(destination.create('large', pieces(LARGE.subarray(0, 10_000_000))), /\(AccessDenied\)$/);
 });
 
-test('who has no patience is told at once, and nothing is left behind', async () => {
+test('without retries, an upload fails immediately and leaves nothing behind', async () => {
   const { store, destination } = await open({
     trouble: ({ operation }) => (operation === 'UploadPart' ? { status: 503, code: 'ServiceUnavailable' } : null),
   });

@@ -1,4 +1,4 @@
-/** Identities that a cloud gives to a pod, in place of keys that last: the SDK finds them by the variables that the cloud sets. */
+/** Workload identities instead of static keys. The SDK finds them through the variables that the cloud sets. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -12,7 +12,7 @@ import { useS3Store } from '../testing/credentials.ts';
 import { startS3Store } from '../testing/s3-store.ts';
 import { S3Destination } from './s3.ts';
 
-/** Has the environment name nothing but a token in a file, and a service on loopback that takes it. */
+/** Sets up an environment with only a token file, and a service on loopback that accepts the token. */
 async function startService(t: TestContext, answer: (request: IncomingMessage) => Promise<string>) {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-identity-'));
   const tokenFile = join(directory, 'token');
@@ -29,7 +29,7 @@ async function startService(t: TestContext, answer: (request: IncomingMessage) =
   return { url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`, tokenFile, directory };
 }
 
-/** The access key that a list of the bucket was signed with. */
+/** The access key that signed a listing of the bucket. */
 async function keyInUse(variables: Readonly<Record<string, string>>, directory: string): Promise<string | undefined> {
   await using store = await startS3Store();
   useS3Store(store.url);
@@ -43,7 +43,7 @@ async function keyInUse(variables: Readonly<Record<string, string>>, directory: 
 
 const expiration = new Date(Date.now() + 3_600_000).toISOString();
 
-test('the role of a ServiceAccount is taken with its token (IRSA)', async (t) => {
+test('assumes the role of a ServiceAccount with its token (IRSA)', async (t) => {
   const { url, tokenFile, directory } = await startService(t, async (request) => {
     const form = new URLSearchParams(await text(request));
     assert.equal(form.get('Action'), 'AssumeRoleWithWebIdentity');
@@ -61,7 +61,7 @@ test('the role of a ServiceAccount is taken with its token (IRSA)', async (t) =>
   assert.equal(await keyInUse(variables, directory), 'ofTheRole');
 });
 
-test("a pod's agent hands out its credentials (EKS Pod Identity)", async (t) => {
+test('gets credentials from the pod identity agent (EKS Pod Identity)', async (t) => {
   const { url, tokenFile, directory } = await startService(t, async ({ headers }) => {
     assert.equal(headers.authorization, 'token-of-the-pod');
     const credentials = {

@@ -1,4 +1,4 @@
-/** Stores whose names do not exist, so that nothing but a proxy can lead there. */
+/** The host names in these tests do not resolve, so only a proxy can reach the stores. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer, request as send } from 'node:http';
@@ -12,10 +12,9 @@ import { S3Destination } from './s3.ts';
 const NO_PATIENCE = { patienceMs: 0, onRetry: () => {} };
 
 /**
- * Starts a proxy, and has this process use it for all but loopback.
- *
- * @param place what is asked for in place of a URL
- * @returns the URLs that it is asked for
+ * Starts a proxy, and makes this process use it for everything except loopback.
+ * @param place maps a requested URL to the real one
+ * @returns the URLs that the proxy received
  */
 async function useProxy(t: TestContext, place: (url: string) => string): Promise<readonly string[]> {
   const seen: string[] = [];
@@ -39,7 +38,7 @@ async function useProxy(t: TestContext, place: (url: string) => string): Promise
   return seen;
 }
 
-test('a store is reached through the proxy that the usual variables name, unless they make an exception', async (t) => {
+test('honors the standard proxy variables and their exceptions', async (t) => {
   await using store = await startS3Store();
   const seen = await useProxy(t, (url) => url.replace('http://store.invalid', store.url));
   useS3Store('http://store.invalid');
@@ -55,7 +54,7 @@ test('a store is reached through the proxy that the usual variables name, unless
 });
 
 for (const code of ['SecondLevelDomainForbidden', 'PathStyleDomainForbidden', 'InvalidPathAccess']) {
-  test(`a store that answers ${code} finds the bucket in the host name from then on`, async (t) => {
+  test(`switches to virtual-hosted addressing after ${code}`, async (t) => {
     await using store = await startS3Store({
       trouble: ({ headers }) => (headers.host === 'store.invalid' ? { status: 403, code } : null),
     });

@@ -6,7 +6,7 @@ import { S3Destination } from './s3.ts';
 
 const patience = { patienceMs: 0, onRetry: () => {} };
 const names = Array.from({ length: 1001 }, (_, at) => `${at}`.padStart(4, '0'));
-/** How many of these the test makes itself, all at the same time. The others are there before. */
+/** The number of objects that the test creates concurrently. The others already exist. */
 const MADE = 40;
 
 describe('S3', { timeout: 300_000 }, () => {
@@ -24,13 +24,13 @@ describe('S3', { timeout: 300_000 }, () => {
     async () => new S3Destination({ bucket: 'backups', prefix: `test-${++count}/`, endpoint: null, patience }),
   );
 
-  test('a folder of more objects than one answer has is listed whole', async () => {
+  test('lists a directory that spans several pages', async () => {
     const destination = new S3Destination({ bucket: 'backups', prefix: '', endpoint: null, patience });
     await Promise.all(names.slice(0, MADE).map((name) => destination.create(`many/${name}`, pieces())));
     assert.deepEqual(await destination.list('many'), names);
   });
 
-  test('errors name the object, and no key', async () => {
+  test('errors name the object and contain no credentials', async () => {
     const elsewhere = new S3Destination({ bucket: 'no-such-bucket', prefix: 'a/', endpoint: null, patience });
     await assert.rejects(elsewhere.list(''), {
       name: 'BackupError',

@@ -1,6 +1,6 @@
-"""A store that speaks S3's protocol, on a free port of this machine. It ends with its standard input.
+"""Runs an S3 server on a free local port until its standard input closes.
 
-Its arguments are a bucket, which it makes, and the names of empty objects that are in there from the start.
+The arguments are a bucket to create, and the names of empty objects to create in it.
 """
 
 import logging
