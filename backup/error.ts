@@ -7,4 +7,4 @@ export class BackupError extends Error {
 }
 
 /** An error that retrying cannot fix, such as a missing key or setting. */
-export class LastingError extends BackupError {}
+export class PermanentError extends BackupError {}

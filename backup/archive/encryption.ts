@@ -5,7 +5,7 @@
  */
 import { createCipheriv, createDecipheriv, hkdfSync, randomBytes } from 'node:crypto';
 import { z } from 'zod';
-import { BackupError, LastingError } from '../error.ts';
+import { BackupError, PermanentError } from '../error.ts';
 import { inParts } from '../streams/in-parts.ts';
 
 /** 32-byte keys. The first one encrypts, and all of them decrypt, so old backups survive a key rotation. */
@@ -34,7 +34,7 @@ export function parseKeys(file: string, text: string): ArchiveKeys {
   );
 }
 
-export class KeyMissing extends LastingError {}
+export class KeyMissing extends PermanentError {}
 
 /** @throws KeyMissing if `keys` does not contain the object's key */
 export function keyFor({ key_id }: Encryption, keys: ArchiveKeys): Buffer {

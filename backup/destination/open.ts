@@ -1,15 +1,18 @@
-import { BackupError, LastingError } from '../error.ts';
+import { BackupError, PermanentError } from '../error.ts';
 import { DirectoryDestination } from './directory.ts';
-import type { Destination, Patience } from './types.ts';
+import type { Destination, RetryPolicy } from './types.ts';
 
 export type StoreOptions = {
   /** The endpoint of an S3-compatible store other than AWS. */
   readonly s3Endpoint?: string | undefined;
-  readonly patience: Patience;
+  readonly retryPolicy: RetryPolicy;
 };
 
 /** @param address a directory path, `s3://BUCKET/PREFIX` or `azure://CONTAINER/PREFIX` */
-export async function openDestination(address: string, { s3Endpoint, patience }: StoreOptions): Promise<Destination> {
+export async function openDestination(
+  address: string,
+  { s3Endpoint, retryPolicy }: StoreOptions,
+): Promise<Destination> {
   if (!/^[a-z][a-z\d+.-]*:\/\//i.test(address)) return new DirectoryDestination(address);
   const [, scheme, name, path] = /^(s3|azure):\/\/([a-z\d][a-z\d.-]+)(?:\/+(.*?))?\/*$/i.exec(address) ?? [];
   if (scheme === undefined || name === undefined) {
@@ -21,7 +24,7 @@ export async function openDestination(address: string, { s3Endpoint, patience }:
   // The SDKs are large, so each is loaded only when needed.
   if (scheme.toLowerCase() === 's3') {
     const { S3Destination } = await import('./s3/s3.ts');
-    return new S3Destination({ bucket: name, prefix, endpoint: s3Endpoint ?? null, patience });
+    return new S3Destination({ bucket: name, prefix, endpoint: s3Endpoint ?? null, retryPolicy });
   }
   const [{ AzureDestination }, { openContainer }] = await Promise.all([
     import('./azure/azure.ts'),
@@ -31,7 +34,7 @@ export async function openDestination(address: string, { s3Endpoint, patience }:
     const message =
       `${address}: the Azure SDK is not installed: reinstall Quorate with Node 22 or later, including its ` +
       'optional dependencies';
-    throw new LastingError(message, { cause: error });
+    throw new PermanentError(message, { cause: error });
   });
-  return new AzureDestination({ container: await openContainer(name), prefix, patience });
+  return new AzureDestination({ container: await openContainer(name), prefix, retryPolicy });
 }

@@ -16,25 +16,25 @@ type Subject = AsyncDisposable & { readonly destination: Destination };
 const SMALL = Buffer.from('small');
 const MULTIPART = Buffer.alloc(17 << 20);
 
-/** @param patienceMs 0 disables retries */
-function optionsWith(patienceMs: number) {
-  return { prefix: '', idleTimeoutMs: 300, patience: { patienceMs, onRetry: () => {} } };
+/** @param retryForMs 0 disables retries */
+function optionsWith(retryForMs: number) {
+  return { prefix: '', idleTimeoutMs: 300, retryPolicy: { retryForMs, onRetry: () => {} } };
 }
 
-const stores: Readonly<Record<string, (fault: Fault, patienceMs: number) => Promise<Subject>>> = {
-  async S3(fault, patienceMs) {
+const stores: Readonly<Record<string, (fault: Fault, retryForMs: number) => Promise<Subject>>> = {
+  async S3(fault, retryForMs) {
     const store = await startS3Store({ trouble: ({ operation }) => fault(operation) });
     useS3Store(store.url);
     return {
       ...store,
-      destination: new S3Destination({ bucket: 'b', endpoint: store.url, ...optionsWith(patienceMs) }),
+      destination: new S3Destination({ bucket: 'b', endpoint: store.url, ...optionsWith(retryForMs) }),
     };
   },
-  async Azure(fault, patienceMs) {
+  async Azure(fault, retryForMs) {
     const store = await startAzureStore();
     store.trouble = fault;
     const container = await openContainer('backups');
-    return Object.assign(store, { destination: new AzureDestination({ container, ...optionsWith(patienceMs) }) });
+    return Object.assign(store, { destination: new AzureDestination({ container, ...optionsWith(retryForMs) }) });
   },
 };
 

@@ -21,9 +21,9 @@ export interface Destination {
 }
 
 /** How to handle an outage in the middle of an object. Restarting a large transfer could cost hours. */
-export type Patience = {
+export type RetryPolicy = {
   /** How long to keep retrying; 0 leaves retries to the caller. */
-  readonly patienceMs: number;
+  readonly retryForMs: number;
   /** Called for each failure that is retried. */
   readonly onRetry: (error: Error) => void;
 };

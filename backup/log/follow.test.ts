@@ -11,7 +11,7 @@ import { Catalog } from '../catalog/catalog.ts';
 import { compared } from '../catalog/testing/records.ts';
 import { DirectoryDestination } from '../destination/directory.ts';
 import type { Destination } from '../destination/types.ts';
-import { LastingError } from '../error.ts';
+import { PermanentError } from '../error.ts';
 import { ArchivedLog } from './archived-log.ts';
 import { followLog } from './follow.ts';
 
@@ -201,7 +201,7 @@ test('retries a failed base backup', async (t) => {
 
 test('a permanent error ends archiving and closes all log streams', async (t) => {
   const ofBackup = await start(t, { a: { first: 8, last: 10 } });
-  ofBackup.takeBackup.mock.mockImplementation(() => Promise.reject(new LastingError('the key is missing')));
+  ofBackup.takeBackup.mock.mockImplementation(() => Promise.reject(new PermanentError('the key is missing')));
   await assert.rejects(
     ofBackup.followUntil(() => new Promise(() => {})),
     /the key is missing/,
@@ -209,7 +209,7 @@ test('a permanent error ends archiving and closes all log streams', async (t) =>
   assert.equal(ofBackup.openStreams(), 0);
   const ofLog = await start(t, { a: { first: 1, last: 10 } });
   ofLog.store.trouble = async (call) => {
-    if (call === 'create') throw new LastingError('the region is missing');
+    if (call === 'create') throw new PermanentError('the region is missing');
   };
   await assert.rejects(
     ofLog.followUntil(() => new Promise(() => {})),

@@ -11,11 +11,11 @@ import type { LogStream } from '../../client/streams.ts';
 import { NewerFormat } from '../../node/storage/errors.ts';
 import { readPieces } from '../../node/storage/log/piece-codec.ts';
 import type { ArchiveKeys } from '../archive/encryption.ts';
+import { Backoff } from '../backoff.ts';
 import { Catalog } from '../catalog/catalog.ts';
 import type { BackupRecord } from '../catalog/record.ts';
 import type { Destination } from '../destination/types.ts';
-import { LastingError } from '../error.ts';
-import { Persistence } from '../persistence.ts';
+import { PermanentError } from '../error.ts';
 import { archiveEntries } from './archive-entries.ts';
 import { ArchivedLog } from './archived-log.ts';
 import { LeadingBackup } from './leading-backup.ts';
@@ -60,11 +60,11 @@ export async function followLog(options: FollowOptions): Promise<void> {
     if (news !== lastNews) options.onNews(news);
     lastNews = news;
   };
-  const persistently = (task: FollowTask, failing: string, again: string): Persistence => {
+  const backoffFor = (task: FollowTask, failing: string, again: string): Backoff => {
     let told = '';
-    return new Persistence({
-      mayPass,
-      patienceMs: Number.POSITIVE_INFINITY,
+    return new Backoff({
+      isRetryable,
+      retryForMs: Number.POSITIVE_INFINITY,
       onFailure: (error, since) => {
         const trouble = `${failing} since ${since.toISOString()}: ${error instanceof Error ? error.message : error}`;
         if (trouble !== told) onNews(`${trouble}; retrying`);
@@ -78,14 +78,14 @@ export async function followLog(options: FollowOptions): Promise<void> {
       signal: either,
     });
   };
-  const archiving = persistently('log', 'log archiving has been failing', 'log archiving has resumed');
+  const archiving = backoffFor('log', 'log archiving has been failing', 'log archiving has resumed');
   const leadingBackup = new LeadingBackup({
     take: () => {
       // A backup can take an hour. Report readiness meanwhile, so that a supervisor does not kill every attempt.
       options.onTrouble?.('backup', null);
       return takeBackup();
     },
-    persistence: persistently('backup', 'base backups have been failing', 'base backups work again'),
+    backoff: backoffFor('backup', 'base backups have been failing', 'base backups work again'),
     onNews,
   });
   // Keep reading the log during the backup. Otherwise, under load, the next entry would be truncated again.
@@ -110,15 +110,15 @@ export async function followLog(options: FollowOptions): Promise<void> {
  * Cluster errors say whether they are permanent. Store errors, such as missing permissions, can be fixed while this
  * process runs.
  */
-function mayPass(error: unknown): boolean {
+function isRetryable(error: unknown): boolean {
   if (error instanceof QuorateError) return isPassing(error);
-  return !(error instanceof LastingError || error instanceof NewerFormat);
+  return !(error instanceof PermanentError || error instanceof NewerFormat);
 }
 
 /** Archives one member's log until its stream ends. */
 async function followMember(
   { client, destination, keys, onNews, onProgress, signal }: FollowOptions,
-  archiving: Persistence,
+  archiving: Backoff,
   beginBackup: (after: number) => void,
 ): Promise<void> {
   const { cluster_id: clusterId } = await client.cluster({ signal });

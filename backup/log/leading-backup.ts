@@ -1,10 +1,11 @@
 /** Takes the base backup that the archived log needs at its start and after each gap. */
+
+import type { Backoff } from '../backoff.ts';
 import type { BackupRecord } from '../catalog/record.ts';
-import type { Persistence } from '../persistence.ts';
 
 export type LeadingBackupOptions = {
   readonly take: () => Promise<BackupRecord>;
-  readonly persistence: Persistence;
+  readonly backoff: Backoff;
   readonly onNews: (news: string) => void;
 };
 
@@ -25,18 +26,18 @@ export class LeadingBackup {
     const isBeingTaken = this.#wantedIndex !== null;
     this.#wantedIndex = Math.max(index, this.#wantedIndex ?? 0);
     if (isBeingTaken) return;
-    const { take, persistence, onNews } = this.#options;
+    const { take, backoff, onNews } = this.#options;
     while (this.#wantedIndex !== null) {
       const beganMs = performance.now();
       try {
         const backup = await take();
-        persistence.succeeded();
+        backoff.succeeded();
         onNews(`base backup ${backup.id} is complete`);
         // The backup may come from a member that lags behind the one that sends the log.
         if (backup.index >= this.#wantedIndex) this.#wantedIndex = null;
       } catch (error) {
         // A member has sent its whole store for nothing, so wait at least as long as that took.
-        await persistence.failed(error, performance.now() - beganMs);
+        await backoff.failed(error, performance.now() - beganMs);
       }
     }
   }

@@ -3,11 +3,11 @@ import { Catalog, clustersAt } from '../../backup/catalog/catalog.ts';
 import { openDestination } from '../../backup/destination/open.ts';
 import { UserError } from '../user-error.ts';
 import { readKeys, type StoredOptions } from './options.ts';
-import { sittingOut } from './patience.ts';
+import { retryForTenMinutes } from './retry-policies.ts';
 
 export async function catalogs(options: StoredOptions): Promise<readonly Catalog[]> {
   const { from, clusterId } = options;
-  const destination = await openDestination(from, { ...options, patience: sittingOut });
+  const destination = await openDestination(from, { ...options, retryPolicy: retryForTenMinutes });
   const keys = await readKeys(options);
   const ids = (await clustersAt(destination)).filter((id) => clusterId === undefined || id === clusterId);
   return ids.map((id) => new Catalog(destination, id, keys));

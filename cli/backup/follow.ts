@@ -4,15 +4,15 @@ import { followLog } from '../../backup/log/follow.ts';
 import { interruption } from '../interruption.ts';
 import { printJson, printLines } from '../output.ts';
 import type { TakingOptions } from './options.ts';
-import { notWaiting } from './patience.ts';
 import { FollowReadiness, serveReadiness } from './readiness.ts';
+import { noRetries } from './retry-policies.ts';
 import { prepareTaking } from './taking.ts';
 
 export type FollowOptions = TakingOptions & { healthPort?: number };
 
 export async function follow(options: FollowOptions): Promise<void> {
   const { client, keys, take } = await prepareTaking(options);
-  const destination = await openDestination(options.to, { ...options, patience: notWaiting });
+  const destination = await openDestination(options.to, { ...options, retryPolicy: noRetries });
   const signal = interruption();
   const readiness = new FollowReadiness();
   const { healthPort } = options;

@@ -7,7 +7,7 @@ import { readDocument } from '../input.ts';
 import { parseDataDirectory } from '../values.ts';
 
 /** The object store options, which are passed to `openDestination`. */
-type DestinationOptions = Omit<StoreOptions, 'patience'>;
+type DestinationOptions = Omit<StoreOptions, 'retryPolicy'>;
 type KeyOptions = { encryptionKeyFile?: string };
 
 /** Options of the commands that write backups. */

@@ -6,7 +6,7 @@ import { takeBackup } from '../../backup/snapshots/take.ts';
 import type { Client } from '../../client/client.ts';
 import { connect } from '../connection.ts';
 import { readKeys, type TakingOptions } from './options.ts';
-import { sittingOut } from './patience.ts';
+import { retryForTenMinutes } from './retry-policies.ts';
 import { inScratchDirectory } from './scratch-directory.ts';
 
 /** Everything that is needed to take a backup. */
@@ -19,7 +19,7 @@ export type Taking = {
 
 export async function prepareTaking(options: TakingOptions): Promise<Taking> {
   const client = await connect(options);
-  const destination = await openDestination(options.to, { ...options, patience: sittingOut });
+  const destination = await openDestination(options.to, { ...options, retryPolicy: retryForTenMinutes });
   const keys = await readKeys(options);
   const take: Taking['take'] = (onStep) =>
     inScratchDirectory((scratchDirectory) => takeBackup({ client, destination, keys, scratchDirectory, onStep }));

@@ -15,9 +15,9 @@ describe('Azure Blob Storage', () => {
   after(() => store[Symbol.asyncDispose]());
 
   let count = 0;
-  const open = (patienceMs = 0): Promise<Destination> => {
+  const open = (retryForMs = 0): Promise<Destination> => {
     store.trouble = () => null;
-    return openDestination(`azure://backups/test-${++count}`, { patience: { patienceMs, onRetry: () => {} } });
+    return openDestination(`azure://backups/test-${++count}`, { retryPolicy: { retryForMs, onRetry: () => {} } });
   };
   testPromises(open);
 

@@ -5,9 +5,9 @@ import type { BlobDownloadResponseParsed, BlockBlobClient, ContainerClient } fro
 import { BackupError } from '../../error.ts';
 import { inParts } from '../../streams/in-parts.ts';
 import { partBytesFor } from '../part-size.ts';
-import { patient } from '../patient.ts';
-import { readOn } from '../read-on.ts';
-import { type Destination, IDLE_TIMEOUT_MS, ObjectExists, ObjectMissing, type Patience } from '../types.ts';
+import { resumableRead } from '../resumable-read.ts';
+import { storeBackoff } from '../store-backoff.ts';
+import { type Destination, IDLE_TIMEOUT_MS, ObjectExists, ObjectMissing, type RetryPolicy } from '../types.ts';
 import { toBackupError } from './errors.ts';
 import { IdleTimeout } from './idle-timeout.ts';
 
@@ -15,7 +15,7 @@ export type AzureOptions = {
   readonly container: ContainerClient;
   /** The prefix of all blob names: empty, or ending with a slash. */
   readonly prefix: string;
-  readonly patience: Patience;
+  readonly retryPolicy: RetryPolicy;
   readonly idleTimeoutMs?: number;
 };
 
@@ -27,13 +27,13 @@ const asNew = { conditions: { ifNoneMatch: '*' } };
 export class AzureDestination implements Destination {
   readonly #container: ContainerClient;
   readonly #prefix: string;
-  readonly #patience: Patience;
+  readonly #retryPolicy: RetryPolicy;
   readonly #idleTimeoutMs: number;
 
-  constructor({ container, prefix, patience, idleTimeoutMs = IDLE_TIMEOUT_MS }: AzureOptions) {
+  constructor({ container, prefix, retryPolicy, idleTimeoutMs = IDLE_TIMEOUT_MS }: AzureOptions) {
     this.#container = container;
     this.#prefix = prefix;
-    this.#patience = patience;
+    this.#retryPolicy = retryPolicy;
     this.#idleTimeoutMs = idleTimeoutMs;
   }
 
@@ -95,7 +95,7 @@ export class AzureDestination implements Destination {
         throw new BackupError(`${address} was replaced during the download`, { cause: error });
       }
     };
-    return readOn(openAt, patient(this.#patience));
+    return resumableRead(openAt, storeBackoff(this.#retryPolicy));
   }
 
   async remove(name: string): Promise<void> {
@@ -108,7 +108,7 @@ export class AzureDestination implements Destination {
     // name.
     const id = Buffer.from(`${randomUUID()}-${String(number).padStart(5, '0')}`).toString('base64');
     const transactionalContentMD5 = createHash('md5').update(part).digest();
-    await patient(this.#patience).until(() =>
+    await storeBackoff(this.#retryPolicy).until(() =>
       this.#request(blob.name, (timeout) =>
         blob.stageBlock(id, timeout.upload(part), part.length, {
           transactionalContentMD5,
@@ -125,7 +125,7 @@ export class AzureDestination implements Destination {
     metadata: Readonly<Record<string, string>>,
     send: (timeout: IdleTimeout) => Promise<unknown>,
   ): Promise<void> {
-    await patient(this.#patience).until(async () => {
+    await storeBackoff(this.#retryPolicy).until(async () => {
       try {
         await this.#request(blob.name, send);
       } catch (error) {

@@ -1,17 +1,17 @@
 /** Finds the account and credentials as Azure's own tools do: from environment variables, or else from an identity. */
 import { BlobServiceClient, type ContainerClient, StorageSharedKeyCredential } from '@azure/storage-blob';
-import { LastingError } from '../../error.ts';
+import { PermanentError } from '../../error.ts';
 
 /** The SDK retries only briefly. Longer retries follow the caller's retry policy. */
 const options = {
   retryOptions: { maxTries: 3, retryDelayInMs: 100, maxRetryDelayInMs: 2000, tryTimeoutInMs: 300_000 },
 };
 
-/** @throws LastingError */
+/** @throws PermanentError */
 export async function openContainer(name: string): Promise<ContainerClient> {
   const { AZURE_STORAGE_ACCOUNT: account, AZURE_STORAGE_CONNECTION_STRING: connectionString } = process.env;
   if (!account && !connectionString) {
-    throw new LastingError(`azure://${name}: no storage account is configured: set AZURE_STORAGE_ACCOUNT`);
+    throw new PermanentError(`azure://${name}: no storage account is configured: set AZURE_STORAGE_ACCOUNT`);
   }
   try {
     const service = connectionString
@@ -20,7 +20,7 @@ export async function openContainer(name: string): Promise<ContainerClient> {
     return service.getContainerClient(name);
   } catch (error) {
     const message = `azure://${name}: ${(error as Error).message} (check the AZURE_STORAGE_* environment variables)`;
-    throw new LastingError(message, { cause: error });
+    throw new PermanentError(message, { cause: error });
   }
 }
 

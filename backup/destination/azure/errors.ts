@@ -12,8 +12,8 @@ export function toBackupError(error: unknown, address: string): BackupError {
   const [what] = error.message.split('\n');
   const message = `${address}: ${what} (${/^Credential|Authentication/.test(error.name) ? HINT : code})`;
   // No status means a network error.
-  const mayPass = status === undefined || status === 408 || status === 429 || status >= 500;
-  return mayPass ? new StoreUnavailable(message, options) : new BackupError(message, options);
+  const isRetryable = status === undefined || status === 408 || status === 429 || status >= 500;
+  return isRetryable ? new StoreUnavailable(message, options) : new BackupError(message, options);
 }
 
 const HINT = 'set AZURE_STORAGE_KEY or AZURE_STORAGE_SAS_TOKEN, or configure a managed or workload identity';

@@ -1,5 +1,5 @@
 /** Translates SDK errors, which name neither the object nor the setting to change. */
-import { BackupError, LastingError } from '../../error.ts';
+import { BackupError, PermanentError } from '../../error.ts';
 import { ObjectExists, ObjectMissing, StoreUnavailable } from '../types.ts';
 
 const HINTS: ReadonlyMap<string, string> = new Map([
@@ -10,13 +10,13 @@ export function toBackupError(error: unknown, address: string): BackupError {
   if (!(error instanceof Error)) return new BackupError(`${address}: ${String(error)}`);
   const options = { cause: error };
   if (error.message === 'Region is missing') {
-    return new LastingError(`${address}: no region is configured: set AWS_REGION`, options);
+    return new PermanentError(`${address}: no region is configured: set AWS_REGION`, options);
   }
   const code = codeOf(error);
   if (code === 'PreconditionFailed') return new ObjectExists(address, options);
   if (code === 'NoSuchKey' || code === 'NotFound') return new ObjectMissing(address, options);
   const message = `${address}: ${error.message || code} (${HINTS.get(code) ?? code})`;
-  return mayPass(error, code) ? new StoreUnavailable(message, options) : new BackupError(message, options);
+  return isRetryable(error, code) ? new StoreUnavailable(message, options) : new BackupError(message, options);
 }
 
 /** The error code of the store or the operating system. */
@@ -26,7 +26,7 @@ export function codeOf(error: unknown): string {
 }
 
 /** Whether a retry may succeed. */
-function mayPass(error: Error, code: string): boolean {
+function isRetryable(error: Error, code: string): boolean {
   const { httpStatusCode: status } = (error as { $metadata?: { httpStatusCode?: number } }).$metadata ?? {};
   // No status means a network error. A 409 is a concurrent request for the same object, and `RequestTimeout` comes with
   // a 400.

@@ -10,11 +10,11 @@ import { S3Destination } from './s3.ts';
 
 const LARGE = Buffer.alloc(40_000_000, 'large');
 
-async function open(habits: Habits, patienceMs = 0): Promise<{ store: S3Store; destination: S3Destination }> {
+async function open(habits: Habits, retryForMs = 0): Promise<{ store: S3Store; destination: S3Destination }> {
   const store = await startS3Store(habits);
   useS3Store(store.url);
-  const patience = { patienceMs, onRetry: () => {} };
-  return { store, destination: new S3Destination({ bucket: 'b', prefix: 'p/', endpoint: null, patience }) };
+  const retryPolicy = { retryForMs, onRetry: () => {} };
+  return { store, destination: new S3Destination({ bucket: 'b', prefix: 'p/', endpoint: null, retryPolicy }) };
 }
 
 test('sends a checksum with every part, as Object Lock requires', async () => {

@@ -36,8 +36,8 @@ async function keyInUse(variables: Readonly<Record<string, string>>, directory: 
   for (const name of ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY', 'AWS_PROFILE']) delete process.env[name];
   const files = { AWS_CONFIG_FILE: join(directory, 'none'), AWS_SHARED_CREDENTIALS_FILE: join(directory, 'none') };
   Object.assign(process.env, files, variables);
-  const patience = { patienceMs: 0, onRetry: () => {} };
-  await new S3Destination({ bucket: 'b', prefix: '', endpoint: null, patience }).list('');
+  const retryPolicy = { retryForMs: 0, onRetry: () => {} };
+  await new S3Destination({ bucket: 'b', prefix: '', endpoint: null, retryPolicy }).list('');
   return /Credential=([^/]+)/.exec(store.calls[0]!.headers.authorization ?? '')?.[1];
 }
 

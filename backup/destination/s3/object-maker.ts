@@ -13,8 +13,8 @@ import {
 import type { BackupError } from '../../error.ts';
 import { inParts } from '../../streams/in-parts.ts';
 import { partBytesFor } from '../part-size.ts';
-import { patient } from '../patient.ts';
-import { ObjectExists, ObjectMissing, type Patience } from '../types.ts';
+import { storeBackoff } from '../store-backoff.ts';
+import { ObjectExists, ObjectMissing, type RetryPolicy } from '../types.ts';
 import { codeOf } from './errors.ts';
 
 export type S3Object = { readonly Bucket: string; readonly Key: string };
@@ -26,13 +26,13 @@ const MAKER = 'quorate-maker';
 
 export class S3ObjectMaker {
   readonly #client: S3Client;
-  readonly #patience: Patience;
+  readonly #retryPolicy: RetryPolicy;
   /** Backblaze B2, Alibaba OSS and others reject conditional writes. */
   #knowsConditions = true;
 
-  constructor(client: S3Client, patience: Patience) {
+  constructor(client: S3Client, retryPolicy: RetryPolicy) {
     this.#client = client;
-    this.#patience = patience;
+    this.#retryPolicy = retryPolicy;
   }
 
   /** @throws ObjectExists */
@@ -51,8 +51,8 @@ export class S3ObjectMaker {
   /** A multipart upload. The object is invisible until it is completed. */
   async #upload(object: S3Object, first: Buffer, others: AsyncIterable<Buffer>): Promise<void> {
     const maker = randomUUID();
-    const persistence = patient(this.#patience);
-    const { UploadId } = await persistence.until(() =>
+    const backoff = storeBackoff(this.#retryPolicy);
+    const { UploadId } = await backoff.until(() =>
       this.#client.send(new CreateMultipartUploadCommand({ ...object, Metadata: { [MAKER]: maker } })),
     );
     const upload = { ...object, UploadId };
@@ -60,7 +60,7 @@ export class S3ObjectMaker {
     const send = async (part: Buffer): Promise<void> => {
       const PartNumber = parts.length + 1;
       const content = withChecksum(part);
-      const { ETag } = await persistence.until(() =>
+      const { ETag } = await backoff.until(() =>
         this.#client.send(new UploadPartCommand({ ...upload, ...content, PartNumber })),
       );
       parts.push({ PartNumber, ETag });
@@ -112,7 +112,7 @@ export class S3ObjectMaker {
         if (!mayBeOurs || (await this.#makerOf(object)) !== maker) throw error;
       }
     };
-    await patient(this.#patience).until(attempt);
+    await storeBackoff(this.#retryPolicy).until(attempt);
   }
 
   /** Returns null if the object does not exist. */

@@ -9,7 +9,7 @@ import { contentOf, pieces } from '../testing/promises.ts';
 import { startS3Store } from '../testing/s3-store.ts';
 import { S3Destination } from './s3.ts';
 
-const NO_PATIENCE = { patienceMs: 0, onRetry: () => {} };
+const NO_RETRIES = { retryForMs: 0, onRetry: () => {} };
 
 /**
  * Starts a proxy, and makes this process use it for everything except loopback.
@@ -43,11 +43,11 @@ test('honors the standard proxy variables and their exceptions', async (t) => {
   const seen = await useProxy(t, (url) => url.replace('http://store.invalid', store.url));
   useS3Store('http://store.invalid');
   const large = Buffer.alloc(20_000_000, 7);
-  const behind = new S3Destination({ bucket: 'b', prefix: '', endpoint: null, patience: NO_PATIENCE });
+  const behind = new S3Destination({ bucket: 'b', prefix: '', endpoint: null, retryPolicy: NO_RETRIES });
   await behind.create('large', pieces(large));
   assert.ok((await contentOf(behind, 'large')).equals(large));
   assert.ok(seen.length >= 5);
-  const direct = new S3Destination({ bucket: 'b', prefix: '', endpoint: store.url, patience: NO_PATIENCE });
+  const direct = new S3Destination({ bucket: 'b', prefix: '', endpoint: store.url, retryPolicy: NO_RETRIES });
   const before = seen.length;
   assert.deepEqual(await direct.list(''), ['large']);
   assert.equal(seen.length, before);
@@ -63,7 +63,7 @@ for (const code of ['SecondLevelDomainForbidden', 'PathStyleDomainForbidden', 'I
     );
     useS3Store('http://made-up.invalid');
     const endpoint = 'http://store.invalid';
-    const destination = new S3Destination({ bucket: 'bucket', prefix: 'p/', endpoint, patience: NO_PATIENCE });
+    const destination = new S3Destination({ bucket: 'bucket', prefix: 'p/', endpoint, retryPolicy: NO_RETRIES });
     await destination.create('a', pieces(Buffer.from('content')));
     assert.equal((await contentOf(destination, 'a')).toString(), 'content');
     assert.deepEqual(await destination.list(''), ['a']);

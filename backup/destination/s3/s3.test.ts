@@ -4,7 +4,7 @@ import { startMoto } from '../testing/moto.ts';
 import { pieces, testPromises } from '../testing/promises.ts';
 import { S3Destination } from './s3.ts';
 
-const patience = { patienceMs: 0, onRetry: () => {} };
+const retryPolicy = { retryForMs: 0, onRetry: () => {} };
 const names = Array.from({ length: 1001 }, (_, at) => `${at}`.padStart(4, '0'));
 /** The number of objects that the test creates concurrently. The others already exist. */
 const MADE = 40;
@@ -21,22 +21,22 @@ describe('S3', { timeout: 300_000 }, () => {
 
   let count = 0;
   testPromises(
-    async () => new S3Destination({ bucket: 'backups', prefix: `test-${++count}/`, endpoint: null, patience }),
+    async () => new S3Destination({ bucket: 'backups', prefix: `test-${++count}/`, endpoint: null, retryPolicy }),
   );
 
   test('lists a directory that spans several pages', async () => {
-    const destination = new S3Destination({ bucket: 'backups', prefix: '', endpoint: null, patience });
+    const destination = new S3Destination({ bucket: 'backups', prefix: '', endpoint: null, retryPolicy });
     await Promise.all(names.slice(0, MADE).map((name) => destination.create(`many/${name}`, pieces())));
     assert.deepEqual(await destination.list('many'), names);
   });
 
   test('errors name the object and contain no credentials', async () => {
-    const elsewhere = new S3Destination({ bucket: 'no-such-bucket', prefix: 'a/', endpoint: null, patience });
+    const elsewhere = new S3Destination({ bucket: 'no-such-bucket', prefix: 'a/', endpoint: null, retryPolicy });
     await assert.rejects(elsewhere.list(''), {
       name: 'BackupError',
       message: 's3://no-such-bucket/a/: The specified bucket does not exist (NoSuchBucket)',
     });
-    const nobody = new S3Destination({ bucket: 'backups', prefix: '', endpoint: 'http://127.0.0.1:1', patience });
+    const nobody = new S3Destination({ bucket: 'backups', prefix: '', endpoint: 'http://127.0.0.1:1', retryPolicy });
     await assert.rejects(nobody.list(''), /^BackupError: s3:\/\/backups\/: .*ECONNREFUSED/);
   });
 });

@@ -7,10 +7,10 @@ import {
   ListObjectsV2Command,
   type S3Client,
 } from '@aws-sdk/client-s3';
-import { BackupError, LastingError } from '../../error.ts';
-import { patient } from '../patient.ts';
-import { readOn } from '../read-on.ts';
-import { type Destination, IDLE_TIMEOUT_MS, ObjectExists, ObjectMissing, type Patience } from '../types.ts';
+import { BackupError, PermanentError } from '../../error.ts';
+import { resumableRead } from '../resumable-read.ts';
+import { storeBackoff } from '../store-backoff.ts';
+import { type Destination, IDLE_TIMEOUT_MS, ObjectExists, ObjectMissing, type RetryPolicy } from '../types.ts';
 import { openClient } from './client.ts';
 import { toBackupError } from './errors.ts';
 import { type S3Object, S3ObjectMaker } from './object-maker.ts';
@@ -21,7 +21,7 @@ export type S3Options = {
   readonly prefix: string;
   /** The endpoint of a store other than AWS; null uses the SDK's own configuration. */
   readonly endpoint: string | null;
-  readonly patience: Patience;
+  readonly retryPolicy: RetryPolicy;
   readonly idleTimeoutMs?: number;
 };
 
@@ -30,14 +30,14 @@ export class S3Destination implements Destination {
   readonly #prefix: string;
   readonly #client: S3Client;
   readonly #maker: S3ObjectMaker;
-  readonly #patience: Patience;
+  readonly #retryPolicy: RetryPolicy;
 
-  constructor({ bucket, prefix, endpoint, patience, idleTimeoutMs = IDLE_TIMEOUT_MS }: S3Options) {
+  constructor({ bucket, prefix, endpoint, retryPolicy, idleTimeoutMs = IDLE_TIMEOUT_MS }: S3Options) {
     this.#bucket = bucket;
     this.#prefix = prefix;
-    this.#patience = patience;
+    this.#retryPolicy = retryPolicy;
     this.#client = openClient(`s3://${bucket}/`, endpoint, idleTimeoutMs);
-    this.#maker = new S3ObjectMaker(this.#client, patience);
+    this.#maker = new S3ObjectMaker(this.#client, retryPolicy);
   }
 
   async list(directory: string): Promise<readonly string[]> {
@@ -54,7 +54,7 @@ export class S3Destination implements Destination {
       ContinuationToken = page.IsTruncated === true ? page.NextContinuationToken : undefined;
       if (page.IsTruncated === true && !ContinuationToken) {
         // A partial listing would silently hide the newest backups and the end of the log.
-        throw new LastingError(
+        throw new PermanentError(
           `s3://${this.#bucket}/${Prefix}: the object store truncated the listing after ${found.length} names ` +
             'without a continuation token; it must support ListObjectsV2',
         );
@@ -87,7 +87,7 @@ export class S3Destination implements Destination {
         throw new BackupError(`${addressOf(object)} was replaced during the download`, { cause: error });
       }
     };
-    return readOn(openAt, patient(this.#patience));
+    return resumableRead(openAt, storeBackoff(this.#retryPolicy));
   }
 
   async remove(name: string): Promise<void> {

@@ -1,10 +1,10 @@
-import type { Patience } from '../../backup/destination/types.ts';
+import type { RetryPolicy } from '../../backup/destination/types.ts';
 
 /** Retries for ten minutes when the store becomes unavailable in the middle of an object, and prints the reason. */
-export const sittingOut: Patience = {
-  patienceMs: 600_000,
+export const retryForTenMinutes: RetryPolicy = {
+  retryForMs: 600_000,
   onRetry: ({ message }) => void process.stderr.write(`${message}; retrying\n`),
 };
 
 /** For callers that retry and report failures themselves. */
-export const notWaiting: Patience = { patienceMs: 0, onRetry: () => {} };
+export const noRetries: RetryPolicy = { retryForMs: 0, onRetry: () => {} };

@@ -4,11 +4,11 @@ import { setTimeout } from 'node:timers/promises';
 const FIRST_PAUSE_MS = 1000;
 const LONGEST_PAUSE_MS = 10_000;
 
-export type PersistenceOptions = {
+export type BackoffOptions = {
   /** Whether an error may be temporary. */
-  readonly mayPass: (error: unknown) => boolean;
+  readonly isRetryable: (error: unknown) => boolean;
   /** How long to keep retrying without a success. */
-  readonly patienceMs: number;
+  readonly retryForMs: number;
   /** Called before each pause. */
   readonly onFailure: (error: unknown, since: Date) => void;
   /** Called at the first success after a failure. */
@@ -17,12 +17,12 @@ export type PersistenceOptions = {
   readonly signal?: AbortSignal;
 };
 
-export class Persistence {
-  readonly #options: PersistenceOptions;
+export class Backoff {
+  readonly #options: BackoffOptions;
   #failingSince: Date | null = null;
   #pauseMs = FIRST_PAUSE_MS;
 
-  constructor(options: PersistenceOptions) {
+  constructor(options: BackoffOptions) {
     this.#options = options;
   }
 
@@ -31,13 +31,13 @@ export class Persistence {
    * @param restMs the minimum pause, for attempts that are expensive for others
    * @throws the error itself, if it must not be retried
    */
-  async failed(error: unknown, restMs = 0): Promise<void> {
-    const { mayPass, patienceMs, onFailure, signal } = this.#options;
+  async failed(error: unknown, minPauseMs = 0): Promise<void> {
+    const { isRetryable, retryForMs, onFailure, signal } = this.#options;
     this.#failingSince ??= new Date();
-    const isPatient = Date.now() - this.#failingSince.getTime() < patienceMs;
-    if (!isPatient || signal?.aborted || !mayPass(error)) throw error;
+    const hasTimeLeft = Date.now() - this.#failingSince.getTime() < retryForMs;
+    if (!hasTimeLeft || signal?.aborted || !isRetryable(error)) throw error;
     onFailure(error, this.#failingSince);
-    const pauseMs = Math.max(this.#pauseMs, restMs);
+    const pauseMs = Math.max(this.#pauseMs, minPauseMs);
     this.#pauseMs = Math.min(LONGEST_PAUSE_MS, this.#pauseMs * 2);
     await setTimeout(pauseMs, undefined, { ...(signal && { signal }) }).catch(() => undefined);
   }

@@ -1,12 +1,12 @@
-import type { Persistence } from '../persistence.ts';
+import type { Backoff } from '../backoff.ts';
 
 /**
  * Reads an object, and resumes at the same offset after a broken connection.
  * @param openAt opens the object at a byte offset
  */
-export async function* readOn(
+export async function* resumableRead(
   openAt: (at: number) => Promise<AsyncIterable<Uint8Array>>,
-  persistence: Persistence,
+  backoff: Backoff,
 ): AsyncGenerator<Uint8Array, void> {
   let at = 0;
   let pieces: AsyncIterator<Uint8Array> | null = null;
@@ -18,11 +18,11 @@ export async function* readOn(
         next = await pieces.next();
       } catch (error) {
         pieces = null;
-        await persistence.failed(error);
+        await backoff.failed(error);
         continue;
       }
       if (next.done === true) return;
-      persistence.succeeded();
+      backoff.succeeded();
       at += next.value.length;
       yield next.value;
     }
