@@ -7,7 +7,7 @@ import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { after, type TestContext, test } from 'node:test';
 import { DirectoryDestination } from './directory.ts';
-import { testPromises } from './testing/promises.ts';
+import { testContract } from './testing/contract.ts';
 import { ObjectExists } from './types.ts';
 
 const directories: string[] = [];
@@ -19,7 +19,7 @@ async function emptyDirectory(): Promise<string> {
   return directory;
 }
 
-testPromises(async () => new DirectoryDestination(join(await emptyDirectory(), 'new')));
+testContract(async () => new DirectoryDestination(join(await emptyDirectory(), 'new')));
 
 /** Makes every link call fail with this code, after running `first`. */
 function failLinks(t: TestContext, code: string, first: typeof fs.link = async () => {}): void {

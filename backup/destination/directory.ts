@@ -19,7 +19,7 @@ const LEFT_BEHIND_MS = 3_600_000;
 export class DirectoryDestination implements Destination {
   readonly #root: string;
   /** When each directory was last scanned for abandoned files. Scanning a log directory is expensive. */
-  readonly #tidiedAtMs = new Map<string, number>();
+  readonly #scannedAtMs = new Map<string, number>();
   /**
    * The directories seen so far. They disappear while their volume is unmounted. Recreating them would store data below
    * the mount point, where it is hidden once the volume returns.
@@ -56,11 +56,11 @@ export class DirectoryDestination implements Destination {
       await makeDirectory(directory);
     }
     this.#found.add(directory);
-    await this.#tidy(directory);
+    await this.#removeAbandoned(directory);
     const unfinished = join(directory, `${UNFINISHED}${randomBytes(8).toString('hex')}`);
     try {
       await writeDurably(unfinished, content);
-      await giveName(unfinished, path);
+      await publish(unfinished, path);
     } catch (error) {
       throw ifDiskIsFull(
         error,
@@ -91,10 +91,10 @@ export class DirectoryDestination implements Destination {
     throw new BackupError(`${directory} has disappeared: restore it, or mount its volume again`);
   }
 
-  async #tidy(directory: string): Promise<void> {
+  async #removeAbandoned(directory: string): Promise<void> {
     const nowMs = performance.now();
-    if (nowMs - (this.#tidiedAtMs.get(directory) ?? Number.NEGATIVE_INFINITY) < LEFT_BEHIND_MS) return;
-    this.#tidiedAtMs.set(directory, nowMs);
+    if (nowMs - (this.#scannedAtMs.get(directory) ?? Number.NEGATIVE_INFINITY) < LEFT_BEHIND_MS) return;
+    this.#scannedAtMs.set(directory, nowMs);
     await removeLeftBehind(directory);
   }
 }
@@ -127,7 +127,7 @@ async function writeDurably(path: string, content: AsyncIterable<Uint8Array>): P
 }
 
 /** @throws ObjectExists */
-async function giveName(file: string, path: string): Promise<void> {
+async function publish(file: string, path: string): Promise<void> {
   try {
     // A link fails if the target exists, whereas a rename would replace it.
     return await link(file, path);

@@ -5,8 +5,8 @@ import { AzureDestination } from './azure/azure.ts';
 import { openContainer } from './azure/container.ts';
 import { S3Destination } from './s3/s3.ts';
 import { startAzureStore } from './testing/azure-store.ts';
+import { contentOf, pieces } from './testing/contract.ts';
 import { useS3Store } from './testing/credentials.ts';
-import { contentOf, pieces } from './testing/promises.ts';
 import { startS3Store } from './testing/s3-store.ts';
 import { type Destination, StoreUnavailable } from './types.ts';
 
@@ -23,7 +23,7 @@ function optionsWith(retryForMs: number) {
 
 const stores: Readonly<Record<string, (fault: Fault, retryForMs: number) => Promise<Subject>>> = {
   async S3(fault, retryForMs) {
-    const store = await startS3Store({ trouble: ({ operation }) => fault(operation) });
+    const store = await startS3Store({ fault: ({ operation }) => fault(operation) });
     useS3Store(store.url);
     return {
       ...store,
@@ -32,7 +32,7 @@ const stores: Readonly<Record<string, (fault: Fault, retryForMs: number) => Prom
   },
   async Azure(fault, retryForMs) {
     const store = await startAzureStore();
-    store.trouble = fault;
+    store.fault = fault;
     const container = await openContainer('backups');
     return Object.assign(store, { destination: new AzureDestination({ container, ...optionsWith(retryForMs) }) });
   },

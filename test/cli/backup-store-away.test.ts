@@ -4,7 +4,7 @@ import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { useS3Store } from '../../backup/destination/testing/credentials.ts';
-import { startS3Store, type Trouble } from '../../backup/destination/testing/s3-store.ts';
+import { type Fault, startS3Store } from '../../backup/destination/testing/s3-store.ts';
 import type { ApiReadiness } from '../../client/types.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { until } from '../harness/until.ts';
@@ -13,8 +13,8 @@ import { start } from './testing/program.ts';
 import { temporaryDirectory } from './testing/temporary-directory.ts';
 
 test('archiving resumes after a store outage, and the probe reports the reason meanwhile', async () => {
-  let trouble: Trouble = null;
-  await using store = await startS3Store({ trouble: () => trouble });
+  let fault: Fault = null;
+  await using store = await startS3Store({ fault: () => fault });
   useS3Store(store.url);
   await using cluster = await UpCluster.start(1);
   await using directory = await temporaryDirectory();
@@ -26,7 +26,7 @@ test('archiving resumes after a store outage, and the probe reports the reason m
   await follower.printed('is complete');
   await until('the log to be archived', async () => (await readiness()).ready || null);
 
-  trouble = { status: 503, code: 'ServiceUnavailable' };
+  fault = { status: 503, code: 'ServiceUnavailable' };
   const { revision } = await cluster.client.put('a', 'written while the store was away');
   const { checks } = await until('the trouble to be told', async () => {
     const found = await readiness();
@@ -34,7 +34,7 @@ test('archiving resumes after a store outage, and the probe reports the reason m
   });
   const why = /^log archiving has been failing since \S+Z: s3:\/\/bucket\/quorate\/.*\(ServiceUnavailable\)/;
   assert.match(checks.find(({ name }) => name === 'log')!.message!, why);
-  trouble = null;
+  fault = null;
   await follower.printed('log archiving has resumed');
   await until('the log to be archived', async () => (await readiness()).ready || null);
   follower.child.kill('SIGTERM');
@@ -47,8 +47,7 @@ test('archiving resumes after a store outage, and the probe reports the reason m
 test('a failed command exits even while a response is incomplete', async () => {
   let isStuck = false;
   await using store = await startS3Store({
-    trouble: ({ operation, key }) =>
-      operation === 'GetObject' && key.endsWith('.snapshot') && isStuck ? 'stuck' : null,
+    fault: ({ operation, key }) => (operation === 'GetObject' && key.endsWith('.snapshot') && isStuck ? 'stuck' : null),
   });
   useS3Store(store.url);
   await using cluster = await UpCluster.start(1);

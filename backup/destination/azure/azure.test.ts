@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { openDestination } from '../open.ts';
 import { startAzureStore } from '../testing/azure-store.ts';
-import { contentOf, pieces, testPromises } from '../testing/promises.ts';
+import { contentOf, pieces, testContract } from '../testing/contract.ts';
 import { type Destination, ObjectExists } from '../types.ts';
 
 const LARGE = Buffer.alloc(40_000_000, 'large');
@@ -16,18 +16,18 @@ describe('Azure Blob Storage', () => {
 
   let count = 0;
   const open = (retryForMs = 0): Promise<Destination> => {
-    store.trouble = () => null;
+    store.fault = () => null;
     return openDestination(`azure://backups/test-${++count}`, { retryPolicy: { retryForMs, onRetry: () => {} } });
   };
-  testPromises(open);
+  testContract(open);
 
   /** Injects a fault into one request for each listed kind. */
-  const meetOnce = (trouble: ReturnType<typeof store.trouble>, ...kinds: string[]): void => {
-    store.trouble = (what) => {
+  const meetOnce = (fault: ReturnType<typeof store.fault>, ...kinds: string[]): void => {
+    store.fault = (what) => {
       const at = kinds.indexOf(what);
       if (at === -1) return null;
       kinds.splice(at, 1);
-      return trouble;
+      return fault;
     };
   };
 
@@ -49,7 +49,7 @@ describe('Azure Blob Storage', () => {
 
   test('errors are one line, and name the blob', async () => {
     const destination = await open();
-    store.trouble = () => ({ status: 403, code: 'AuthorizationFailure' });
+    store.fault = () => ({ status: 403, code: 'AuthorizationFailure' });
     await assert.rejects(destination.list('c1'), {
       name: 'BackupError',
       message: `azure://backups/test-${count}/c1/: As documented. (AuthorizationFailure)`,

@@ -20,7 +20,7 @@ export type AzureOptions = {
 };
 
 /** The metadata key that identifies which upload created a blob. */
-const MAKER = 'quorate_maker';
+const UPLOAD_TAG = 'quorate_maker';
 /** Makes a request fail if the blob already exists. */
 const asNew = { conditions: { ifNoneMatch: '*' } };
 
@@ -54,20 +54,20 @@ export class AzureDestination implements Destination {
   async create(name: string, content: AsyncIterable<Uint8Array>, sizeBytes = 0): Promise<void> {
     const blob = this.#container.getBlockBlobClient(this.#prefix + name);
     const partBytes = partBytesFor(sizeBytes);
-    const metadata = { [MAKER]: randomUUID() };
+    const metadata = { [UPLOAD_TAG]: randomUUID() };
     const parts = inParts(content, partBytes);
     try {
       const first = await parts.next();
       const body = first.done === true ? Buffer.alloc(0) : first.value;
       if (body.length < partBytes) {
-        return await this.#makeNew(blob, metadata, (timeout) =>
+        return await this.#createExclusive(blob, metadata, (timeout) =>
           blob.upload(timeout.upload(body), body.length, { ...asNew, metadata, abortSignal: timeout.abortSignal }),
         );
       }
       // Staged blocks are invisible until their list is committed, and Azure deletes uncommitted ones after a week.
       const blocks = [await this.#stage(blob, body, 0)];
       for await (const part of parts) blocks.push(await this.#stage(blob, part, blocks.length));
-      await this.#makeNew(blob, metadata, ({ abortSignal }) =>
+      await this.#createExclusive(blob, metadata, ({ abortSignal }) =>
         blob.commitBlockList(blocks, { ...asNew, metadata, abortSignal }),
       );
     } finally {
@@ -120,7 +120,7 @@ export class AzureDestination implements Destination {
   }
 
   /** Sends the request that creates a blob, with retries. @throws ObjectExists */
-  async #makeNew(
+  async #createExclusive(
     blob: BlockBlobClient,
     metadata: Readonly<Record<string, string>>,
     send: (timeout: IdleTimeout) => Promise<unknown>,
@@ -130,15 +130,15 @@ export class AzureDestination implements Destination {
         await this.#request(blob.name, send);
       } catch (error) {
         // After a lost response, the retry finds the blob that we created.
-        if (!(error instanceof ObjectExists) || (await this.#makerOf(blob)) !== metadata[MAKER]) throw error;
+        if (!(error instanceof ObjectExists) || (await this.#uploadTagOf(blob)) !== metadata[UPLOAD_TAG]) throw error;
       }
     });
   }
 
-  async #makerOf(blob: BlockBlobClient): Promise<string | undefined> {
+  async #uploadTagOf(blob: BlockBlobClient): Promise<string | undefined> {
     try {
       const { metadata } = await this.#request(blob.name, ({ abortSignal }) => blob.getProperties({ abortSignal }));
-      return metadata?.[MAKER];
+      return metadata?.[UPLOAD_TAG];
     } catch (error) {
       if (error instanceof ObjectMissing) return undefined;
       throw error;

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { createServer, request as send } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { type TestContext, test } from 'node:test';
+import { contentOf, pieces } from '../testing/contract.ts';
 import { useS3Store } from '../testing/credentials.ts';
-import { contentOf, pieces } from '../testing/promises.ts';
 import { startS3Store } from '../testing/s3-store.ts';
 import { S3Destination } from './s3.ts';
 
@@ -56,7 +56,7 @@ test('honors the standard proxy variables and their exceptions', async (t) => {
 for (const code of ['SecondLevelDomainForbidden', 'PathStyleDomainForbidden', 'InvalidPathAccess']) {
   test(`switches to virtual-hosted addressing after ${code}`, async (t) => {
     await using store = await startS3Store({
-      trouble: ({ headers }) => (headers.host === 'store.invalid' ? { status: 403, code } : null),
+      fault: ({ headers }) => (headers.host === 'store.invalid' ? { status: 403, code } : null),
     });
     const seen = await useProxy(t, (url) =>
       url.replace('http://bucket.store.invalid', `${store.url}/bucket`).replace('http://store.invalid', store.url),

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
+import { pieces, testContract } from '../testing/contract.ts';
 import { startMoto } from '../testing/moto.ts';
-import { pieces, testPromises } from '../testing/promises.ts';
 import { S3Destination } from './s3.ts';
 
 const retryPolicy = { retryForMs: 0, onRetry: () => {} };
@@ -20,7 +20,7 @@ describe('S3', { timeout: 300_000 }, () => {
   after(() => end?.());
 
   let count = 0;
-  testPromises(
+  testContract(
     async () => new S3Destination({ bucket: 'backups', prefix: `test-${++count}/`, endpoint: null, retryPolicy }),
   );
 

@@ -13,7 +13,7 @@ import { storeBackoff } from '../store-backoff.ts';
 import { type Destination, IDLE_TIMEOUT_MS, ObjectExists, ObjectMissing, type RetryPolicy } from '../types.ts';
 import { openClient } from './client.ts';
 import { toBackupError } from './errors.ts';
-import { type S3Object, S3ObjectMaker } from './object-maker.ts';
+import { type S3Object, S3Uploader } from './uploader.ts';
 
 export type S3Options = {
   readonly bucket: string;
@@ -29,7 +29,7 @@ export class S3Destination implements Destination {
   readonly #bucket: string;
   readonly #prefix: string;
   readonly #client: S3Client;
-  readonly #maker: S3ObjectMaker;
+  readonly #uploader: S3Uploader;
   readonly #retryPolicy: RetryPolicy;
 
   constructor({ bucket, prefix, endpoint, retryPolicy, idleTimeoutMs = IDLE_TIMEOUT_MS }: S3Options) {
@@ -37,7 +37,7 @@ export class S3Destination implements Destination {
     this.#prefix = prefix;
     this.#retryPolicy = retryPolicy;
     this.#client = openClient(`s3://${bucket}/`, endpoint, idleTimeoutMs);
-    this.#maker = new S3ObjectMaker(this.#client, retryPolicy);
+    this.#uploader = new S3Uploader(this.#client, retryPolicy);
   }
 
   async list(directory: string): Promise<readonly string[]> {
@@ -66,7 +66,7 @@ export class S3Destination implements Destination {
   }
 
   create(name: string, content: AsyncIterable<Uint8Array>, sizeBytes = 0): Promise<void> {
-    return this.#maker.make(this.#object(name), content, sizeBytes);
+    return this.#uploader.create(this.#object(name), content, sizeBytes);
   }
 
   read(name: string): AsyncIterable<Uint8Array> {

@@ -5,7 +5,7 @@ import { createServer, type IncomingMessage, type ServerResponse } from 'node:ht
 import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 
-type Blob = { readonly content: Buffer; readonly maker: string; readonly etag: string };
+type Blob = { readonly content: Buffer; readonly uploadTag: string; readonly etag: string };
 type Answer = {
   readonly status: number;
   readonly headers?: Readonly<Record<string, string>>;
@@ -16,7 +16,7 @@ type Answer = {
  * `lost`: the request is executed, and the connection closes before the response. `cut`: it closes within the response.
  * `silent`: no response is sent. `stuck`: the response stops halfway, and the connection stays open.
  */
-export type AzureTrouble =
+export type AzureFault =
   | { readonly status: number; readonly code: string }
   | 'lost'
   | 'cut'
@@ -28,7 +28,7 @@ export class AzureStore {
   /** The requests received, such as `PUT block`, with their authorization. */
   readonly calls: { readonly what: string; readonly authorization: string | undefined; readonly query: string }[] = [];
   /** Called for each request to choose a fault. */
-  trouble: (what: string) => AzureTrouble = () => null;
+  fault: (what: string) => AzureFault = () => null;
   readonly #blobs = new Map<string, Blob>();
   readonly #blocks = new Map<string, Buffer>();
 
@@ -39,15 +39,15 @@ export class AzureStore {
     const body = await buffer(request);
     const what = `${request.method} ${query.get('comp') ?? 'blob'}`;
     this.calls.push({ what, authorization: request.headers.authorization, query: search });
-    const trouble = this.trouble(what);
-    if (trouble === 'silent') return;
-    const isRefused = trouble !== null && typeof trouble === 'object';
-    const answer = isRefused ? failure(trouble.status, trouble.code) : this.#answer(request, name, query, body);
-    if (trouble === 'lost') return void response.destroy();
+    const fault = this.fault(what);
+    if (fault === 'silent') return;
+    const isRefused = fault !== null && typeof fault === 'object';
+    const answer = isRefused ? failure(fault.status, fault.code) : this.#answer(request, name, query, body);
+    if (fault === 'lost') return void response.destroy();
     const content = answer.body ?? '';
     response.writeHead(answer.status, { 'content-length': Buffer.byteLength(content), ...answer.headers });
-    if (trouble === 'cut') response.write(content.slice(0, content.length >> 1), () => response.destroy());
-    else if (trouble === 'stuck') response.write(content.slice(0, content.length >> 1));
+    if (fault === 'cut') response.write(content.slice(0, content.length >> 1), () => response.destroy());
+    else if (fault === 'stuck') response.write(content.slice(0, content.length >> 1));
     else response.end(request.method === 'HEAD' ? '' : content);
   }
 
@@ -76,7 +76,7 @@ export class AzureStore {
   #make({ headers }: IncomingMessage, name: string, content: Buffer): Answer {
     if (headers['if-none-match'] === '*' && this.#blobs.has(name)) return failure(409, 'BlobAlreadyExists');
     const etag = `"${createHash('md5').update(content).digest('hex')}"`;
-    this.#blobs.set(name, { content, maker: String(headers['x-ms-meta-quorate_maker']), etag });
+    this.#blobs.set(name, { content, uploadTag: String(headers['x-ms-meta-quorate_maker']), etag });
     return { status: 201, headers: { etag } };
   }
 }
@@ -98,10 +98,10 @@ export async function startAzureStore(): Promise<AzureStore & AsyncDisposable> {
   return Object.assign(store, { [Symbol.asyncDispose]: close });
 }
 
-function read({ headers }: IncomingMessage, { content, maker, etag }: Blob): Answer {
+function read({ headers }: IncomingMessage, { content, uploadTag, etag }: Blob): Answer {
   if ((headers['if-match'] ?? etag) !== etag) return failure(412, 'ConditionNotMet');
   const from = /^bytes=(\d+)-$/.exec(String(headers['x-ms-range'] ?? headers.range))?.[1];
-  const common = { etag, 'x-ms-meta-quorate_maker': maker, 'x-ms-blob-type': 'BlockBlob' };
+  const common = { etag, 'x-ms-meta-quorate_maker': uploadTag, 'x-ms-blob-type': 'BlockBlob' };
   if (from === undefined) return { status: 200, headers: common, body: content };
   const range = `bytes ${from}-${content.length - 1}/${content.length}`;
   return { status: 206, headers: { ...common, 'content-range': range }, body: content.subarray(Number(from)) };

@@ -18,11 +18,11 @@ export type S3Call = {
  * `lost`: the request is executed, and the connection closes before the response. `cut`: it closes within the response.
  * `stuck`: the response stops halfway, and the connection stays open. `silent`: no response is sent.
  */
-export type Trouble = { readonly status: number; readonly code: string } | 'lost' | 'cut' | 'stuck' | 'silent' | null;
+export type Fault = { readonly status: number; readonly code: string } | 'lost' | 'cut' | 'stuck' | 'silent' | null;
 
-export type Habits = {
+export type Quirks = {
   /** Called for each request to choose a fault. */
-  readonly trouble?: (call: S3Call) => Trouble;
+  readonly fault?: (call: S3Call) => Fault;
   /** Google Cloud Storage: "you will get a 404 Not Found status code". */
   readonly missesWhatIsDeleted?: true;
   /** Amazon S3 rejects a request without reading its body, and closes the connection. */
@@ -33,7 +33,7 @@ export type Habits = {
   readonly cutsLists?: true;
 };
 
-type StoredObject = { readonly content: Buffer; readonly maker: string | undefined; readonly etag: string };
+type StoredObject = { readonly content: Buffer; readonly uploadTag: string | undefined; readonly etag: string };
 
 export type S3Store = AsyncDisposable & {
   readonly url: string;
@@ -41,26 +41,26 @@ export type S3Store = AsyncDisposable & {
   readonly objects: ReadonlyMap<string, StoredObject>;
 };
 
-const MAKER = 'x-amz-meta-quorate-maker';
+const UPLOAD_TAG = 'x-amz-meta-quorate-maker';
 
-export async function startS3Store(habits: Habits = {}): Promise<S3Store> {
+export async function startS3Store(quirks: Quirks = {}): Promise<S3Store> {
   const objects = new Map<string, StoredObject>();
-  const uploads = new Map<string, { readonly maker: string | undefined; readonly parts: Buffer[] }>();
+  const uploads = new Map<string, { readonly uploadTag: string | undefined; readonly parts: Buffer[] }>();
   const calls: S3Call[] = [];
 
-  const make = (call: S3Call, content: Buffer, maker: string | undefined): Answer => {
+  const make = (call: S3Call, content: Buffer, uploadTag: string | undefined): Answer => {
     if (call.headers['if-none-match'] === '*' && objects.has(call.key)) return failure(412, 'PreconditionFailed');
     const etag = `"${createHash('md5').update(content).digest('hex')}"`;
-    objects.set(call.key, { content, maker, etag });
+    objects.set(call.key, { content, uploadTag, etag });
     return { status: 200, headers: { etag }, body: call.operation === 'PutObject' ? '' : xml(`<ETag>${etag}</ETag>`) };
   };
 
   const answers: Readonly<Record<string, (call: S3Call) => Answer>> = {
-    ListObjectsV2: ({ query }) => list([...objects.keys()], query.get('prefix') ?? '', habits),
-    PutObject: (call) => make(call, call.body, header(call, MAKER)),
+    ListObjectsV2: ({ query }) => list([...objects.keys()], query.get('prefix') ?? '', quirks),
+    PutObject: (call) => make(call, call.body, header(call, UPLOAD_TAG)),
     CreateMultipartUpload: (call) => {
       const id = `upload-${uploads.size}`;
-      uploads.set(id, { maker: header(call, MAKER), parts: [] });
+      uploads.set(id, { uploadTag: header(call, UPLOAD_TAG), parts: [] });
       return { status: 200, body: xml(`<UploadId>${id}</UploadId>`) };
     },
     UploadPart: ({ query, body }) => {
@@ -70,7 +70,7 @@ export async function startS3Store(habits: Habits = {}): Promise<S3Store> {
     CompleteMultipartUpload: (call) => {
       const upload = uploads.get(call.query.get('uploadId')!);
       if (upload === undefined) return failure(404, 'NoSuchUpload');
-      const made = make(call, Buffer.concat(upload.parts), upload.maker);
+      const made = make(call, Buffer.concat(upload.parts), upload.uploadTag);
       if (made.status === 200) uploads.delete(call.query.get('uploadId')!);
       return made;
     },
@@ -80,12 +80,12 @@ export async function startS3Store(habits: Habits = {}): Promise<S3Store> {
     },
     DeleteObject: ({ key }) => {
       const wasThere = objects.delete(key);
-      return !wasThere && habits.missesWhatIsDeleted ? failure(404, 'NoSuchKey') : { status: 204 };
+      return !wasThere && quirks.missesWhatIsDeleted ? failure(404, 'NoSuchKey') : { status: 204 };
     },
     HeadObject: ({ key }) => {
       const found = objects.get(key);
       if (found === undefined) return { status: 404 };
-      return { status: 200, headers: { etag: found.etag, ...(found.maker && { [MAKER]: found.maker }) } };
+      return { status: 200, headers: { etag: found.etag, ...(found.uploadTag && { [UPLOAD_TAG]: found.uploadTag }) } };
     },
     GetObject: (call) => {
       const found = objects.get(call.key);
@@ -105,22 +105,22 @@ export async function startS3Store(habits: Habits = {}): Promise<S3Store> {
     const operation = operationOf(request.method!, key, query);
     const call = { operation, key, query, headers: request.headers, body: await buffer(request) };
     calls.push(call);
-    const trouble = habits.trouble?.(call) ?? null;
-    if (trouble === 'silent') return;
-    const isRefused = trouble !== null && typeof trouble === 'object';
+    const fault = quirks.fault?.(call) ?? null;
+    if (fault === 'silent') return;
+    const isRefused = fault !== null && typeof fault === 'object';
     const {
       status,
       headers = {},
       body = '',
-    } = isRefused ? failure(trouble.status, trouble.code) : answers[operation]!(call);
-    if (trouble === 'lost') return void response.destroy();
+    } = isRefused ? failure(fault.status, fault.code) : answers[operation]!(call);
+    if (fault === 'lost') return void response.destroy();
     response.writeHead(status, { ...headers, 'content-length': Buffer.byteLength(body) });
-    if (trouble === 'cut' || trouble === 'stuck') {
-      response.write(body.slice(0, body.length >> 1), () => trouble === 'cut' && response.destroy());
+    if (fault === 'cut' || fault === 'stuck') {
+      response.write(body.slice(0, body.length >> 1), () => fault === 'cut' && response.destroy());
     } else response.end(request.method === 'HEAD' ? '' : body);
   };
   const server = createServer((request, response) => void serve(request, response).catch(() => response.destroy()));
-  if (habits.refusesUnread) {
+  if (quirks.refusesUnread) {
     server.on('checkContinue', (_request, response: ServerResponse) => {
       const { status, headers, body } = failure(403, 'AccessDenied');
       response.writeHead(status, { ...headers, connection: 'close' }).end(body, () => response.destroy());
@@ -173,7 +173,7 @@ function failure(status: number, code: string): Answer {
   return { status, headers: { 'content-type': 'application/xml' }, body };
 }
 
-function list(keys: readonly string[], prefix: string, { hasEmptyTokens, cutsLists }: Habits): Answer {
+function list(keys: readonly string[], prefix: string, { hasEmptyTokens, cutsLists }: Quirks): Answer {
   const below = keys.filter((key) => key.startsWith(prefix)).map((key) => key.slice(prefix.length));
   const directories = new Set(below.filter((name) => name.includes('/')).map((name) => name.split('/', 1)[0]));
   const contents = below

@@ -2,16 +2,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { BackupError } from '../../error.ts';
+import { contentOf, pieces } from '../testing/contract.ts';
 import { useS3Store } from '../testing/credentials.ts';
-import { contentOf, pieces } from '../testing/promises.ts';
-import { type Habits, type S3Store, startS3Store, type Trouble } from '../testing/s3-store.ts';
+import { type Fault, type Quirks, type S3Store, startS3Store } from '../testing/s3-store.ts';
 import { ObjectExists, StoreUnavailable } from '../types.ts';
 import { S3Destination } from './s3.ts';
 
 const LARGE = Buffer.alloc(40_000_000, 'large');
 
-async function open(habits: Habits, retryForMs = 0): Promise<{ store: S3Store; destination: S3Destination }> {
-  const store = await startS3Store(habits);
+async function open(quirks: Quirks, retryForMs = 0): Promise<{ store: S3Store; destination: S3Destination }> {
+  const store = await startS3Store(quirks);
   useS3Store(store.url);
   const retryPolicy = { retryForMs, onRetry: () => {} };
   return { store, destination: new S3Destination({ bucket: 'b', prefix: 'p/', endpoint: null, retryPolicy }) };
@@ -19,7 +19,7 @@ async function open(habits: Habits, retryForMs = 0): Promise<{ store: S3Store; d
 
 test('sends a checksum with every part, as Object Lock requires', async () => {
   const { store, destination } = await open({
-    trouble: ({ operation, headers }) =>
+    fault: ({ operation, headers }) =>
       /^(?:PutObject|UploadPart)$/.test(operation) && headers['content-md5'] === undefined
         ? { status: 400, code: 'InvalidRequest' }
         : null,
@@ -42,7 +42,7 @@ test('removing a missing object succeeds even if the store responds with 404', a
 
 test('does not overwrite objects in a store without conditional writes', async () => {
   const { store, destination } = await open({
-    trouble: ({ headers }) => ('if-none-match' in headers ? { status: 501, code: 'NotImplemented' } : null),
+    fault: ({ headers }) => ('if-none-match' in headers ? { status: 501, code: 'NotImplemented' } : null),
   });
   await using _ = store;
   await destination.create('large', pieces(LARGE));
@@ -68,13 +68,13 @@ test('rejects a truncated listing', async () => {
 });
 
 /** Injects a fault into one request for each listed operation. */
-function once(trouble: Trouble, ...operations: string[]): Habits {
+function once(fault: Fault, ...operations: string[]): Quirks {
   return {
-    trouble: ({ operation }) => {
+    fault: ({ operation }) => {
       const at = operations.indexOf(operation);
       if (at === -1) return null;
       operations.splice(at, 1);
-      return trouble;
+      return fault;
     },
   };
 }
@@ -132,7 +132,7 @@ test('reports an early rejection of a large upload', async () => {
 
 test('without retries, an upload fails immediately and leaves nothing behind', async () => {
   const { store, destination } = await open({
-    trouble: ({ operation }) => (operation === 'UploadPart' ? { status: 503, code: 'ServiceUnavailable' } : null),
+    fault: ({ operation }) => (operation === 'UploadPart' ? { status: 503, code: 'ServiceUnavailable' } : null),
   });
   await using _ = store;
   await assert.rejects(destination.create('large', pieces(LARGE)), (error) => {

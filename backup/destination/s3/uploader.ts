@@ -22,13 +22,13 @@ export type S3Object = { readonly Bucket: string; readonly Key: string };
 type Condition = { readonly IfNoneMatch?: '*' };
 
 /** The metadata key that identifies which upload created an object. */
-const MAKER = 'quorate-maker';
+const UPLOAD_TAG = 'quorate-maker';
 
-export class S3ObjectMaker {
+export class S3Uploader {
   readonly #client: S3Client;
   readonly #retryPolicy: RetryPolicy;
   /** Backblaze B2, Alibaba OSS and others reject conditional writes. */
-  #knowsConditions = true;
+  #supportsConditions = true;
 
   constructor(client: S3Client, retryPolicy: RetryPolicy) {
     this.#client = client;
@@ -36,7 +36,7 @@ export class S3ObjectMaker {
   }
 
   /** @throws ObjectExists */
-  async make(object: S3Object, content: AsyncIterable<Uint8Array>, sizeBytes: number): Promise<void> {
+  async create(object: S3Object, content: AsyncIterable<Uint8Array>, sizeBytes: number): Promise<void> {
     const partBytes = partBytesFor(sizeBytes);
     const parts = inParts(content, partBytes);
     try {
@@ -50,10 +50,10 @@ export class S3ObjectMaker {
 
   /** A multipart upload. The object is invisible until it is completed. */
   async #upload(object: S3Object, first: Buffer, others: AsyncIterable<Buffer>): Promise<void> {
-    const maker = randomUUID();
+    const uploadTag = randomUUID();
     const backoff = storeBackoff(this.#retryPolicy);
     const { UploadId } = await backoff.until(() =>
-      this.#client.send(new CreateMultipartUploadCommand({ ...object, Metadata: { [MAKER]: maker } })),
+      this.#client.send(new CreateMultipartUploadCommand({ ...object, Metadata: { [UPLOAD_TAG]: uploadTag } })),
     );
     const upload = { ...object, UploadId };
     const parts: CompletedPart[] = [];
@@ -69,7 +69,7 @@ export class S3ObjectMaker {
       await send(first);
       for await (const part of others) await send(part);
       const whole = { ...upload, MultipartUpload: { Parts: parts } };
-      await this.#makeNew(object, maker, (condition) =>
+      await this.#createExclusive(object, uploadTag, (condition) =>
         this.#client.send(new CompleteMultipartUploadCommand({ ...whole, ...condition })),
       );
     } catch (error) {
@@ -80,9 +80,9 @@ export class S3ObjectMaker {
   }
 
   async #put(object: S3Object, body: Buffer): Promise<void> {
-    const maker = randomUUID();
-    const whole = { ...object, ...withChecksum(body), Metadata: { [MAKER]: maker } };
-    await this.#makeNew(object, maker, (condition) =>
+    const uploadTag = randomUUID();
+    const whole = { ...object, ...withChecksum(body), Metadata: { [UPLOAD_TAG]: uploadTag } };
+    await this.#createExclusive(object, uploadTag, (condition) =>
       this.#client.send(new PutObjectCommand({ ...whole, ...condition })),
     );
   }
@@ -92,12 +92,16 @@ export class S3ObjectMaker {
    * @param uploadTag stored in the object's metadata, so that a retry after a lost response recognizes its own object
    * @throws ObjectExists
    */
-  async #makeNew(object: S3Object, maker: string, send: (condition: Condition) => Promise<unknown>): Promise<void> {
+  async #createExclusive(
+    object: S3Object,
+    uploadTag: string,
+    send: (condition: Condition) => Promise<unknown>,
+  ): Promise<void> {
     const attempt = async (): Promise<void> => {
-      if (!this.#knowsConditions) {
-        const found = await this.#makerOf(object);
+      if (!this.#supportsConditions) {
+        const found = await this.#uploadTagOf(object);
         if (found === null) await send({});
-        else if (found !== maker) throw new ObjectExists(`s3://${object.Bucket}/${object.Key}`);
+        else if (found !== uploadTag) throw new ObjectExists(`s3://${object.Bucket}/${object.Key}`);
         return;
       }
       try {
@@ -105,21 +109,21 @@ export class S3ObjectMaker {
       } catch (error) {
         const code = codeOf((error as BackupError).cause);
         if (code === 'NotImplemented') {
-          this.#knowsConditions = false;
+          this.#supportsConditions = false;
           return attempt();
         }
         const mayBeOurs = error instanceof ObjectExists || code === 'NoSuchUpload';
-        if (!mayBeOurs || (await this.#makerOf(object)) !== maker) throw error;
+        if (!mayBeOurs || (await this.#uploadTagOf(object)) !== uploadTag) throw error;
       }
     };
     await storeBackoff(this.#retryPolicy).until(attempt);
   }
 
   /** Returns null if the object does not exist. */
-  async #makerOf(object: S3Object): Promise<string | null> {
+  async #uploadTagOf(object: S3Object): Promise<string | null> {
     try {
       const { Metadata } = await this.#client.send(new HeadObjectCommand(object));
-      return Metadata?.[MAKER] ?? 'somebody else';
+      return Metadata?.[UPLOAD_TAG] ?? 'somebody else';
     } catch (error) {
       if (error instanceof ObjectMissing) return null;
       throw error;

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { type Destination, ObjectExists, ObjectMissing } from '../types.ts';
 
 /** @param open opens an empty destination */
-export function testPromises(open: () => Promise<Destination>): void {
+export function testContract(open: () => Promise<Destination>): void {
   test('objects of any size are read back unchanged', async () => {
     const destination = await open();
     const large = Array.from({ length: 20 }, (_, at) => Buffer.alloc(1_000_000, at));
