@@ -49,7 +49,7 @@ test('a snapshot without a record is not listed, and is later found as abandoned
   }
   await catalog.add(record);
   assert.deepEqual(await catalog.records(), [record]);
-  assert.deepEqual(await catalog.unprovedBefore(new Date('2026-12-20')), ['8-20261201T100000Z']);
+  assert.deepEqual(await catalog.unverifiedBefore(new Date('2026-12-20')), ['8-20261201T100000Z']);
 });
 
 test('reports a corrupt or newer record, and still lists the others', async (t) => {

@@ -79,7 +79,7 @@ export class Catalog {
   }
 
   /** The IDs of snapshots that have no record and were taken before this time. */
-  async unprovedBefore(time: Date): Promise<readonly string[]> {
+  async unverifiedBefore(time: Date): Promise<readonly string[]> {
     const names = await this.destination.list(this.#directory);
     const recorded = new Set(names.flatMap((name) => withoutEnd(name, RECORD)));
     return names

@@ -43,8 +43,8 @@ test('reads entries in order up to a gap, also from overlapping objects', async 
     [await archive.hasGapAfter(1), await archive.hasGapAfter(16), await archive.hasGapAfter(30)],
     [true, false, false],
   );
-  const wholeAfter = [13, 15, 21, 30].map((index) => archive.wholeAfter(index));
-  assert.deepEqual(await Promise.all(wholeAfter), [1, 15, 16, 16]);
+  const contiguousAfter = [13, 15, 21, 30].map((index) => archive.contiguousAfter(index));
+  assert.deepEqual(await Promise.all(contiguousAfter), [1, 15, 16, 16]);
   await archive.removeThrough(9);
   assert.deepEqual(await entriesAfter(5), all.slice(4, 12));
   assert.equal(await archive.lastAfter(1), 1);

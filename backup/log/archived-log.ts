@@ -52,7 +52,7 @@ export class ArchivedLog {
    * The index after which the archive is contiguous up to `index`. The archive always lags a little, so missing entries
    * at its end are not a gap.
    */
-  async wholeAfter(index: number): Promise<number> {
+  async contiguousAfter(index: number): Promise<number> {
     const spans = await this.spans();
     return spans.length === 0 ? index : firstBefore(spans, Math.min(index, lastOf(spans))) - 1;
   }

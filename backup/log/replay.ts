@@ -10,12 +10,12 @@ import { NEWEST_FORMAT } from '../../node/store/formats.ts';
 import { Store } from '../../node/store/store.ts';
 import type { CommittedEntry } from '../../node/store/types.ts';
 import type { ArchivedLog } from './archived-log.ts';
-import { isAfter, type Place } from './places-of-time.ts';
+import { isAfter, type Position } from './position-at-time.ts';
 
 const BATCH_ENTRIES = 1000;
 
 /** Where to stop. Omitted fields set no bound. */
-export type Until = { readonly revision?: number; readonly place?: Place };
+export type Until = { readonly revision?: number; readonly position?: Position };
 
 /**
  * Returns the store's revision afterwards, which is lower than requested if the archive ends earlier.
@@ -26,13 +26,13 @@ export async function replay(
   archive: Pick<ArchivedLog, 'entriesAfter'>,
   until: Until,
 ): Promise<number> {
-  const { revision: last = Number.POSITIVE_INFINITY, place } = until;
+  const { revision: last = Number.POSITIVE_INFINITY, position } = until;
   const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // no watches
   // Read entries only if needed, so that a corrupt log does not prevent restoring the backup itself.
   const following = store.revision < last ? committedEntriesAfter(store.appliedIndex, archive) : [];
   for await (const entries of following) {
     const end = entries.findIndex(
-      (entry) => (place !== undefined && isAfter(entry, place)) || leadsBeyond(entry, last),
+      (entry) => (position !== undefined && isAfter(entry, position)) || leadsBeyond(entry, last),
     );
     const wanted = end === -1 ? entries : entries.slice(0, end);
     for (let from = 0; from < wanted.length && store.revision < last; ) {

@@ -13,7 +13,7 @@ import { readBackup } from '../snapshots/read-snapshot.ts';
 import { restoreSnapshotFile, writeSnapshotFile } from '../snapshots/restore.ts';
 import { withStore } from '../snapshots/scratch-store.ts';
 import { ArchivedLog } from './archived-log.ts';
-import { findPlaces } from './places-of-time.ts';
+import { findPositions } from './position-at-time.ts';
 import { committedEntriesAfter, replay } from './replay.ts';
 
 export type RestoreOptions = {
@@ -100,9 +100,9 @@ async function replayToTime(
   const { applied } = await readMeta(engine);
   const next = records.find(({ taken_at }) => Date.parse(taken_at) >= wallMs)?.index ?? Number.POSITIVE_INFINITY;
   const entries = committedEntriesAfter(applied.index, archive);
-  const { places, isReached } = await findPlaces(entries, wallMs, await newestNotedTime(engine), next);
+  const { positions, isReached } = await findPositions(entries, wallMs, await newestNotedTime(engine), next);
   const revisions: number[] = [];
-  for (const place of places) revisions.push(await replay(engine, archive, { place }));
+  for (const position of positions) revisions.push(await replay(engine, archive, { position }));
   const [first, last] = [revisions[0]!, revisions.at(-1)!];
   if (first !== last) {
     const why = "that time is ambiguous because the cluster's clock was set back";

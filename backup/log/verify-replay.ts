@@ -35,7 +35,7 @@ export async function verifyReplay(
     throw new BackupError(`cannot replay the archived log from ${earlier.id} to ${record.id}: ${why}`);
   }
   const replayed = await withStore(scratchDirectory, readBackup(catalog, earlier), async (engine) => {
-    await replay(engine, archive, { place: { index: record.index, timeMs: 0 } });
+    await replay(engine, archive, { position: { index: record.index, timeMs: 0 } });
     return stateOf(engine);
   });
   if (replayed.revision === record.revision && replayed.keysHash === keysHash) return earlier;

@@ -10,7 +10,7 @@ export type MembersHash = { readonly hash: string; readonly tookMs: number } | {
  * Each member reads its whole store to compute a hash. The cooldown after a comparison is this multiple of its
  * duration.
  */
-const REST_PER_WORK = 10;
+const COOLDOWN_FACTOR = 10;
 /** A comparison this fast needs no cooldown. */
 const SHORT_MS = 10_000;
 
@@ -29,12 +29,12 @@ export async function askMembers(
 }
 
 /** The end of the cooldown after these backups' comparisons; null if a comparison is allowed now. */
-export function restsUntil(records: readonly BackupRecord[], now: Date): Date | null {
+export function cooldownEnd(records: readonly BackupRecord[], now: Date): Date | null {
   const ends = records.flatMap(({ proof, taken_at }) => {
     const takenMs = Date.parse(taken_at);
     // A backup dated in the future had a wrong clock, and would block all comparisons until then.
-    const isFollowedByRest = proof.kind === 'compared' && proof.took_ms > SHORT_MS && takenMs <= now.getTime();
-    return isFollowedByRest ? [takenMs + (1 + REST_PER_WORK) * proof.took_ms] : [];
+    const needsCooldown = proof.kind === 'compared' && proof.took_ms > SHORT_MS && takenMs <= now.getTime();
+    return needsCooldown ? [takenMs + (1 + COOLDOWN_FACTOR) * proof.took_ms] : [];
   });
   const end = Math.max(...ends);
   return end > now.getTime() ? new Date(end) : null;

@@ -3,7 +3,7 @@ import { outdated } from '../catalog/choose.ts';
 import { ArchivedLog } from '../log/archived-log.ts';
 
 /** A snapshot without a record may still be in verification. After this long it counts as abandoned. */
-const MAKING_TAKES_AT_MOST_MS = 7 * 24 * 3_600_000;
+const ABANDONED_AFTER_MS = 7 * 24 * 3_600_000;
 
 /**
  * Removes old backups, abandoned snapshots, and the log before the oldest remaining backup. Returns the IDs of the
@@ -15,7 +15,7 @@ export async function pruneBackups(catalog: Catalog, keep: number): Promise<read
     throw error;
   });
   const ids = outdated(records, keep).map(({ id }) => id);
-  const abandoned = await catalog.unprovedBefore(new Date(Date.now() - MAKING_TAKES_AT_MOST_MS));
+  const abandoned = await catalog.unverifiedBefore(new Date(Date.now() - ABANDONED_AFTER_MS));
   for (const id of [...ids, ...abandoned]) await catalog.remove(id);
   const oldest = records.find(({ id }) => !ids.includes(id));
   if (oldest !== undefined) await new ArchivedLog(catalog).removeThrough(oldest.index);

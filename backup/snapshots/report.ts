@@ -25,11 +25,11 @@ export async function reportOf(
   pruneProblem: string | null,
 ): Promise<BackupReport> {
   const records = await catalog.records().catch(() => []);
-  const wholeAfter = await new ArchivedLog(catalog).wholeAfter(backup.index).catch(() => backup.index);
+  const contiguousAfter = await new ArchivedLog(catalog).contiguousAfter(backup.index).catch(() => backup.index);
   return {
     backup,
     oldest_taken_at: (records[0] ?? backup).taken_at,
-    every_revision_since: (records.find(({ index }) => index >= wholeAfter) ?? backup).taken_at,
+    every_revision_since: (records.find(({ index }) => index >= contiguousAfter) ?? backup).taken_at,
     ...(pruneProblem === null ? {} : { prune_problem: pruneProblem.slice(0, MAX_PROBLEM_LENGTH) }),
   };
 }

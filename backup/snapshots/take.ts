@@ -16,7 +16,7 @@ import { Catalog } from '../catalog/catalog.ts';
 import { type BackupRecord, RECORD_FORMAT } from '../catalog/record.ts';
 import type { Destination } from '../destination/types.ts';
 import { ifDiskIsFull } from '../full-disk.ts';
-import { askMembers, type MembersHash, proofOf, restsUntil } from './comparison.ts';
+import { askMembers, cooldownEnd, type MembersHash, proofOf } from './comparison.ts';
 import { readBack } from './read-back.ts';
 import { readSnapshot } from './read-snapshot.ts';
 import { noRoomIn } from './scratch-store.ts';
@@ -55,7 +55,7 @@ export async function takeBackup(options: TakeOptions): Promise<BackupRecord> {
     await rm(packedFile);
     try {
       onStep(`verifying revision ${header.revision}`);
-      const record = await prove(catalog, id, received, join(scratchDirectory, 'store'));
+      const record = await verify(catalog, id, received, join(scratchDirectory, 'store'));
       await catalog.add(record);
       return record;
     } catch (error) {
@@ -75,13 +75,13 @@ async function receive(
   const takenAt = new Date();
   const { header, bytes } = await withHeader(verifiedChunks((await client.snapshot({ signal })).chunks));
   const earlier = await new Catalog(destination, header.clusterId).records();
-  const restEnd = restsUntil(earlier, takenAt);
+  const nextComparison = cooldownEnd(earlier, takenAt);
   // Request the hash during the download, because the revision may be compacted later.
   const membersHash =
-    restEnd === null
+    nextComparison === null
       ? askMembers(client, header.revision, signal)
       : Promise.resolve({
-          unknownBecause: `a comparison makes members read all their data, so the next one is not due before ${restEnd.toISOString()}`,
+          unknownBecause: `a comparison makes members read all their data, so the next one is not due before ${nextComparison.toISOString()}`,
         });
   // Buffer locally, so that a slow destination does not make the member hold its snapshot open.
   const packedFile = join(scratchDirectory, 'packed');
@@ -94,7 +94,7 @@ async function receive(
 }
 
 /** Reads the stored snapshot back, compares its keys with the members', and returns its record. */
-async function prove(
+async function verify(
   catalog: Catalog,
   id: string,
   { takenAt, membersHash }: Received,

@@ -11,7 +11,7 @@ type DestinationOptions = Omit<StoreOptions, 'retryPolicy'>;
 type KeyOptions = { encryptionKeyFile?: string };
 
 /** Options of the commands that write backups. */
-export type TakingOptions = ConnectionOptions & DestinationOptions & KeyOptions & { to: string };
+export type BackupOptions = ConnectionOptions & DestinationOptions & KeyOptions & { to: string };
 /** Options of the commands that read backups. */
 export type StoredOptions = DestinationOptions & KeyOptions & { from: string; clusterId?: string; json?: true };
 
@@ -22,7 +22,7 @@ export const KEY_FILE = [
   'file with one key per line; the first key encrypts, and all keys decrypt',
 ] as const;
 
-export function addTakingOptions(command: Command): void {
+export function addBackupOptions(command: Command): void {
   command
     .requiredOption('--to <DESTINATION>', ADDRESS, parseAddress)
     .option(...S3_ENDPOINT)

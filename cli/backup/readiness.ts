@@ -1,7 +1,7 @@
 /** The `/readyz` endpoint of `quorate backup follow`: whether the log is being archived, and if not, why. */
 import { once } from 'node:events';
 import { createServer, type Server } from 'node:http';
-import type { FollowTask } from '../../backup/log/follow.ts';
+import type { ArchiverTask } from '../../backup/log/archiver.ts';
 import type { ApiReadiness } from '../../client/types.ts';
 
 /** Members send data every 5 s, and the archiver switches members after a longer silence. */
@@ -9,7 +9,7 @@ const PROGRESS_WITHIN_MS = 30_000;
 
 export class FollowReadiness {
   #progressAtMs = Number.NEGATIVE_INFINITY;
-  readonly #troubles = new Map<FollowTask, string | null>([
+  readonly #problems = new Map<ArchiverTask, string | null>([
     ['log', null],
     ['backup', null],
   ]);
@@ -18,15 +18,15 @@ export class FollowReadiness {
     this.#progressAtMs = nowMs;
   }
 
-  noteTrouble(task: FollowTask, trouble: string | null): void {
-    this.#troubles.set(task, trouble);
+  noteProblem(task: ArchiverTask, problem: string | null): void {
+    this.#problems.set(task, problem);
   }
 
   /** The readiness, in the same format as a member's. */
   at(nowMs: number): ApiReadiness {
     const isArchiving = nowMs - this.#progressAtMs < PROGRESS_WITHIN_MS;
-    const checks = [...this.#troubles].map(([name, trouble]) => {
-      const message = trouble ?? (name === 'log' && !isArchiving ? 'no archiving progress in the last 30 s' : null);
+    const checks = [...this.#problems].map(([name, problem]) => {
+      const message = problem ?? (name === 'log' && !isArchiving ? 'no archiving progress in the last 30 s' : null);
       return message === null ? { name, ok: true } : { name, ok: false, message };
     });
     return { ready: checks.every(({ ok }) => ok), checks };

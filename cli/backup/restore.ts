@@ -3,7 +3,7 @@ import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { restore as restoreTo } from '../../backup/log/restore.ts';
-import { handOutSnapshot } from '../../backup/snapshots/handing-out.ts';
+import { serveSnapshot } from '../../backup/snapshots/snapshot-server.ts';
 import { makeWhole } from '../all-or-nothing.ts';
 import { readToken } from '../connection.ts';
 import { interruption } from '../interruption.ts';
@@ -71,7 +71,7 @@ export async function restoreAndServe(options: RestoreOptions, port: number): Pr
   // fetched.
   const about = `${out}.json`;
   if (!existsSync(out)) await writeFile(about, JSON.stringify(await restore(options)));
-  const server = await handOutSnapshot(out, token, port, await readFile(about, 'utf8').catch(() => undefined));
+  const server = await serveSnapshot(out, token, port, await readFile(about, 'utf8').catch(() => undefined));
   printLines([`serving ${out} on port ${port}`]);
   await once(interruption(), 'abort');
   server.close();

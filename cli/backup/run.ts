@@ -5,13 +5,13 @@ import { pruneBackups } from '../../backup/snapshots/prune.ts';
 import { reportOf } from '../../backup/snapshots/report.ts';
 import { Progress, printJson } from '../output.ts';
 import { formatBytes } from '../table.ts';
-import type { TakingOptions } from './options.ts';
-import { prepareTaking } from './taking.ts';
+import type { BackupOptions } from './options.ts';
+import { prepareBackup } from './prepare-backup.ts';
 
-export type RunOptions = TakingOptions & { keep?: number; reportFile?: string };
+export type RunOptions = BackupOptions & { keep?: number; reportFile?: string };
 
 export async function run(options: RunOptions): Promise<void> {
-  const { destination, take } = await prepareTaking(options);
+  const { destination, take } = await prepareBackup(options);
   const progress = new Progress();
   const record = await take((step) => progress.show(step));
   const { id, proof, stored_bytes } = record;

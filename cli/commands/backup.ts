@@ -2,7 +2,7 @@
 import type { Command } from 'commander';
 import type { BlameOptions } from '../backup/blame.ts';
 import type { FollowOptions } from '../backup/follow.ts';
-import { addStoredOptions, addTakingOptions, KEY_FILE, type StoredOptions } from '../backup/options.ts';
+import { addBackupOptions, addStoredOptions, KEY_FILE, type StoredOptions } from '../backup/options.ts';
 import type { RestoreOptions } from '../backup/restore.ts';
 import type { RunOptions } from '../backup/run.ts';
 import type { VerifyOptions } from '../backup/verify.ts';
@@ -27,7 +27,7 @@ Examples:
 
 Verification and restore unpack the backup in TMPDIR, which needs enough free space for the whole store.`,
   );
-  addTakingOptions(
+  addBackupOptions(
     command
       .command('run')
       .description('Take a backup, read it back, and compare its keys with those of a quorum of the members.')
@@ -35,7 +35,7 @@ Verification and restore unpack the backup in TMPDIR, which needs enough free sp
       .option('--report-file <FILE>', 'also write the result to this file as JSON, overwriting it')
       .action(async (options: RunOptions) => (await import('../backup/run.ts')).run(options)),
   );
-  addTakingOptions(
+  addBackupOptions(
     command
       .command('follow')
       .description('Continuously archive the Raft log for point-in-time recovery.')

@@ -133,9 +133,9 @@ async function fetched(
 
 /** @param onDescription receives the description of the restore, as JSON */
 async function fetchWithToken(tokenFile: string, told: (about: string) => void): Promise<Fetch> {
-  const { fetchHandedOut } = await import('../../backup/snapshots/handing-out.ts');
+  const { fetchServedSnapshot } = await import('../../backup/snapshots/snapshot-server.ts');
   const token = await readToken(tokenFile);
-  return async (url, file) => told(await fetchHandedOut(url, token, file));
+  return async (url, file) => told(await fetchServedSnapshot(url, token, file));
 }
 
 async function restore(file: string, options: RestoreOptions): Promise<void> {

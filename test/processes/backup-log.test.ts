@@ -8,7 +8,7 @@ import { Catalog } from '../../backup/catalog/catalog.ts';
 import type { BackupRecord } from '../../backup/catalog/record.ts';
 import { DirectoryDestination } from '../../backup/destination/directory.ts';
 import { ArchivedLog } from '../../backup/log/archived-log.ts';
-import { followLog } from '../../backup/log/follow.ts';
+import { archiveLog } from '../../backup/log/archiver.ts';
 import { restore } from '../../backup/log/restore.ts';
 import { readBack } from '../../backup/snapshots/read-back.ts';
 import type { StoredSnapshot } from '../../backup/snapshots/read-snapshot.ts';
@@ -36,7 +36,7 @@ test('the archive leads from a backup to each revision after it, with the keys t
   const ending = new AbortController();
   t.after(() => ending.abort());
   const follow = (): Promise<void> =>
-    followLog({ client, destination, keys: [], takeBackup: take, onNews: () => {}, signal: ending.signal });
+    archiveLog({ client, destination, keys: [], takeBackup: take, onMessage: () => {}, signal: ending.signal });
   const record = await take();
   const followers = [follow(), follow()];
 

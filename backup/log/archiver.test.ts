@@ -13,7 +13,7 @@ import { DirectoryDestination } from '../destination/directory.ts';
 import type { Destination } from '../destination/types.ts';
 import { PermanentError } from '../error.ts';
 import { ArchivedLog } from './archived-log.ts';
-import { followLog } from './follow.ts';
+import { archiveLog } from './archiver.ts';
 
 const clusterId = 'c1';
 const entry = (index: number): Entry => ({ index, term: 1, kind: EntryKind.Normal, data: Buffer.from(`${index}`) });
@@ -32,7 +32,7 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
   const catalog = new Catalog(destination, clusterId, keys);
   const archive = new ArchivedLog(catalog);
   const ending = new AbortController();
-  const news: string[] = [];
+  const messages: string[] = [];
   const troubles: (string | null)[] = [];
   const asked: string[] = [];
   /** A hook that runs before each store call. */
@@ -86,13 +86,13 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
   };
   /** Archives until the condition holds. */
   const followUntil = async (holds: () => Promise<boolean>): Promise<void> => {
-    const following = followLog({
+    const following = archiveLog({
       client,
       destination: troubled,
       keys,
       takeBackup,
-      onNews: (line) => void news.push(line),
-      onTrouble: (_task, trouble) => {
+      onMessage: (line) => void messages.push(line),
+      onProblem: (_task, trouble) => {
         if (trouble !== troubles.at(-1)) troubles.push(trouble);
       },
       signal: ending.signal,
@@ -105,7 +105,17 @@ async function start(t: TestContext, members: Readonly<Record<string, Member>>) 
     await following;
     assert.equal(openStreams, 0);
   };
-  return { catalog, archive, asked, news, troubles, store, takeBackup, followUntil, openStreams: () => openStreams };
+  return {
+    catalog,
+    archive,
+    asked,
+    messages,
+    troubles,
+    store,
+    takeBackup,
+    followUntil,
+    openStreams: () => openStreams,
+  };
 }
 
 async function indexesAfter(archive: ArchivedLog, index: number): Promise<number[]> {
@@ -135,37 +145,37 @@ test('tries an unavailable member once, with a short timeout', async (t) => {
 });
 
 test('reports an unreachable cluster only once', async (t) => {
-  const { asked, news, followUntil } = await start(t, { a: { first: 1, last: 0, isAway: true } });
+  const { asked, messages, followUntil } = await start(t, { a: { first: 1, last: 0, isAway: true } });
   await followUntil(async () => asked.length === 3);
-  assert.equal(news.length, 1);
-  assert.match(news[0]!, /^log archiving has been failing since \S+Z: connection refused; retrying$/);
+  assert.equal(messages.length, 1);
+  assert.match(messages[0]!, /^log archiving has been failing since \S+Z: connection refused; retrying$/);
 });
 
 test('skips to the current entries and takes a base backup if no member has the next entry', async (t) => {
   const members = { a: { first: 8, last: 10 }, b: { first: 7, last: 10 } };
-  const { archive, catalog, news, followUntil } = await start(t, members);
+  const { archive, catalog, messages, followUntil } = await start(t, members);
   await catalog.add(compared({ cluster_id: clusterId, revision: 3, index: 3 }));
   await followUntil(async () => {
     if ((await catalog.records()).length === 2) members.a.last = 12;
     return (await archive.lastAfter(10)) === 12;
   });
-  assert.match(news[1]!, /^taking a base backup, because no backup covers the writes after entry 3$/);
+  assert.match(messages[1]!, /^taking a base backup, because no backup covers the writes after entry 3$/);
   assert.deepEqual(await indexesAfter(archive, 3), []);
   assert.deepEqual(await indexesAfter(archive, 10), [11, 12]);
 });
 
 test('any base backup after the gap is enough', async (t) => {
-  const { archive, catalog, news, takeBackup, followUntil } = await start(t, { a: { first: 8, last: 12 } });
+  const { archive, catalog, messages, takeBackup, followUntil } = await start(t, { a: { first: 8, last: 12 } });
   await catalog.add(compared({ cluster_id: clusterId, revision: 3, index: 3 }));
   await archive.add([entry(8), entry(9), entry(10)]);
   takeBackup.mock.mockImplementationOnce(async () => compared({ cluster_id: clusterId, revision: 8, index: 8 }));
-  await followUntil(async () => news.some((line) => line.endsWith(' is complete')));
-  assert.match(news[1]!, /^taking a base backup, because no backup covers the writes after entry 3$/);
+  await followUntil(async () => messages.some((line) => line.endsWith(' is complete')));
+  assert.match(messages[1]!, /^taking a base backup, because no backup covers the writes after entry 3$/);
   assert.equal(takeBackup.mock.callCount(), 1);
 });
 
 test('a store failure at any step only delays archiving', async (t) => {
-  const { archive, catalog, news, troubles, store, asked, takeBackup, followUntil } = await start(t, {
+  const { archive, catalog, messages, troubles, store, asked, takeBackup, followUntil } = await start(t, {
     a: { first: 1, last: 3 },
   });
   await catalog.add(compared({ cluster_id: clusterId, index: 1 }));
@@ -179,9 +189,9 @@ test('a store failure at any step only delays archiving', async (t) => {
   assert.deepEqual(await indexesAfter(archive, 0), [1, 2, 3]);
   // Received entries were not requested again. Under load they would already be truncated.
   assert.deepEqual(asked, ['a from 1', 'a from 4']);
-  const since = /since \S+Z/.exec(news[0]!)![0];
+  const since = /since \S+Z/.exec(messages[0]!)![0];
   const failing = `log archiving has been failing ${since}: cannot`;
-  assert.deepEqual(news.slice(0, 4), [
+  assert.deepEqual(messages.slice(0, 4), [
     `${failing} list: connection refused; retrying`,
     `archiving the log of cluster ${clusterId} after entry 0`,
     `${failing} create: connection refused; retrying`,
@@ -192,11 +202,13 @@ test('a store failure at any step only delays archiving', async (t) => {
 });
 
 test('retries a failed base backup', async (t) => {
-  const { catalog, news, followUntil, takeBackup } = await start(t, { a: { first: 8, last: 10 } });
+  const { catalog, messages, followUntil, takeBackup } = await start(t, { a: { first: 8, last: 10 } });
   takeBackup.mock.mockImplementationOnce(() => Promise.reject(new Error('the disk is full')));
   await followUntil(async () => (await catalog.records()).length === 1);
   assert.equal(takeBackup.mock.callCount(), 2);
-  assert.ok(news.some((line) => /^base backups have been failing since \S+Z: the disk is full; retrying$/.test(line)));
+  assert.ok(
+    messages.some((line) => /^base backups have been failing since \S+Z: the disk is full; retrying$/.test(line)),
+  );
 });
 
 test('a permanent error ends archiving and closes all log streams', async (t) => {

@@ -2,17 +2,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { entry, put } from '../../node/store/testing/store-under-test.ts';
 import type { CommittedEntry } from '../../node/store/types.ts';
-import { findPlaces, isAfter, type Note } from './places-of-time.ts';
+import { findPositions, isAfter, type Note } from './position-at-time.ts';
 
 /** An entry at a second of leader time: a write, or a note of the wall clock. */
 type Appended = { readonly term: number; readonly at: number; readonly shows?: number };
 
 /** The entries of a log that starts at index 2. */
 function logOf(appended: readonly Appended[]): CommittedEntry[] {
-  return appended.map(({ term, at, shows }, place) => {
+  return appended.map(({ term, at, shows }, position) => {
     const timeMs = at * 1000;
     const command = shows === undefined ? put('a', 'x') : ({ kind: 'NoteTime', timeMs, wallMs: shows * 1000 } as const);
-    return { ...entry(place + 2, command, { timeMs }), term };
+    return { ...entry(position + 2, command, { timeMs }), term };
   });
 }
 
@@ -27,8 +27,8 @@ async function lastBefore(
     const pieces = async function* () {
       for (let from = 0; from < log.length; from += size) yield log.slice(from, from + size);
     };
-    const { places, isReached } = await findPlaces(pieces(), time * 1000, before, through);
-    const last = places.map((place) => (log.find((one) => isAfter(one, place))?.index ?? log.length + 2) - 1);
+    const { positions, isReached } = await findPositions(pieces(), time * 1000, before, through);
+    const last = positions.map((position) => (log.find((one) => isAfter(one, position))?.index ?? log.length + 2) - 1);
     return `${last.join()}${isReached ? '+' : ''}`;
   });
   const [one, ...others] = await Promise.all(found);
@@ -122,6 +122,6 @@ test('ignores corruption after the time, but not before it', async () => {
     yield log;
     throw new Error('damaged');
   };
-  assert.equal((await findPlaces(damaged(), 105_000, null, 1000)).isReached, true);
-  await assert.rejects(findPlaces(damaged(), 115_000, null, 1000), /damaged/);
+  assert.equal((await findPositions(damaged(), 105_000, null, 1000)).isReached, true);
+  await assert.rejects(findPositions(damaged(), 115_000, null, 1000), /damaged/);
 });

@@ -18,7 +18,7 @@ import type { Destination } from '../destination/types.ts';
 import { PermanentError } from '../error.ts';
 import { archiveEntries } from './archive-entries.ts';
 import { ArchivedLog } from './archived-log.ts';
-import { LeadingBackup } from './leading-backup.ts';
+import { BaseBackup } from './base-backup.ts';
 import { firstBefore, lastAfter, lastOf } from './spans.ts';
 
 /** The pause after a member ends its log stream gracefully, as on shutdown. */
@@ -26,23 +26,23 @@ const NEXT_MEMBER_MS = 1000;
 /** The timeout for opening one member's log. It is short because the other members keep truncating theirs. */
 const ASK_MS = 5000;
 
-export type FollowedCluster = Pick<Client, 'endpoints' | 'cluster'> & {
+export type ArchivedCluster = Pick<Client, 'endpoints' | 'cluster'> & {
   at(endpoint: string): Pick<Client, 'log' | 'status'>;
 };
 
 /** The two tasks that must succeed: archiving the log, and taking a base backup when one is needed. */
-export type FollowTask = 'log' | 'backup';
+export type ArchiverTask = 'log' | 'backup';
 
 export type FollowOptions = {
-  readonly client: FollowedCluster;
+  readonly client: ArchivedCluster;
   readonly destination: Destination;
   readonly keys: ArchiveKeys;
   readonly takeBackup: () => Promise<BackupRecord>;
-  readonly onNews: (news: string) => void;
+  readonly onMessage: (message: string) => void;
   /** Called every few seconds while a member sends its log and the entries are stored. */
   readonly onProgress?: () => void;
   /** Called with the reason for each failure, and with null after recovery. Failures are retried automatically. */
-  readonly onTrouble?: (task: FollowTask, trouble: string | null) => void;
+  readonly onProblem?: (task: ArchiverTask, problem: string | null) => void;
   readonly signal: AbortSignal;
 };
 
@@ -50,53 +50,53 @@ export type FollowOptions = {
  * Resolves when the signal is aborted.
  * @throws permanent errors of the cluster, the destination or the key
  */
-export async function followLog(options: FollowOptions): Promise<void> {
+export async function archiveLog(options: FollowOptions): Promise<void> {
   const { takeBackup, signal } = options;
   const failing = new AbortController();
   const either = AbortSignal.any([signal, failing.signal]);
-  let lastNews = '';
+  let lastMessage = '';
   // Suppress repeats, as when a member ends its log stream again and again.
-  const onNews = (news: string): void => {
-    if (news !== lastNews) options.onNews(news);
-    lastNews = news;
+  const onMessage = (message: string): void => {
+    if (message !== lastMessage) options.onMessage(message);
+    lastMessage = message;
   };
-  const backoffFor = (task: FollowTask, failing: string, again: string): Backoff => {
-    let told = '';
+  const backoffFor = (task: ArchiverTask, failing: string, again: string): Backoff => {
+    let reported = '';
     return new Backoff({
       isRetryable,
       retryForMs: Number.POSITIVE_INFINITY,
       onFailure: (error, since) => {
-        const trouble = `${failing} since ${since.toISOString()}: ${error instanceof Error ? error.message : error}`;
-        if (trouble !== told) onNews(`${trouble}; retrying`);
-        told = trouble;
-        options.onTrouble?.(task, trouble);
+        const problem = `${failing} since ${since.toISOString()}: ${error instanceof Error ? error.message : error}`;
+        if (problem !== reported) onMessage(`${problem}; retrying`);
+        reported = problem;
+        options.onProblem?.(task, problem);
       },
       onRecovery: () => {
-        onNews(again);
-        options.onTrouble?.(task, null);
+        onMessage(again);
+        options.onProblem?.(task, null);
       },
       signal: either,
     });
   };
   const archiving = backoffFor('log', 'log archiving has been failing', 'log archiving has resumed');
-  const leadingBackup = new LeadingBackup({
+  const baseBackup = new BaseBackup({
     take: () => {
       // A backup can take an hour. Report readiness meanwhile, so that a supervisor does not kill every attempt.
-      options.onTrouble?.('backup', null);
+      options.onProblem?.('backup', null);
       return takeBackup();
     },
     backoff: backoffFor('backup', 'base backups have been failing', 'base backups work again'),
-    onNews,
+    onMessage,
   });
   // Keep reading the log during the backup. Otherwise, under load, the next entry would be truncated again.
   const beginBackup = (after: number): void => {
-    leadingBackup.leadTo(after).catch((error: unknown) => {
+    baseBackup.cover(after).catch((error: unknown) => {
       if (!signal.aborted) failing.abort(error);
     });
   };
   while (!either.aborted) {
     try {
-      await followMember({ ...options, onNews, signal: either }, archiving, beginBackup);
+      await archiveFromMember({ ...options, onMessage, signal: either }, archiving, beginBackup);
       await setTimeout(NEXT_MEMBER_MS, undefined, { signal: either });
     } catch (error) {
       if (either.aborted) break;
@@ -116,8 +116,8 @@ function isRetryable(error: unknown): boolean {
 }
 
 /** Archives one member's log until its stream ends. */
-async function followMember(
-  { client, destination, keys, onNews, onProgress, signal }: FollowOptions,
+async function archiveFromMember(
+  { client, destination, keys, onMessage, onProgress, signal }: FollowOptions,
   archiving: Backoff,
   beginBackup: (after: number) => void,
 ): Promise<void> {
@@ -129,14 +129,14 @@ async function followMember(
   const spans = await archive.spans();
   const last = lastOf(spans);
   const ending = new AbortController();
-  const places = last < newest ? [last, newest] : [last];
-  const log = await openLog(client, places, AbortSignal.any([signal, ending.signal]));
+  const positions = last < newest ? [last, newest] : [last];
+  const log = await openLog(client, positions, AbortSignal.any([signal, ending.signal]));
   // The same endpoints may now belong to another cluster.
   if (log.clusterId !== clusterId) return ending.abort();
-  onNews(`archiving the log of cluster ${clusterId} after entry ${log.after}`);
+  onMessage(`archiving the log of cluster ${clusterId} after entry ${log.after}`);
   const restorable = lastAfter(spans, newest);
   if (restorable < log.after) {
-    onNews(`taking a base backup, because no backup covers the writes after entry ${restorable}`);
+    onMessage(`taking a base backup, because no backup covers the writes after entry ${restorable}`);
     // Any backup after the gap is enough. Requiring the latest archived entry would trigger another backup whenever a
     // stream ends meanwhile.
     beginBackup(firstBefore(spans, log.after) - 1);
@@ -158,19 +158,19 @@ async function followMember(
  * entry.
  */
 async function openLog(
-  client: FollowedCluster,
-  places: readonly number[],
+  client: ArchivedCluster,
+  positions: readonly number[],
   signal: AbortSignal,
 ): Promise<LogStream & { readonly after: number }> {
   const options = { signal, timeoutMs: ASK_MS };
   const failed = new Set<string>();
   let failure: unknown;
-  for (const place of [...places, null]) {
+  for (const position of [...positions, null]) {
     for (const endpoint of client.endpoints) {
       if (failed.has(endpoint)) continue;
       const member = client.at(endpoint);
       try {
-        const after = place ?? (await member.status(options)).applied ?? 0;
+        const after = position ?? (await member.status(options)).applied ?? 0;
         return { ...(await member.log(after + 1, options)), after };
       } catch (error) {
         if (error instanceof QuorateError && error.code === 'entries_gone') continue;

@@ -9,11 +9,11 @@ import type { CommittedEntry } from '../../node/store/types.ts';
 export type Note = { readonly timeMs: number; readonly wallMs: number };
 
 /** The position after all entries through `index`, and after any further entries with a leader time before `timeMs`. */
-export type Place = { readonly index: number; readonly timeMs: number };
+export type Position = { readonly index: number; readonly timeMs: number };
 
-export type PlacesOfTime = {
+export type PositionsAtTime = {
   /** Several if the clock was set back and passed the time more than once. */
-  readonly places: readonly Place[];
+  readonly positions: readonly Position[];
   /** Whether the log has an entry at or after this time. */
   readonly isReached: boolean;
 };
@@ -29,13 +29,13 @@ const SMALLEST_STEP_MS = 1000;
  * @param before the last note in that state
  * @param through once the time is found, the search for a second occurrence ends after this index
  */
-export async function findPlaces(
+export async function findPositions(
   entries: AsyncIterable<readonly CommittedEntry[]>,
   wallMs: number,
   before: Note | null,
   through: number,
-): Promise<PlacesOfTime> {
-  const places: Place[] = [];
+): Promise<PositionsAtTime> {
+  const positions: Position[] = [];
   let isReached = false;
   let last = 0;
   let shownMs = Number.NEGATIVE_INFINITY;
@@ -44,7 +44,7 @@ export async function findPlaces(
       const shownAt = (timeMs: number): number => note.wallMs + timeMs - note.timeMs;
       if (shownAt(run.firstMs) < wallMs && shownMs - shownAt(run.firstMs) > SMALLEST_STEP_MS) isReached = false;
       if (!isReached && shownAt(run.lastMs) >= wallMs) {
-        places.push({ index: run.after, timeMs: note.timeMs + wallMs - note.wallMs });
+        positions.push({ index: run.after, timeMs: note.timeMs + wallMs - note.wallMs });
         isReached = true;
       }
       shownMs = Math.max(shownMs, shownAt(run.lastMs));
@@ -55,12 +55,12 @@ export async function findPlaces(
     // Corruption after the requested time must not prevent the restore.
     if (!isReached) throw error;
   }
-  return { places: isReached ? places : [...places, { index: last, timeMs: 0 }], isReached };
+  return { positions: isReached ? positions : [...positions, { index: last, timeMs: 0 }], isReached };
 }
 
 /** Whether the entry comes after the position. */
-export function isAfter({ index, proposal }: CommittedEntry, place: Place): boolean {
-  return index > place.index && proposal !== null && proposal.timeMs >= place.timeMs;
+export function isAfter({ index, proposal }: CommittedEntry, position: Position): boolean {
+  return index > position.index && proposal !== null && proposal.timeMs >= position.timeMs;
 }
 
 /** Omits the last entries if the log has no note at all, as in format 3 and earlier. */

@@ -20,7 +20,7 @@ const ABOUT = 'quorate-restored';
  *
  * @param about what it was restored from, as JSON
  */
-export async function handOutSnapshot(file: string, token: string, port: number, about = '{}'): Promise<Server> {
+export async function serveSnapshot(file: string, token: string, port: number, about = '{}'): Promise<Server> {
   const keys = keysOf(token);
   const server = createServer((request, response) => {
     if (request.url === '/readyz') return void response.end();
@@ -38,7 +38,7 @@ export async function handOutSnapshot(file: string, token: string, port: number,
  * @returns the description of the restore, as JSON
  * @throws BackupError
  */
-export async function fetchHandedOut(url: string, token: string, file: string): Promise<string> {
+export async function fetchServedSnapshot(url: string, token: string, file: string): Promise<string> {
   try {
     const { ok, status, body, headers } = await fetch(url);
     if (!ok || body === null) {

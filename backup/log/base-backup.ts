@@ -3,18 +3,18 @@
 import type { Backoff } from '../backoff.ts';
 import type { BackupRecord } from '../catalog/record.ts';
 
-export type LeadingBackupOptions = {
+export type BaseBackupOptions = {
   readonly take: () => Promise<BackupRecord>;
   readonly backoff: Backoff;
-  readonly onNews: (news: string) => void;
+  readonly onMessage: (message: string) => void;
 };
 
-export class LeadingBackup {
-  readonly #options: LeadingBackupOptions;
+export class BaseBackup {
+  readonly #options: BaseBackupOptions;
   /** The index after which the archive continues; null if a base backup covers it. */
   #wantedIndex: number | null = null;
 
-  constructor(options: LeadingBackupOptions) {
+  constructor(options: BaseBackupOptions) {
     this.#options = options;
   }
 
@@ -22,17 +22,17 @@ export class LeadingBackup {
    * Resolves once a backup contains this entry, or immediately if another call is already waiting for one.
    * @throws permanent errors
    */
-  async leadTo(index: number): Promise<void> {
+  async cover(index: number): Promise<void> {
     const isBeingTaken = this.#wantedIndex !== null;
     this.#wantedIndex = Math.max(index, this.#wantedIndex ?? 0);
     if (isBeingTaken) return;
-    const { take, backoff, onNews } = this.#options;
+    const { take, backoff, onMessage } = this.#options;
     while (this.#wantedIndex !== null) {
       const beganMs = performance.now();
       try {
         const backup = await take();
         backoff.succeeded();
-        onNews(`base backup ${backup.id} is complete`);
+        onMessage(`base backup ${backup.id} is complete`);
         // The backup may come from a member that lags behind the one that sends the log.
         if (backup.index >= this.#wantedIndex) this.#wantedIndex = null;
       } catch (error) {

@@ -5,23 +5,23 @@ import type { Destination } from '../../backup/destination/types.ts';
 import { takeBackup } from '../../backup/snapshots/take.ts';
 import type { Client } from '../../client/client.ts';
 import { connect } from '../connection.ts';
-import { readKeys, type TakingOptions } from './options.ts';
+import { type BackupOptions, readKeys } from './options.ts';
 import { retryForTenMinutes } from './retry-policies.ts';
 import { inScratchDirectory } from './scratch-directory.ts';
 
 /** Everything that is needed to take a backup. */
-export type Taking = {
+export type PreparedBackup = {
   readonly client: Client;
   readonly destination: Destination;
   readonly keys: ArchiveKeys;
   readonly take: (onStep: (step: string) => void) => Promise<BackupRecord>;
 };
 
-export async function prepareTaking(options: TakingOptions): Promise<Taking> {
+export async function prepareBackup(options: BackupOptions): Promise<PreparedBackup> {
   const client = await connect(options);
   const destination = await openDestination(options.to, { ...options, retryPolicy: retryForTenMinutes });
   const keys = await readKeys(options);
-  const take: Taking['take'] = (onStep) =>
+  const take: PreparedBackup['take'] = (onStep) =>
     inScratchDirectory((scratchDirectory) => takeBackup({ client, destination, keys, scratchDirectory, onStep }));
   return { client, destination, keys, take };
 }

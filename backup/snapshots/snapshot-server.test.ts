@@ -5,15 +5,12 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { fetchHandedOut, handOutSnapshot } from './handing-out.ts';
+import { fetchServedSnapshot, serveSnapshot } from './snapshot-server.ts';
 
-async function handOut(
-  t: TestContext,
-  content: Buffer,
-): Promise<{ url: string; directory: string; close: () => void }> {
+async function serve(t: TestContext, content: Buffer): Promise<{ url: string; directory: string; close: () => void }> {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-handing-out-'));
   writeFileSync(join(directory, 'snapshot'), content);
-  const server = await handOutSnapshot(join(directory, 'snapshot'), 'the token', 0);
+  const server = await serveSnapshot(join(directory, 'snapshot'), 'the token', 0);
   const close = (): void => {
     server.close();
     server.closeAllConnections();
@@ -27,15 +24,15 @@ async function handOut(
 
 test('concurrent clients fetch the same bytes', async (t) => {
   const content = randomBytes(1_000_000);
-  const { url, directory } = await handOut(t, content);
+  const { url, directory } = await serve(t, content);
   const files = ['a', 'b', 'c'].map((name) => join(directory, name));
-  await Promise.all(files.map((file) => fetchHandedOut(url, 'the token', file)));
+  await Promise.all(files.map((file) => fetchServedSnapshot(url, 'the token', file)));
   for (const file of files) assert.ok(readFileSync(file).equals(content));
 });
 
 test('a client without the token cannot read the snapshot', async (t) => {
-  const { url, directory } = await handOut(t, Buffer.from('everything'));
-  const stranger = fetchHandedOut(url, 'another token', join(directory, 'a'));
+  const { url, directory } = await serve(t, Buffer.from('everything'));
+  const stranger = fetchServedSnapshot(url, 'another token', join(directory, 'a'));
   await assert.rejects(stranger, {
     name: 'BackupError',
     message: /uses a different token: give both sides the same --token-file$/,
@@ -45,15 +42,15 @@ test('a client without the token cannot read the snapshot', async (t) => {
 });
 
 test('reports a missing file and an unreachable server', async (t) => {
-  const { url, directory, close } = await handOut(t, Buffer.from('everything'));
+  const { url, directory, close } = await serve(t, Buffer.from('everything'));
   rmSync(join(directory, 'snapshot'));
-  await assert.rejects(fetchHandedOut(url, 'the token', join(directory, 'a')), { name: 'BackupError' });
+  await assert.rejects(fetchServedSnapshot(url, 'the token', join(directory, 'a')), { name: 'BackupError' });
   close();
-  await assert.rejects(fetchHandedOut(url, 'the token', join(directory, 'b')), /cannot fetch .*ECONNREFUSED/);
+  await assert.rejects(fetchServedSnapshot(url, 'the token', join(directory, 'b')), /cannot fetch .*ECONNREFUSED/);
 });
 
 test('a readiness probe succeeds without a transfer of the snapshot', async (t) => {
-  const { url } = await handOut(t, Buffer.from('everything'));
+  const { url } = await serve(t, Buffer.from('everything'));
   const response = await fetch(`${url}readyz`);
   assert.deepEqual([response.status, await response.text()], [200, '']);
 });
