@@ -49,14 +49,14 @@ export function addConnectionOptions(command: Command, timeout = '5s'): Command 
     new Option('--json', 'print JSON'),
   ];
   for (const option of options) command.addOption(option.helpGroup('Connection and output:'));
-  return command.hook('preAction', (_, acting) => preferTyped(acting));
+  return command.hook('preAction', (_, acting) => preferCommandLine(acting));
 }
 
 /** The mutually exclusive ways to authenticate. */
 const identities: readonly (readonly (keyof ConnectionOptions)[])[] = [['user', 'passwordFile'], ['tokenFile']];
 
 /** Ignores credentials from the environment if the command line authenticates in another way. */
-function preferTyped(command: Command): void {
+function preferCommandLine(command: Command): void {
   const isFrom = (source: 'cli' | 'env', name: keyof ConnectionOptions): boolean =>
     command.getOptionValueSource(name) === source;
   const typed = identities.find((names) => names.some((name) => isFrom('cli', name)));

@@ -1,10 +1,10 @@
 /** The entry point of `quorate`. */
 import { enableCompileCache } from 'node:module';
 import { compileCacheDirectory } from './compile-cache.ts';
-import { becomeSmall } from './small-memory.ts';
+import { applyMemoryFlags } from './memory-flags.ts';
 
 const args = process.argv.slice(2);
-becomeSmall(args[0]);
+applyMemoryFlags(args[0]);
 
 // The compile cache halves a member's startup time.
 enableCompileCache(compileCacheDirectory);

@@ -3,7 +3,7 @@
  */
 import { Command } from 'commander';
 import { VERSION } from '../node/process/version.ts';
-import { type ErrorWords, reportError } from './report-error.ts';
+import { type ErrorTexts, reportError } from './report-error.ts';
 import { UserError } from './user-error.ts';
 
 type Definition = {
@@ -193,7 +193,7 @@ function sentence(summary: string): string {
   return `${summary[0]!.toUpperCase()}${summary.slice(1)}.`;
 }
 
-const words: ErrorWords = {
+const words: ErrorTexts = {
   expected: new Set([
     'BackupError',
     'CompactedError',

@@ -2,7 +2,7 @@
 import { CommanderError } from 'commander';
 import { reasonOf } from '../node/file-error-reason.ts';
 
-export type ErrorWords = {
+export type ErrorTexts = {
   /** Names of additional errors whose messages are meant for users. */
   readonly expected: ReadonlySet<string>;
   /** Program-specific advice for a member's error; null if the error needs none. */
@@ -12,7 +12,7 @@ export type ErrorWords = {
 const EXPECTED_BY_ALL: ReadonlySet<string> = new Set(['UserError', 'QuorateError', 'SnapshotDamaged', 'NewerFormat']);
 
 /** @param program the prefix of the message */
-export function reportError(program: string, error: unknown, words: ErrorWords): void {
+export function reportError(program: string, error: unknown, words: ErrorTexts): void {
   if (error instanceof CommanderError) {
     // Commander has already printed the message. Requested help is not an error.
     process.exitCode = error.exitCode === 0 || error.code === 'commander.help' ? error.exitCode : 2;
@@ -24,17 +24,17 @@ export function reportError(program: string, error: unknown, words: ErrorWords):
 }
 
 /** Errors that the user can fix get one line. Any other error is a bug and gets a stack trace. */
-function messageOf(error: unknown, { expected, hintFor }: ErrorWords): string {
+function messageOf(error: unknown, { expected, hintFor }: ErrorTexts): string {
   if (!(error instanceof Error)) return String(error);
   const hint = error.name === 'QuorateError' ? hintFor(error) : null;
-  if ('syscall' in error) return wordsOfSystem(error as NodeJS.ErrnoException);
+  if ('syscall' in error) return systemErrorMessage(error as NodeJS.ErrnoException);
   const isExpected = EXPECTED_BY_ALL.has(error.name) || expected.has(error.name);
   const message = isExpected ? error.message : (error.stack ?? error.message);
   return hint === null ? message : `${message}; ${hint}`;
 }
 
 /** Formats a system error, such as a port in use or a missing permission. */
-function wordsOfSystem(error: NodeJS.ErrnoException): string {
+function systemErrorMessage(error: NodeJS.ErrnoException): string {
   const { path, message } = error;
   const reason = reasonOf(error);
   return path === undefined || reason === message ? message : `cannot use ${path}: ${reason}`;

@@ -9,22 +9,22 @@ import { endpoints } from './endpoints.ts';
 
 const KEY = `generals/${process.argv[2] ?? 'attack'}`;
 
-async function agree(client: Client, wish: string): Promise<string> {
+async function agree(client: Client, proposal: string): Promise<string> {
   const { succeeded, results } = await client.txn({
     if: [compare.absent(KEY)],
-    then: [operation.put(KEY, wish)],
+    then: [operation.put(KEY, proposal)],
     else: [operation.get(KEY)],
   });
-  if (succeeded) return wish;
+  if (succeeded) return proposal;
   const [decided] = results;
   if (decided?.kind !== 'get') throw new Error('the else branch must return the result of its get');
   return decided.get.items[0]!.value;
 }
 
-const wishes = { Alice: 'dawn', Bob: 'noon', Carol: 'dusk' };
-const generals = Object.entries(wishes).map(async ([name, wish], index) => {
+const proposals = { Alice: 'dawn', Bob: 'noon', Carol: 'dusk' };
+const generals = Object.entries(proposals).map(async ([name, proposal], index) => {
   // Each general starts with a different member.
   const client = createClient({ endpoints: [...endpoints.slice(index), ...endpoints.slice(0, index)] });
-  return `${name} proposes ${wish} and attacks at ${await agree(client, wish)}`;
+  return `${name} proposes ${proposal} and attacks at ${await agree(client, proposal)}`;
 });
 for (const line of await Promise.all(generals)) console.log(line);

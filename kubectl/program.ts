@@ -1,6 +1,6 @@
 /** The commands of the program `kubectl-quorate`. */
 import { Command } from 'commander';
-import { type ErrorWords, reportError } from '../cli/report-error.ts';
+import { type ErrorTexts, reportError } from '../cli/report-error.ts';
 import { VERSION } from '../node/process/version.ts';
 import * as drill from './commands/drill.ts';
 import * as logs from './commands/logs.ts';
@@ -56,4 +56,4 @@ export function pluginProgram(): Command {
   return program;
 }
 
-const words: ErrorWords = { expected: new Set(['KubeError', 'SpecNotUnderstood']), hintFor: () => null };
+const words: ErrorTexts = { expected: new Set(['KubeError', 'SpecNotUnderstood']), hintFor: () => null };

@@ -162,9 +162,9 @@ export const rooms: Readonly<Record<string, Room>> = {
   'kubectl/': {
     may: [
       'client/',
-      'cli/all-or-nothing.ts',
+      'cli/atomic-files.ts',
       'cli/drill/gaps.ts',
-      'cli/drill/news.ts',
+      'cli/drill/events.ts',
       'cli/drill/report-file.ts',
       'cli/end-process.ts',
       'cli/input.ts',

@@ -16,9 +16,9 @@ import { BackupError } from '../error.ts';
 const ABOUT = 'quorate-restored';
 
 /**
- * Resolves once the file can be fetched, under any path except `/readyz`, which serves readiness probes.
+ * Resolves once the file is served, under any path except `/readyz`, which serves readiness probes.
  *
- * @param about what it was restored from, as JSON
+ * @param about a description of the restore, as JSON
  */
 export async function serveSnapshot(file: string, token: string, port: number, about = '{}'): Promise<Server> {
   const keys = keysOf(token);

@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { readFile, writeFile } from 'node:fs/promises';
 import { restore as restoreTo } from '../../backup/log/restore.ts';
 import { serveSnapshot } from '../../backup/snapshots/snapshot-server.ts';
-import { makeWhole } from '../all-or-nothing.ts';
+import { createAtomically } from '../atomic-files.ts';
 import { readToken } from '../connection.ts';
 import { interruption } from '../interruption.ts';
 import type { Moment } from '../moment.ts';
@@ -37,7 +37,7 @@ export async function restore(options: RestoreOptions): Promise<Restored> {
   const catalog = await onlyCatalog(options);
   const records = await catalog.records(warn);
   const to = options.to === 'latest' ? Number.POSITIVE_INFINITY : options.to;
-  const { record, revision, isTarget, writtenAt } = await makeWhole(out, async (file) => {
+  const { record, revision, isTarget, writtenAt } = await createAtomically(out, async (file) => {
     const restored = await inScratchDirectory((scratchDirectory) =>
       restoreTo({ catalog, records, to, scratchDirectory, file }),
     );

@@ -2,8 +2,8 @@
 import { type Command, InvalidArgumentError } from 'commander';
 import { durationMs } from '../../node/config/values.ts';
 import { addConnectionOptions, type ConnectionOptions, clientOptions } from '../connection.ts';
-import { linesOf } from '../drill/news.ts';
-import { fileNameOf, handIn } from '../drill/report-file.ts';
+import { linesOf } from '../drill/events.ts';
+import { fileNameOf, writeReport } from '../drill/report-file.ts';
 import { interruption } from '../interruption.ts';
 import { printJson, printLines } from '../output.ts';
 import { parsePositive } from '../values.ts';
@@ -62,9 +62,9 @@ async function run(options: Options): Promise<void> {
     forMs: options.for ?? null,
     interrupted,
     transferEveryMs: options.transferLeaderEvery ?? null,
-    onNews: (news) => (options.json ? printJson(news) : printLines(linesOf(news))),
+    onEvent: (event) => (options.json ? printJson(event) : printLines(linesOf(event))),
   });
   if (report.verdict === 'FAILED') process.exitCode = 1;
   const file = options.reportFile ?? (options.json ? null : fileNameOf('quorate-drill', new Date(report.ended)));
-  if (file !== null) await handIn(report, file, (line) => (options.json ? undefined : printLines([line])));
+  if (file !== null) await writeReport(report, file, (line) => (options.json ? undefined : printLines([line])));
 }

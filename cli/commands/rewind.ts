@@ -10,7 +10,7 @@ import { type Moment, parseMoment } from '../moment.ts';
 import { inOneLine } from '../one-line.ts';
 import { Progress, printJson, printLines } from '../output.ts';
 import { type Change, changesBetween, shrinkingFirst } from '../rewind/changes.ts';
-import { LivingLeases } from '../rewind/living-leases.ts';
+import { LeaseCache } from '../rewind/lease-cache.ts';
 import { revisionOf } from '../rewind/revision-of.ts';
 import { StepRunner } from '../rewind/step-runner.ts';
 import { type Step, stepsOf } from '../rewind/steps.ts';
@@ -64,7 +64,7 @@ async function rewind(key: string | undefined, options: Options): Promise<void> 
     isThrottled ||= code === 'rate_limited';
   });
   const range = options.prefix ? (key ? { prefix: key } : {}) : { from: key!, to: `${key}\0` };
-  const leases = new LivingLeases(client);
+  const leases = new LeaseCache(client);
   const revision = await revisionOf(client, options.to);
   const shownRevision = await newestRevision(client, range);
   // Both revisions stay readable, so the changes are computed again when they are applied instead of being held in

@@ -4,7 +4,7 @@ import { chmod, copyFile } from 'node:fs/promises';
 import http from 'node:http';
 import { fileURLToPath } from 'node:url';
 import { downloadSnapshot } from '../../node/bootstrap/download-snapshot.ts';
-import { makeWhole } from '../all-or-nothing.ts';
+import { createAtomically } from '../atomic-files.ts';
 import { UserError } from '../user-error.ts';
 
 /** Downloads a URL into a file that does not exist yet. */
@@ -18,13 +18,13 @@ export type Fetch = (url: string, file: string) => Promise<void>;
 export async function fetchSnapshot(
   url: string,
   file: string,
-  assertWhole: (file: string) => Promise<unknown>,
+  verify: (file: string) => Promise<unknown>,
   fetch: Fetch = download,
 ): Promise<boolean> {
   if (existsSync(file)) return false;
-  await makeWhole(file, async (unfinished) => {
+  await createAtomically(file, async (unfinished) => {
     await fetch(url, unfinished);
-    await assertWhole(unfinished);
+    await verify(unfinished);
   });
   return true;
 }

@@ -9,15 +9,21 @@ import { type Command, Option } from 'commander';
 import type { SnapshotOptions } from '../../client/index.ts';
 import type { SnapshotSummary } from '../../node/bootstrap/restore-snapshot.ts';
 import { syncFile } from '../../node/storage/sync-file.ts';
-import { makeWhole, withTemporary } from '../all-or-nothing.ts';
+import { createAtomically, withTemporary } from '../atomic-files.ts';
 import { addConnectionOptions, type ConnectionOptions, connect, readToken } from '../connection.ts';
 import { Progress, printJson, printLines } from '../output.ts';
 import { formatBytes, renderTable } from '../table.ts';
 import { decidePlan, HOST, plannedMembers, recordOf } from '../up/plan.ts';
 import { UserError } from '../user-error.ts';
 import { parseDataDirectory, parsePositive } from '../values.ts';
+import {
+  convertInPlace,
+  summaryOfEtcd,
+  verifyEtcdSnapshot,
+  withConverted,
+  withDecompressed,
+} from './snapshot-conversion.ts';
 import type { Fetch } from './snapshot-fetch.ts';
-import { makeOwn, summaryOfEtcd, verifyEtcdSnapshot, withDecompressed, withOwnSnapshot } from './snapshot-of-etcd.ts';
 
 type SaveOptions = ConnectionOptions & { serializable?: true; format?: 'etcd' };
 type RestoreOptions = {
@@ -113,7 +119,7 @@ async function fetched(
           about = said;
         });
   const checkNew = async (fetchedFile: string): Promise<void> => {
-    await makeOwn(fetchedFile, goOn);
+    await convertInPlace(fetchedFile, goOn);
     await check(fetchedFile);
   };
   const isNew = await fetchSnapshot(url, file, checkNew, fetch);
@@ -132,10 +138,10 @@ async function fetched(
 }
 
 /** @param onDescription receives the description of the restore, as JSON */
-async function fetchWithToken(tokenFile: string, told: (about: string) => void): Promise<Fetch> {
+async function fetchWithToken(tokenFile: string, onDescription: (about: string) => void): Promise<Fetch> {
   const { fetchServedSnapshot } = await import('../../backup/snapshots/snapshot-server.ts');
   const token = await readToken(tokenFile);
-  return async (url, file) => told(await fetchServedSnapshot(url, token, file));
+  return async (url, file) => onDescription(await fetchServedSnapshot(url, token, file));
 }
 
 async function restore(file: string, options: RestoreOptions): Promise<void> {
@@ -150,10 +156,10 @@ async function restore(file: string, options: RestoreOptions): Promise<void> {
     ? plannedMembers(plan).map(({ name, peerPort }) => ({ name, peerAddress: `${HOST}:${peerPort}` }))
     : parseInitialCluster(options.initialCluster!);
   const progress = new Progress();
-  const { clusterId, revision } = await makeWhole(dataDir, async (unfinished) => {
+  const { clusterId, revision } = await createAtomically(dataDir, async (unfinished) => {
     await mkdir(unfinished, { mode: 0o700 });
     return withSnapshotFile(file, unfinished, (given) =>
-      withOwnSnapshot(given, unfinished, options.goOn ?? false, async (backup) => {
+      withConverted(given, unfinished, options.goOn ?? false, async (backup) => {
         progress.show(`checking ${file}`);
         const { header } = await verified(backup);
         const { restoreSnapshot } = await import('../../node/bootstrap/restore-snapshot.ts');
@@ -255,7 +261,7 @@ async function save(file: string, options: SaveOptions): Promise<void> {
     throw new UserError(`${file} already exists, and snapshots are never overwritten: choose another name`);
   const client = await connect(options);
   const progress = new Progress();
-  const sizeBytes = await makeWhole(file, async (unfinished) => {
+  const sizeBytes = await createAtomically(file, async (unfinished) => {
     const output = await open(unfinished, 'wx', 0o600);
     let savedBytes = 0;
     try {

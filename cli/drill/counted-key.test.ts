@@ -32,9 +32,9 @@ test('detects lost, duplicated and unknown writes', () => {
 
 test('a read may see concurrent writes, but must not be stale', () => {
   const key = written(3);
-  const judge = key.beginRead();
+  const check = key.beginRead();
   key.acknowledge();
-  assert.equal(judge(found(3)), null);
+  assert.equal(check(found(3)), null);
   key.next();
   assert.equal(key.beginRead()(found(5)), null);
   assert.match(key.beginRead()(found(4))!, /returned 4 after an earlier read had returned 5/);

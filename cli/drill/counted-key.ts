@@ -6,7 +6,7 @@
 export type Found = { readonly value: string; readonly version: number };
 
 /** Describes what is wrong with the result of a read; null if it is correct. */
-export type Judge = (found: Found | null) => string | null;
+export type ReadChecker = (found: Found | null) => string | null;
 
 export class CountedKey {
   readonly name: string;
@@ -30,7 +30,7 @@ export class CountedKey {
   }
 
   /** Call this before sending a read. The read must reflect everything acknowledged or seen so far. */
-  beginRead(): Judge {
+  beginRead(): ReadChecker {
     const acknowledged = this.#acknowledged;
     const seen = this.#seen;
     return (found) => {

@@ -12,9 +12,9 @@ import type { ApiCluster } from '../../client/types.ts';
 import { waitMs } from '../../client/wait.ts';
 import { nameOf } from '../members.ts';
 import { CountedKey } from './counted-key.ts';
+import type { DrillEvent, Report } from './events.ts';
 import { Gaps, LOOK_EVERY_MS } from './gaps.ts';
-import type { News, Report } from './news.ts';
-import { takeLock, wellCluster } from './well-cluster.ts';
+import { takeLock, waitUntilHealthy } from './preconditions.ts';
 import { checkedRead, Violation, writeAndRead } from './writers.ts';
 
 const PREFIX = 'quorate-drill/';
@@ -32,7 +32,7 @@ const LEASE_GONE =
 const ATTEMPT_TIMEOUT_MS = 1_000;
 const PROGRESS_EVERY_MS = 1_000;
 /** How long to wait for healthy members, unless the client options set a timeout. */
-const WELL_WITHIN_MS = 60_000;
+const HEALTHY_WITHIN_MS = 60_000;
 /** The timeout for revoking the lease, which expires anyway. */
 const RELEASE_MS = 5_000;
 
@@ -44,7 +44,7 @@ export type DrillOptions = {
   readonly interrupted: AbortSignal;
   /** The interval between leadership transfers; null for none. */
   readonly transferEveryMs: number | null;
-  readonly onNews: (news: News) => void;
+  readonly onEvent: (event: DrillEvent) => void;
 };
 
 type Begun = {
@@ -61,10 +61,10 @@ export async function drill(given: DrillOptions): Promise<Report> {
   const clientOptions = { ...given.clientOptions, attemptTimeoutMs: ATTEMPT_TIMEOUT_MS, onRetry };
   const client = createClient(clientOptions);
   // Nothing is measured yet, so members get the usual timeout.
-  const cluster = await wellCluster(createClient({ ...given.clientOptions, onRetry: undefined }), {
-    forMs: given.clientOptions.timeoutMs ?? WELL_WITHIN_MS,
+  const cluster = await waitUntilHealthy(createClient({ ...given.clientOptions, onRetry: undefined }), {
+    forMs: given.clientOptions.timeoutMs ?? HEALTHY_WITHIN_MS,
     interrupted: given.interrupted,
-    onWait: (why) => given.onNews({ kind: 'Waiting', time_ms: Date.now(), why }),
+    onWait: (why) => given.onEvent({ kind: 'Waiting', time_ms: Date.now(), why }),
   });
   const lease = await client.holdLease(LEASE_SECONDS);
   try {
@@ -76,7 +76,7 @@ export async function drill(given: DrillOptions): Promise<Report> {
 }
 
 async function run(options: DrillOptions, begun: Begun): Promise<Report> {
-  const { clientOptions, writers, forMs, interrupted, transferEveryMs, onNews } = options;
+  const { clientOptions, writers, forMs, interrupted, transferEveryMs, onEvent } = options;
   const { client, cluster, lease, gaps } = begun;
   const began = new Date();
   const members = cluster.members.map(({ name }) => name);
@@ -84,7 +84,7 @@ async function run(options: DrillOptions, begun: Begun): Promise<Report> {
   const done = { writes: 0, reads: 0 };
   const endGap = (): void => {
     const gap = gaps.end(performance.now(), Date.now());
-    if (gap !== null) onNews({ kind: 'Gap', ...gap });
+    if (gap !== null) onEvent({ kind: 'Gap', ...gap });
   };
   const onWrite = (): void => {
     done.writes++;
@@ -93,16 +93,16 @@ async function run(options: DrillOptions, begun: Begun): Promise<Report> {
   const onRead = (): void => {
     done.reads++;
   };
-  onNews({ kind: 'Began', time_ms: Date.now(), writers, members });
+  onEvent({ kind: 'Began', time_ms: Date.now(), writers, members });
   const looking = setInterval(() => gaps.look(performance.now()), LOOK_EVERY_MS);
   const telling = setInterval(() => {
-    onNews({ kind: 'Progress', time_ms: Date.now(), ...done });
+    onEvent({ kind: 'Progress', time_ms: Date.now(), ...done });
     const gap = gaps.lasting(performance.now(), Date.now());
-    if (gap !== null) onNews({ kind: 'NoWrite', ...gap });
+    if (gap !== null) onEvent({ kind: 'NoWrite', ...gap });
   }, PROGRESS_EVERY_MS);
   const until = forMs === null ? interrupted : AbortSignal.any([interrupted, AbortSignal.timeout(forMs)]);
   const writing = new AbortController();
-  if (transferEveryMs !== null) void transferLeader(begun, transferEveryMs, writing.signal, onNews);
+  if (transferEveryMs !== null) void transferLeader(begun, transferEveryMs, writing.signal, onEvent);
   const outcome = await outcomeOf(async () => {
     try {
       await writeAndRead({ clientOptions, keys, lease, until, onWrite, onRead });
@@ -113,7 +113,7 @@ async function run(options: DrillOptions, begun: Begun): Promise<Report> {
     } finally {
       writing.abort();
     }
-    return provedKeys(client, keys, lease);
+    return verifyKeys(client, keys, lease);
   });
   clearInterval(looking);
   clearInterval(telling);
@@ -126,7 +126,7 @@ async function run(options: DrillOptions, begun: Begun): Promise<Report> {
     ...done,
     gaps: gaps.longest,
   };
-  onNews({ kind: 'Ended', time_ms: Date.now(), ...report });
+  onEvent({ kind: 'Ended', time_ms: Date.now(), ...report });
   return report;
 }
 
@@ -135,7 +135,7 @@ async function transferLeader(
   { client, cluster }: Begun,
   everyMs: number,
   signal: AbortSignal,
-  onNews: DrillOptions['onNews'],
+  onEvent: DrillOptions['onEvent'],
 ): Promise<void> {
   for (;;) {
     await waitMs(everyMs, signal).catch(() => undefined);
@@ -145,12 +145,12 @@ async function transferLeader(
       (error: Error) => `leadership transfer failed: ${error.message}`,
     );
     if (signal.aborted) return;
-    onNews({ kind: 'LeaderAsked', time_ms: Date.now(), outcome });
+    onEvent({ kind: 'LeaderAsked', time_ms: Date.now(), outcome });
   }
 }
 
 /** Reads each key one last time, and has the members compare their hashes. @throws Violation, QuorateError */
-async function provedKeys(
+async function verifyKeys(
   client: Client,
   keys: readonly CountedKey[],
   { id, lost: signal }: HeldLease,

@@ -1,6 +1,6 @@
 /** The report file of a drill. */
 import { writeFile } from 'node:fs/promises';
-import type { Report } from './news.ts';
+import type { Report } from './events.ts';
 
 /** The default file name. */
 export function fileNameOf(drill: string, ended: Date): string {
@@ -12,7 +12,7 @@ export function fileNameOf(drill: string, ended: Date): string {
  * taken hours.
  * @throws the system's error
  */
-export async function handIn(
+export async function writeReport(
   report: Pick<Report, 'verdict'>,
   file: string,
   tell: (line: string) => void,

@@ -69,9 +69,9 @@ export async function checkedRead(
   lease: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const judge = key.beginRead();
+  const check = key.beginRead();
   const found = await client.get(key.name, { signal });
-  const wrong = judge(found);
+  const wrong = check(found);
   signal.throwIfAborted();
   if (wrong === null) return;
   // The lease may have expired unnoticed, because renewal timers pause while the machine is suspended.

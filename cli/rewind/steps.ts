@@ -8,8 +8,8 @@ import type { Change } from './changes.ts';
 export type Step = readonly Change[];
 
 /** The defaults of `--max-txn-operations` and `--max-request-size`. */
-const MOST_OPERATIONS = 128;
-const MOST_BYTES = 1.5 * 1024 * 1024;
+const MAX_OPERATIONS = 128;
+const MAX_BYTES = 1.5 * 1024 * 1024;
 
 /**
  * Groups changes in order, skipping expired keys. A change that is too large for any transaction is a step of its own.
@@ -25,8 +25,8 @@ export async function* stepsOf(
   for await (const change of changes) {
     if (change.kind === 'Expired') continue;
     const bytes = transactionBytes([change]);
-    const isFull = step.length === MOST_OPERATIONS || (change.past !== null && putsIn(step) === maxPuts);
-    if (isFull || (step.length > 0 && stepBytes + bytes > MOST_BYTES)) {
+    const isFull = step.length === MAX_OPERATIONS || (change.past !== null && putsIn(step) === maxPuts);
+    if (isFull || (step.length > 0 && stepBytes + bytes > MAX_BYTES)) {
       yield step;
       step = [];
       stepBytes = 0;
@@ -43,7 +43,7 @@ export function putsIn(step: Step): number {
 
 /** Whether the step fits into a transaction. A step that does not has exactly one change. */
 export function fitsTransaction(step: Step): boolean {
-  return transactionBytes(step) <= MOST_BYTES;
+  return transactionBytes(step) <= MAX_BYTES;
 }
 
 /** Applies the step if no key has changed, and otherwise returns the current keys. */

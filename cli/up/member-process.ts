@@ -2,9 +2,9 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, existsSync, openSync, renameSync } from 'node:fs';
 import { extname, join } from 'node:path';
-import { memberEnvironment, memberNodeFlags } from '../small-memory.ts';
+import { memberEnvironment, memberNodeFlags } from '../memory-flags.ts';
 import { endOfFile } from './end-of-file.ts';
-import { lastWordsIn } from './last-words.ts';
+import { exitReasonIn } from './exit-reason.ts';
 import { HOST, type PlannedMember } from './plan.ts';
 
 export type MemberProcessEvents = {
@@ -21,7 +21,7 @@ const LONGEST_RESTART_DELAY_MS = 10_000;
 /** A process that ran this long is not in a crash loop. */
 const STEADY_MS = 30_000;
 /** Enough for the lines that are searched. */
-const LAST_WORDS_BYTES = 64 * 1024;
+const LOG_TAIL_BYTES = 64 * 1024;
 
 export class MemberProcess {
   readonly plan: PlannedMember;
@@ -112,7 +112,7 @@ export class MemberProcess {
 
   /** The exit reason from the log, and the path of the log. */
   #reason(): string {
-    const words = lastWordsIn(endOfFile(this.logFile, LAST_WORDS_BYTES));
+    const words = exitReasonIn(endOfFile(this.logFile, LOG_TAIL_BYTES));
     return words === null ? ` (see ${this.logFile})` : `: ${words} (more in ${this.logFile})`;
   }
 }

@@ -44,12 +44,12 @@ test('rejects a cluster.json that is invalid or from another version', () => {
 });
 
 test('too many members or too high a port is a usage error', () => {
-  for (const [wishes, message] of [
+  for (const [requested, message] of [
     [{ members: 8 }, /--members: '8' must be from 1 to 7/],
     [{ port: 65_531 }, /--port: '65531' is too high, 3 members need ports up to 65536/],
   ] as const) {
     assert.throws(
-      () => decidePlan(wishes, null, 'data'),
+      () => decidePlan(requested, null, 'data'),
       (error: Error & { exitCode?: number }) => error.exitCode === 2 && message.test(error.message),
     );
   }

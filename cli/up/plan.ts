@@ -19,22 +19,22 @@ export const HOST = '127.0.0.1';
 /** Mentions restoring again, because after a restore another directory would only give the user an empty cluster. */
 export const OTHER_PORTS_REMEDY =
   'To use other ports, start an empty cluster with another --data-dir, or restore the snapshot again with --port';
-const MOST_MEMBERS = 7;
+const MAX_MEMBERS = 7;
 const DEFAULT: Plan = { memberCount: 3, firstPort: 2379 };
 const FORMAT = 1;
 
-const record = z.object({ format: z.number(), members: z.int().min(1).max(MOST_MEMBERS), port: z.int() });
+const record = z.object({ format: z.number(), members: z.int().min(1).max(MAX_MEMBERS), port: z.int() });
 
 /**
  * @param recorded the content of `cluster.json`; null if it does not exist
  * @throws {UserError} if the options are invalid or conflict with the existing cluster
  */
 export function decidePlan(
-  wishes: { members?: number; port?: number },
+  requested: { members?: number; port?: number },
   recorded: string | null,
   directory: string,
 ): Plan {
-  const { members, port } = wishes;
+  const { members, port } = requested;
   if (recorded !== null) {
     const plan = readRecord(recorded, directory);
     if ((members ?? plan.memberCount) !== plan.memberCount || (port ?? plan.firstPort) !== plan.firstPort) {
@@ -47,8 +47,8 @@ export function decidePlan(
   }
   const memberCount = members ?? DEFAULT.memberCount;
   const firstPort = port ?? DEFAULT.firstPort;
-  if (memberCount < 1 || memberCount > MOST_MEMBERS)
-    throw new UserError(`--members: '${memberCount}' must be from 1 to ${MOST_MEMBERS}`, 2);
+  if (memberCount < 1 || memberCount > MAX_MEMBERS)
+    throw new UserError(`--members: '${memberCount}' must be from 1 to ${MAX_MEMBERS}`, 2);
   const lastPort = firstPort + 2 * memberCount - 1;
   if (lastPort > 65_535)
     throw new UserError(`--port: '${firstPort}' is too high, ${memberCount} members need ports up to ${lastPort}`, 2);

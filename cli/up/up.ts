@@ -31,7 +31,7 @@ export async function up(options: UpOptions): Promise<number> {
   const lock = await lockDirectory(dataDir);
   try {
     await assertPortsFree(members, recorded === null);
-    writeWhole(recordFile, recordOf(plan));
+    writeAtomically(recordFile, recordOf(plan));
     const cluster = new LocalCluster(dataDir, members);
     stopOnSignal(cluster);
     if (['start', 'npx'].includes(process.env['npm_lifecycle_event'] ?? '')) stopWithParent(cluster);
@@ -42,7 +42,7 @@ export async function up(options: UpOptions): Promise<number> {
 }
 
 /** Writes a file atomically. A partial record, after a crash or on a full disk, would prevent every later start. */
-function writeWhole(file: string, text: string): void {
+function writeAtomically(file: string, text: string): void {
   writeFileSync(`${file}.new`, text, { flush: true });
   renameSync(`${file}.new`, file);
 }

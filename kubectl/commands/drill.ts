@@ -1,9 +1,9 @@
 /** `kubectl quorate drill` */
 
 import { type Command, Option } from 'commander';
+import { linesOfReport } from '../../cli/drill/events.ts';
 import { gapLength } from '../../cli/drill/gaps.ts';
-import { linesOfReport } from '../../cli/drill/news.ts';
-import { fileNameOf, handIn } from '../../cli/drill/report-file.ts';
+import { fileNameOf, writeReport } from '../../cli/drill/report-file.ts';
 import { printJson, printLines } from '../../cli/output.ts';
 import { UserError } from '../../cli/user-error.ts';
 import { QuorateError } from '../../client/errors.ts';
@@ -125,7 +125,7 @@ async function tell(report: ClusterReport, { output, reportFile }: Options): Pro
   const { why, writers } = report;
   if (output === 'json') printJson(report);
   else printLines(writers === undefined ? [why ?? ''] : linesOfReport(writers));
-  if (file !== null) await handIn(report, file, (line) => (output === 'json' ? undefined : printLines([line])));
+  if (file !== null) await writeReport(report, file, (line) => (output === 'json' ? undefined : printLines([line])));
 }
 
 function row(what: string, outcome: string): string {

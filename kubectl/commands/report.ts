@@ -2,7 +2,7 @@
 import { existsSync } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
 import type { Command } from 'commander';
-import { makeWhole } from '../../cli/all-or-nothing.ts';
+import { createAtomically } from '../../cli/atomic-files.ts';
 import { printJson, printLines } from '../../cli/output.ts';
 import { UserError } from '../../cli/user-error.ts';
 import { parsePositive } from '../../cli/values.ts';
@@ -50,7 +50,7 @@ async function report(name: string | undefined, options: Options): Promise<void>
         const collected = await collect({ kubernetes, cluster, access, tailLines, signal });
         const about = { path: 'about.txt', content: aboutText(cluster.metadata, time, collected) };
         const content = await archive(directory, [...collected.files, about], time);
-        await makeWhole(file, (unfinished) => writeFile(unfinished, content));
+        await createAtomically(file, (unfinished) => writeFile(unfinished, content));
         warn(collected.missing.map((one) => `not included: ${one}`));
         if (options.output === 'json') printJson({ file, missing: collected.missing });
         else printLines([`${file}: ${collected.files.length + 1} files`]);

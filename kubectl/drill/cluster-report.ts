@@ -1,5 +1,5 @@
 /** The report of a drill on a RaftCluster: what one can hand in, however the drill has ended. */
-import type { Report } from '../../cli/drill/news.ts';
+import type { Report } from '../../cli/drill/events.ts';
 import { UserError } from '../../cli/user-error.ts';
 import { QuorateError } from '../../client/errors.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';

@@ -1,6 +1,6 @@
 /** Runs a drill on a RaftCluster: writers in a Job, and faults from here. However it ends, the Job is deleted. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Report } from '../../cli/drill/news.ts';
+import type { Report } from '../../cli/drill/events.ts';
 import { UserError } from '../../cli/user-error.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { jobKind, type Pod } from '../../operator/kube/kinds.ts';

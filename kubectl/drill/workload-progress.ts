@@ -1,6 +1,7 @@
 /** What the writers in the Job of a drill have told so far. */
+
+import type { DrillEvent, Report } from '../../cli/drill/events.ts';
 import type { Gap } from '../../cli/drill/gaps.ts';
-import type { News, Report } from '../../cli/drill/news.ts';
 
 export class WorkloadProgress {
   hasBegun = false;
@@ -19,16 +20,16 @@ export class WorkloadProgress {
       this.lastMessage = line;
       return;
     }
-    const news = JSON.parse(line) as News;
-    if (news.kind === 'Began') this.hasBegun = true;
-    if (news.kind === 'Progress') this.writes = news.writes;
-    if (news.kind === 'Ended') {
-      const { kind: _, time_ms: __, ...report } = news;
+    const event = JSON.parse(line) as DrillEvent;
+    if (event.kind === 'Began') this.hasBegun = true;
+    if (event.kind === 'Progress') this.writes = event.writes;
+    if (event.kind === 'Ended') {
+      const { kind: _, time_ms: __, ...report } = event;
       this.report = report;
       this.isOver = true;
     }
-    if (news.kind === 'Gap' && news.gap_ms > (this.#longestGap?.gap_ms ?? 0)) {
-      const { kind: _, ...gap } = news;
+    if (event.kind === 'Gap' && event.gap_ms > (this.#longestGap?.gap_ms ?? 0)) {
+      const { kind: _, ...gap } = event;
       this.#longestGap = gap;
     }
   }

@@ -1,7 +1,7 @@
 /** Saves a backup: to a file that gets its name only when it is whole, or to standard output. */
 import { existsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
-import { makeWhole } from '../../cli/all-or-nothing.ts';
+import { createAtomically } from '../../cli/atomic-files.ts';
 import { UserError } from '../../cli/user-error.ts';
 import type { SnapshotSummary } from '../../node/storage/snapshot-chain.ts';
 import { syncFile } from '../../node/storage/sync-file.ts';
@@ -17,7 +17,7 @@ export async function saveToFile(
   onProgress: OnProgress,
 ): Promise<SnapshotSummary> {
   if (existsSync(file)) throw new UserError(`${file} already exists; choose another name for the snapshot`);
-  return makeWhole(file, async (unfinished) => {
+  return createAtomically(file, async (unfinished) => {
     const output = await open(unfinished, 'wx', 0o600);
     try {
       const facts = await passOn(await received(), (chunk) => output.writeFile(chunk), onProgress);

@@ -1,7 +1,7 @@
 /** The traffic that runs beside every test: `quorate drill` in a pod, questioned through its log, which judges at the end. */
 import assert from 'node:assert/strict';
+import type { DrillEvent } from '../../cli/drill/events.ts';
 import type { Gap } from '../../cli/drill/gaps.ts';
-import type { News } from '../../cli/drill/news.ts';
 import { eventually, type Kubectl } from './kubectl.ts';
 import { restrictedPod } from './restricted-pod.ts';
 
@@ -114,18 +114,18 @@ export class Traffic {
   }
 
   /** What was told so far. Fails once the drill has. */
-  async #news(): Promise<readonly News[]> {
+  async #news(): Promise<readonly DrillEvent[]> {
     const told = await this.#told();
     const report = told.find((news) => news.kind === 'Ended');
     if (report?.verdict === 'FAILED') assert.fail(`the traffic has failed: ${report.why}`);
     return told;
   }
 
-  async #told(): Promise<readonly News[]> {
+  async #told(): Promise<readonly DrillEvent[]> {
     const log = await this.#kubectl.read(`/api/v1/namespaces/${this.#kubectl.namespace}/pods/${this.#pod}/log`);
     return log
       .split('\n')
       .filter((line) => line.startsWith('{'))
-      .map((line) => JSON.parse(line) as News);
+      .map((line) => JSON.parse(line) as DrillEvent);
   }
 }

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
-import { memberNodeFlags } from '../../cli/small-memory.ts';
+import { memberNodeFlags } from '../../cli/memory-flags.ts';
 import { endProcess } from '../harness/end-process.ts';
 import { freePorts } from '../harness/free-ports.ts';
 

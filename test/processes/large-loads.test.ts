@@ -32,7 +32,7 @@ const sizes: Readonly<Record<string, number>> = {
   connections: 100,
   limits: 1,
 };
-/** V8 gets half of what the container has: cli/small-memory.ts. */
+/** V8 gets half of what the container has: cli/memory-flags.ts. */
 const CONTAINER_MIB = 512;
 
 let cluster: RunningCluster;

@@ -11,7 +11,7 @@ const VALUE_BYTES = 64;
 const ASK_AGAIN_MS = 200;
 
 export const deletePrefix: Load = loadOf('delete', 'defaults', {});
-/** V8 gets half of what a container has: cli/small-memory.ts. */
+/** V8 gets half of what a container has: cli/memory-flags.ts. */
 export const deletePrefixInSmallContainer: Load = loadOf('delete-small', 'the heap of a container of 512 MiB', {
   heapMiB: 256,
 });

@@ -3,7 +3,7 @@
  * that of writers.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { News, Report } from '../../../cli/drill/news.ts';
+import type { DrillEvent, Report } from '../../../cli/drill/events.ts';
 import type { RaftCluster } from '../../../operator/api/types.ts';
 import { KubeError } from '../../../operator/kube/errors.ts';
 import type { KubeErrorCode, KubeObject, ObjectName } from '../../../operator/kube/types.ts';
@@ -175,8 +175,8 @@ export class FakeKubernetes {
   }
 }
 
-function line(news: News): Buffer {
-  return Buffer.from(`2026-01-02T03:04:05Z ${JSON.stringify(news)}\n`);
+function line(event: DrillEvent): Buffer {
+  return Buffer.from(`2026-01-02T03:04:05Z ${JSON.stringify(event)}\n`);
 }
 
 async function* once(text: string): AsyncGenerator<Buffer, void, undefined> {

@@ -14,7 +14,7 @@ import { UserError } from './user-error.ts';
  * @param path must not exist; it exists durably once this resolves
  * @param make creates the file or directory at the temporary path
  */
-export async function makeWhole<T>(path: string, make: (unfinished: string) => Promise<T>): Promise<T> {
+export async function createAtomically<T>(path: string, make: (unfinished: string) => Promise<T>): Promise<T> {
   const target = resolve(path);
   const directory = dirname(target);
   await prepareDirectory(directory);

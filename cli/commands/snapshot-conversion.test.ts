@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
 import { verifySnapshot } from '../../node/bootstrap/restore-snapshot.ts';
 import { temporaryDirectory } from '../../test/cli/testing/temporary-directory.ts';
-import { makeOwn } from './snapshot-of-etcd.ts';
+import { convertInPlace } from './snapshot-conversion.ts';
 
 const SNAPSHOT = new URL('../../node/etcd/snapshot-file/testing/etcd-3.7.snapshot.gz', import.meta.url);
 
@@ -13,11 +13,11 @@ test('converts a fetched etcd snapshot in place, once', async () => {
   await using directory = await temporaryDirectory();
   const file = join(directory.path, 'fetched');
   await writeFile(file, gunzipSync(await readFile(SNAPSHOT)));
-  await makeOwn(file, true);
+  await convertInPlace(file, true);
   const { header, hash } = await verifySnapshot(file);
   assert.equal(header.revision, 57);
-  await makeOwn(file, false);
+  await convertInPlace(file, false);
   assert.equal((await verifySnapshot(file)).hash, hash);
-  await assert.rejects(makeOwn(file, true), /--go-on applies only to etcd snapshots, and .*fetched is not one/);
+  await assert.rejects(convertInPlace(file, true), /--go-on applies only to etcd snapshots, and .*fetched is not one/);
   assert.deepEqual(await readdir(directory.path), ['fetched']);
 });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { linesOf } from './events.ts';
 import type { Gap } from './gaps.ts';
-import { linesOf } from './news.ts';
 
 const at = new Date(2026, 0, 1, 12, 0, 30).getTime();
 const gap = { time_ms: at, gap_ms: 60, stalled_ms: 0, errors: [] };
@@ -15,6 +15,6 @@ test('prints only notable gaps', () => {
 });
 
 test('prints an outage while it lasts', () => {
-  const news = { ...gap, kind: 'NoWrite', gap_ms: 8000, errors: ['refused'] } as const;
-  assert.deepEqual(linesOf(news), ['12:00:30  no write since 12:00:22; refused']);
+  const event = { ...gap, kind: 'NoWrite', gap_ms: 8000, errors: ['refused'] } as const;
+  assert.deepEqual(linesOf(event), ['12:00:30  no write since 12:00:22; refused']);
 });

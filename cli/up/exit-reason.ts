@@ -4,7 +4,7 @@
 const LAST_LINES = 50;
 
 /** @returns one line; null if the log gives no reason */
-export function lastWordsIn(log: string): string | null {
+export function exitReasonIn(log: string): string | null {
   const lines = log.trimEnd().split('\n').slice(-LAST_LINES).reverse();
   for (const line of lines) {
     // A user error ends a member with a plain line, and any other failure with a log record.

@@ -47,7 +47,7 @@ function limitMiB(): number {
  * Re-executes a member or operator with its memory flags and the same PID, unless the flags are already set. Modules
  * loaded before this call are loaded twice.
  */
-export function becomeSmall(command: string | undefined): void {
+export function applyMemoryFlags(command: string | undefined): void {
   const flags = command === 'node' ? memberNodeFlags : command === 'operator' ? operatorNodeFlags : [];
   const given = [...process.execArgv, ...(process.env['NODE_OPTIONS'] ?? '').split(' ')];
   const missing = missingFlags(flags, given, limitMiB());
@@ -57,7 +57,7 @@ export function becomeSmall(command: string | undefined): void {
 }
 
 /** The largest share of the container's memory that the heap may use. */
-const MOST_HEAP = 0.75;
+const MAX_HEAP_SHARE = 0.75;
 
 /**
  * The flags that the process lacks. An oversized heap flag counts as missing: it was meant for a larger container, as
@@ -65,7 +65,7 @@ const MOST_HEAP = 0.75;
  */
 export function missingFlags(flags: readonly string[], given: readonly string[], limitMiB: number): readonly string[] {
   const isTooMuch = (flag: string): boolean =>
-    nameOf(flag) === '--max-old-space-size' && Number(flag.split('=')[1]) > MOST_HEAP * limitMiB;
+    nameOf(flag) === '--max-old-space-size' && Number(flag.split('=')[1]) > MAX_HEAP_SHARE * limitMiB;
   return flags.filter(
     (flag) => !given.some((one) => one === flag || (nameOf(one) === nameOf(flag) && !isTooMuch(one))),
   );

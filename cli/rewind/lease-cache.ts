@@ -4,7 +4,7 @@
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 
-export class LivingLeases {
+export class LeaseCache {
   readonly #client: Client;
   readonly #known = new Map<string, boolean>();
 

@@ -7,7 +7,7 @@ import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
-import { makeWhole } from './all-or-nothing.ts';
+import { createAtomically } from './atomic-files.ts';
 
 function temporaryDirectory(t: TestContext): string {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-whole-'));
@@ -18,7 +18,7 @@ function temporaryDirectory(t: TestContext): string {
 test('the result appears only when complete, and parent directories are created', async (t) => {
   const directory = temporaryDirectory(t);
   const path = join(directory, 'a', 'b');
-  const result = await makeWhole(path, async (unfinished) => {
+  const result = await createAtomically(path, async (unfinished) => {
     await writeFile(unfinished, 'content');
     assert.ok(!readdirSync(join(directory, 'a')).includes('b'));
     return 7;
@@ -29,7 +29,7 @@ test('the result appears only when complete, and parent directories are created'
 
 test('a failure leaves nothing behind', async (t) => {
   const directory = temporaryDirectory(t);
-  const making = makeWhole(join(directory, 'a'), async (unfinished) => {
+  const making = createAtomically(join(directory, 'a'), async (unfinished) => {
     await writeFile(unfinished, 'half');
     throw new Error('the disk is full');
   });
@@ -39,7 +39,7 @@ test('a failure leaves nothing behind', async (t) => {
 
 test('an error names the unwritable directory instead of the temporary file', async (t) => {
   const directory = temporaryDirectory(t);
-  const make = (path: string) => makeWhole(path, (unfinished) => writeFile(unfinished, ''));
+  const make = (path: string) => createAtomically(path, (unfinished) => writeFile(unfinished, ''));
   const file = join(directory, 'file');
   await writeFile(file, '');
   for (const inPlace of [file, join(file, 'below')]) {
@@ -61,8 +61,8 @@ test('a signal leaves nothing behind', async (t) => {
   const directory = temporaryDirectory(t);
   const program = `
     const { mkdir, writeFile } = await import('node:fs/promises');
-    const { makeWhole, withTemporary } = await import(${JSON.stringify(new URL('./all-or-nothing.ts', import.meta.url).href)});
-    await makeWhole(${JSON.stringify(join(directory, 'a'))}, async (unfinished) => {
+    const { createAtomically, withTemporary } = await import(${JSON.stringify(new URL('./atomic-files.ts', import.meta.url).href)});
+    await createAtomically(${JSON.stringify(join(directory, 'a'))}, async (unfinished) => {
       await mkdir(unfinished);
       await writeFile(unfinished + '/half', '');
       await withTemporary(${JSON.stringify(join(directory, 'beside'))}, async (beside) => {

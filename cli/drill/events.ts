@@ -1,7 +1,7 @@
 /** The events and the final report of a drill, as JSON and as text. */
 import { type Gap, gapLength, isNotable } from './gaps.ts';
 
-export type News =
+export type DrillEvent =
   /** Sent while the drill waits for healthy members. */
   | { readonly time_ms: number; readonly kind: 'Waiting'; readonly why: string }
   | { readonly time_ms: number; readonly kind: 'Began'; readonly writers: number; readonly members: readonly string[] }
@@ -31,24 +31,26 @@ export type Report = {
 };
 
 /** Formats an event as text. Events that are only for programs have no lines. */
-export function linesOf(news: News): readonly string[] {
-  switch (news.kind) {
+export function linesOf(event: DrillEvent): readonly string[] {
+  switch (event.kind) {
     case 'Waiting':
-      return [`waiting: ${news.why}`];
+      return [`waiting: ${event.why}`];
     case 'Began':
       return [
-        `${news.writers} writers and as many readers are running on ${news.members.join(', ')}: inject faults now`,
+        `${event.writers} writers and as many readers are running on ${event.members.join(', ')}: inject faults now`,
       ];
     case 'NoWrite':
-      return [`${clock(news.time_ms)}  no write since ${clock(news.time_ms - news.gap_ms)}${circumstances(news)}`];
+      return [`${clock(event.time_ms)}  no write since ${clock(event.time_ms - event.gap_ms)}${circumstances(event)}`];
     case 'Gap':
-      return isNotable(news) ? [`${clock(news.time_ms)}  no write for ${news.gap_ms} ms${circumstances(news)}`] : [];
+      return isNotable(event)
+        ? [`${clock(event.time_ms)}  no write for ${event.gap_ms} ms${circumstances(event)}`]
+        : [];
     case 'LeaderAsked':
-      return [`${clock(news.time_ms)}  ${news.outcome}`];
+      return [`${clock(event.time_ms)}  ${event.outcome}`];
     case 'Progress':
       return [];
     case 'Ended':
-      return linesOfReport(news);
+      return linesOfReport(event);
   }
 }
 

@@ -6,7 +6,7 @@ import type { SnapshotSummary } from '../../node/bootstrap/restore-snapshot.ts';
 import { compressionOf, decompress } from '../../node/etcd/snapshot-file/compressed.ts';
 import { isOfEtcd, withEtcdSnapshot } from '../../node/etcd/snapshot-file/etcd-snapshot.ts';
 import type { MovedIn } from '../../node/etcd/snapshot-file/from-etcd.ts';
-import { withTemporary } from '../all-or-nothing.ts';
+import { withTemporary } from '../atomic-files.ts';
 import { formatBytes } from '../table.ts';
 import { UserError } from '../user-error.ts';
 
@@ -45,7 +45,7 @@ export async function withDecompressed<T>(
  * @param directory for temporary files, which are about as large as the snapshot
  * @param goesOn whether revisions continue, as set by --go-on
  */
-export async function withOwnSnapshot<T>(
+export async function withConverted<T>(
   file: string,
   directory: string,
   goesOn: boolean,
@@ -83,9 +83,9 @@ export async function verifyEtcdSnapshot(file: string): Promise<void> {
 }
 
 /** Converts the file in place to an uncompressed Quorate snapshot. */
-export function makeOwn(file: string, goesOn: boolean): Promise<void> {
+export function convertInPlace(file: string, goesOn: boolean): Promise<void> {
   return withDecompressed(file, dirname(file), (plain) =>
-    withOwnSnapshot(plain, dirname(file), goesOn, async (own) => {
+    withConverted(plain, dirname(file), goesOn, async (own) => {
       if (own !== file) await rename(own, file);
     }),
   );

@@ -7,7 +7,7 @@ import { waitMs } from '../../client/wait.ts';
 import { viewMembers } from '../members-view.ts';
 import { UserError } from '../user-error.ts';
 
-export type Patience = {
+export type WaitOptions = {
   readonly forMs: number;
   /** Ends the wait like a timeout. */
   readonly interrupted: AbortSignal;
@@ -23,11 +23,14 @@ const LOOK_AGAIN_MS = 500;
  * Waits until all members are healthy, because a restart or a busy machine is temporary.
  * @throws UserError, QuorateError: the problem that remains at the timeout, or a permanent error
  */
-export async function wellCluster(client: Client, { forMs, interrupted, onWait }: Patience): Promise<ApiCluster> {
+export async function waitUntilHealthy(
+  client: Client,
+  { forMs, interrupted, onWait }: WaitOptions,
+): Promise<ApiCluster> {
   const endMs = performance.now() + forMs;
   for (let told: string | null = null; ; ) {
     try {
-      return await clusterIfWell(client, Math.max(1, Math.min(ANSWER_MS, endMs - performance.now())));
+      return await clusterIfHealthy(client, Math.max(1, Math.min(ANSWER_MS, endMs - performance.now())));
     } catch (error) {
       const mayPass = error instanceof UserError || (error instanceof QuorateError && isPassing(error));
       if (!mayPass || interrupted.aborted || performance.now() + LOOK_AGAIN_MS >= endMs) throw error;
@@ -38,7 +41,7 @@ export async function wellCluster(client: Client, { forMs, interrupted, onWait }
   }
 }
 
-async function clusterIfWell(client: Client, timeoutMs: number): Promise<ApiCluster> {
+async function clusterIfHealthy(client: Client, timeoutMs: number): Promise<ApiCluster> {
   const cluster = await client.cluster({ timeoutMs });
   if (cluster.leaving !== undefined) throw new UserError('cannot start a drill during a membership change');
   const views = await viewMembers(client);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { lastWordsIn } from './last-words.ts';
+import { exitReasonIn } from './exit-reason.ts';
 
 test('finds the exit reason in every kind of log line', () => {
   const info = '{"level":"info","event":"serving"}\n';
@@ -10,8 +10,8 @@ test('finds the exit reason in every kind of log line', () => {
     error: 'Error: Method not implemented.\n    at sync',
   });
   const thrown = 'file.js:1\n  throw\n  ^\n\nTypeError: it broke\n    at main (file.js:1:1)\n\nNode.js v26.15.0\n';
-  assert.equal(lastWordsIn(`${info}quorate: --name is missing\n`), '--name is missing');
-  assert.equal(lastWordsIn(`${info}${fatal}\n`), 'Error: Method not implemented.');
-  assert.equal(lastWordsIn(`${info}${thrown}`), 'it broke');
-  assert.equal(lastWordsIn(info), null);
+  assert.equal(exitReasonIn(`${info}quorate: --name is missing\n`), '--name is missing');
+  assert.equal(exitReasonIn(`${info}${fatal}\n`), 'Error: Method not implemented.');
+  assert.equal(exitReasonIn(`${info}${thrown}`), 'it broke');
+  assert.equal(exitReasonIn(info), null);
 });
