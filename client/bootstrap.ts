@@ -7,7 +7,7 @@
 import { abortSignal, callback, checkOptions, type Kinds } from './arguments.ts';
 import type { Client } from './client.ts';
 import { QuorateError } from './errors.ts';
-import { isPassing } from './retry.ts';
+import { isTransientError } from './retry.ts';
 import type { ApiBootstrap, ApiStatus } from './types.ts';
 import { waitMs } from './wait.ts';
 
@@ -194,7 +194,7 @@ async function view(client: Client, founder: Founder, signal: AbortSignal | unde
   try {
     return { ...founder, status: await client.at(founder.endpoint).status({ signal, timeoutMs: 1_000 }) };
   } catch (error) {
-    if (error instanceof QuorateError && isPassing(error)) {
+    if (error instanceof QuorateError && isTransientError(error)) {
       const why = error.message.replace(/^no member answered: /, '').replace(`${founder.endpoint}: `, '');
       return { ...founder, status: null, why };
     }
@@ -211,6 +211,6 @@ async function send(member: Client, record: ApiBootstrap, signal: AbortSignal | 
     await member.bootstrap(record, { signal, timeoutMs: 5_000 });
   } catch (error) {
     const isSettled = error instanceof QuorateError && (error.code === 'grant_conflict' || error.code === 'not_parked');
-    if (!isSettled && !(error instanceof QuorateError && isPassing(error))) throw error;
+    if (!isSettled && !(error instanceof QuorateError && isTransientError(error))) throw error;
   }
 }

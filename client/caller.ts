@@ -1,12 +1,12 @@
 /** Executes calls: selects the endpoint, retries when that is safe, and enforces the deadline. */
 import { abortSignal, checkOptions, duration, type Kinds } from './arguments.ts';
 import type { Credentials, Token } from './credentials.ts';
-import { errorFromAnswer, type QuorateError } from './errors.ts';
+import { errorFromResponse, type QuorateError } from './errors.ts';
 import {
   delayBeforeRetryMs,
   type Failure,
-  failureOfAnswer,
   failureOfException,
+  failureOfResponse,
   isVerdict,
   unknownAfter,
 } from './retry.ts';
@@ -68,7 +68,7 @@ type Limits = {
 };
 
 /** What the attempts of a call have shown so far. This persists across a token refresh, which restarts the attempts. */
-type Findings = { hasAnswer: boolean; mayHaveHappened: boolean };
+type Findings = { hasResponse: boolean; mayHaveHappened: boolean };
 
 /** `isLeaving`: the responding member is shutting down. */
 type Attempt<T> = ({ readonly value: T } | Failure) & { readonly isLeaving: boolean };
@@ -87,7 +87,7 @@ export class Caller {
    */
   #preferred = 0;
   /** The time and result of each endpoint's last liveness probe. */
-  readonly #signsOfLife = new Map<string, { readonly askedAtMs: number; readonly isAlive: Promise<boolean> }>();
+  readonly #probes = new Map<string, { readonly askedAtMs: number; readonly isAlive: Promise<boolean> }>();
 
   constructor(options: CallerOptions) {
     this.endpoints = options.endpoints;
@@ -108,10 +108,10 @@ export class Caller {
   /** Probes whether the member responds at all. Watches that ask within `ALIVE_MS` share one probe. */
   isAlive(endpoint: string): Promise<boolean> {
     const nowMs = performance.now();
-    const last = this.#signsOfLife.get(endpoint);
+    const last = this.#probes.get(endpoint);
     if (last !== undefined && nowMs - last.askedAtMs < ALIVE_MS) return last.isAlive;
-    const isAlive = this.#askForLife(endpoint);
-    this.#signsOfLife.set(endpoint, { askedAtMs: nowMs, isAlive });
+    const isAlive = this.#sendProbe(endpoint);
+    this.#probes.set(endpoint, { askedAtMs: nowMs, isAlive });
     return isAlive;
   }
 
@@ -133,11 +133,11 @@ export class Caller {
     const silenceDeadlineMs = startMs + (options.timeoutMs ?? this.#options.silenceTimeoutMs);
     const limits = { startMs, timeoutMs, deadlineMs, silenceDeadlineMs, signal: options.signal };
     const { credentials } = this.#options;
-    const findings = { hasAnswer: false, mayHaveHappened: false };
+    const findings = { hasResponse: false, mayHaveHappened: false };
     const callWith = (token: Token) => {
       const shown =
         token === null ? request : { ...request, headers: { ...request.headers, authorization: `Bearer ${token}` } };
-      return this.#askInTurn(shown, limits, findings, read);
+      return this.#tryEndpoints(shown, limits, findings, read);
     };
     try {
       return await (credentials === null ? callWith(null) : credentials.showTo(callWith, deadlineMs, options.signal));
@@ -147,7 +147,7 @@ export class Caller {
   }
 
   /** Tries the endpoints in turn until one succeeds or the deadline passes. */
-  async #askInTurn<T>(request: Request, limits: Limits, findings: Findings, read: Read<T>): Promise<T> {
+  async #tryEndpoints<T>(request: Request, limits: Limits, findings: Findings, read: Read<T>): Promise<T> {
     const { timeoutMs, deadlineMs, silenceDeadlineMs, signal } = limits;
     const beforeTokenMs = this.#options.credentials === null ? 0 : performance.now() - limits.startMs;
     const isWrite = request.method !== 'GET' && request.isReadOnly !== true;
@@ -167,7 +167,7 @@ export class Caller {
       if ('value' in result) return result.value;
       // An attempt that the deadline cut short has a less informative error, so keep the previous one.
       if (budgetMs >= longestMs || !reasons.has(endpoint)) reasons.set(endpoint, result.error.message);
-      findings.hasAnswer ||= result.error.code !== 'unreachable';
+      findings.hasResponse ||= result.error.code !== 'unreachable';
       if (isVerdict(result.error)) findings.mayHaveHappened = false;
       else if (result.certainty === 'Unknown' && isWrite) findings.mayHaveHappened = true;
       const mayRetry = result.certainty === 'Refused' || (result.certainty === 'Unknown' && request.isRepeatable);
@@ -175,7 +175,7 @@ export class Caller {
       if (result.certainty === 'Unknown') this.leave(endpoint);
       if (!mayRetry) throw result.error;
       const delayMs = delayBeforeRetryMs(result, attempts, this.endpoints.length, Math.random());
-      const isAnybodyThere = findings.hasAnswer || attempts < this.endpoints.length;
+      const isAnybodyThere = findings.hasResponse || attempts < this.endpoints.length;
       if (performance.now() + delayMs >= (isAnybodyThere ? deadlineMs : silenceDeadlineMs)) {
         if (result.error.code === 'unreachable')
           result.error.message = whyUnreachable([...reasons.values()], findings, beforeTokenMs, timeoutMs);
@@ -186,7 +186,7 @@ export class Caller {
     }
   }
 
-  async #askForLife(endpoint: string): Promise<boolean> {
+  async #sendProbe(endpoint: string): Promise<boolean> {
     const request = { method: 'GET', path: '/livez', isRepeatable: true } as const;
     const budgetMs = Math.min(ALIVE_MS, this.#options.attemptTimeoutMs);
     const result = await this.#attempt(endpoint, request, undefined, budgetMs, (response) => response.text());
@@ -216,8 +216,8 @@ export class Caller {
       const isLeaving = response.headers.get('connection') === 'close';
       if (response.ok) return { value: await read(response, endpoint), isLeaving };
       const body: unknown = await response.json().catch(() => null);
-      const error = errorFromAnswer(response.status, body, endpoint);
-      return { ...failureOfAnswer(error, response.headers.get('retry-after')), isLeaving };
+      const error = errorFromResponse(response.status, body, endpoint);
+      return { ...failureOfResponse(error, response.headers.get('retry-after')), isLeaving };
     } catch (exception) {
       signal?.throwIfAborted();
       return { ...failureOfException(controller.signal.aborted ? tooLate : exception, endpoint), isLeaving: false };
@@ -250,7 +250,7 @@ function whyUnreachable(
   beforeTokenMs: number,
   timeoutMs: number,
 ): string {
-  const why = `${findings.hasAnswer ? '' : 'no member answered: '}${reasons.join('; ')}`;
+  const why = `${findings.hasResponse ? '' : 'no member answered: '}${reasons.join('; ')}`;
   // If getting the token took most of the time, the members that were tried last are not the cause.
   if (beforeTokenMs <= timeoutMs / 2) return why;
   return `${why}; getting the token took ${Math.round(beforeTokenMs)} ms of the ${timeoutMs} ms timeout`;

@@ -13,7 +13,7 @@ export type Token = string | null;
 export class Credentials {
   readonly #fetch: () => Promise<Token>;
   readonly #first: Promise<Token> | null;
-  readonly #hindrance: () => QuorateError | null;
+  readonly #delayCause: () => QuorateError | null;
   #token: Promise<Token> | null;
 
   /**
@@ -23,9 +23,9 @@ export class Credentials {
   constructor(
     fetch: () => Promise<Token>,
     first: Promise<Token> | null = null,
-    hindrance: () => QuorateError | null = () => null,
+    delayCause: () => QuorateError | null = () => null,
   ) {
-    this.#hindrance = hindrance;
+    this.#delayCause = delayCause;
     this.#fetch = fetch;
     this.#first = first;
     this.#token = first;
@@ -35,7 +35,7 @@ export class Credentials {
   async showTo<T>(call: (token: Token) => Promise<T>, deadlineMs: number, signal: AbortSignal | undefined): Promise<T> {
     for (let isAgain = false; ; isAgain = true) {
       const token = this.#present();
-      const shown = await waitFor(token, deadlineMs - performance.now(), () => tooLate(this.#hindrance()), signal);
+      const shown = await waitFor(token, deadlineMs - performance.now(), () => tooLate(this.#delayCause()), signal);
       try {
         return await call(shown);
       } catch (error) {
@@ -74,9 +74,9 @@ export function tokensFrom(give: () => string | Promise<string>): Credentials {
   });
 }
 
-function tooLate(hindrance: QuorateError | null): QuorateError {
+function tooLate(delayCause: QuorateError | null): QuorateError {
   const message = 'timed out while waiting for an authentication token';
-  if (hindrance === null) return new QuorateError('unreachable', message);
-  const { code, status } = hindrance;
-  return new QuorateError(code, `${message}: ${hindrance.message}`, { status, cause: hindrance });
+  if (delayCause === null) return new QuorateError('unreachable', message);
+  const { code, status } = delayCause;
+  return new QuorateError(code, `${message}: ${delayCause.message}`, { status, cause: delayCause });
 }

@@ -55,7 +55,7 @@ export class CompactedError extends QuorateError {
 }
 
 /** Converts an error response to an error. `body` is its parsed JSON, of any shape, or null if it was not JSON. */
-export function errorFromAnswer(status: number, body: unknown, url: string): QuorateError {
+export function errorFromResponse(status: number, body: unknown, url: string): QuorateError {
   if (isGatewayError(body)) return errorOfLogIn(status, body.message.replace(/^etcdserver: /, ''), url);
   if (!isErrorBody(body)) {
     return new QuorateError(

@@ -7,7 +7,7 @@ import { type Bytes, jsonField, toBytes } from './bytes.ts';
 import { CompactedError, QuorateError } from './errors.ts';
 import type { KeyValue } from './key-value.ts';
 import type { RangeOptions } from './options.ts';
-import { isPassing } from './retry.ts';
+import { isTransientError } from './retry.ts';
 import type { RangePage } from './transaction.ts';
 import { waitMs } from './wait.ts';
 import type { WatchBatch, WatchOptions } from './watch.ts';
@@ -67,7 +67,7 @@ async function* states(store: Store, options: Followed): AsyncGenerator<Readonly
       if (isOver()) return;
       if (error instanceof CompactedError) continue;
       // Like a watch, this retries unavailable members indefinitely, but only after the first successful read.
-      if (!hasBegun || !(error instanceof QuorateError) || !isPassing(error)) throw error;
+      if (!hasBegun || !(error instanceof QuorateError) || !isTransientError(error)) throw error;
       await waitMs(PAUSE_MS, signal).catch(() => undefined);
     }
   }

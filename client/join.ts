@@ -8,7 +8,7 @@ import { abortSignal, callback, checkOptions, duration, flag, type Kinds, wholeN
 import { isBetweenRuns } from './bootstrap.ts';
 import type { Client } from './client.ts';
 import { QuorateError } from './errors.ts';
-import { isPassing } from './retry.ts';
+import { isTransientError } from './retry.ts';
 import type { ApiCluster, ApiMember, ApiStatus } from './types.ts';
 import { waitMs } from './wait.ts';
 
@@ -120,7 +120,7 @@ async function look(
     const membership = await cluster.cluster({ signal });
     return { status, membership, commit: (await cluster.status({ signal })).commit ?? 0 };
   } catch (error) {
-    if (!(error instanceof QuorateError) || !isPassing(error)) throw error;
+    if (!(error instanceof QuorateError) || !isTransientError(error)) throw error;
     await waitMs(POLL_MS, signal);
     return error;
   }
@@ -201,7 +201,7 @@ async function attempt(change: () => Promise<unknown>, signal: AbortSignal | und
     await change();
   } catch (error) {
     if (!(error instanceof QuorateError)) throw error;
-    if (!isPassing(error) && !PASSING_HERE.has(error.code)) throw error;
+    if (!isTransientError(error) && !PASSING_HERE.has(error.code)) throw error;
     await waitMs(POLL_MS, signal);
   }
 }

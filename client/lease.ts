@@ -1,7 +1,7 @@
 /** A lease that is renewed automatically until it is released. */
 import type { CallOptions } from './caller.ts';
 import { QuorateError } from './errors.ts';
-import { isPassing } from './retry.ts';
+import { isTransientError } from './retry.ts';
 import { waitMs } from './wait.ts';
 
 type Leases = {
@@ -68,7 +68,7 @@ export class HeldLease {
       await this.#leases.keepAlive(this.id, { signal, timeoutMs });
       return true;
     } catch (error) {
-      if (error instanceof QuorateError && isPassing(error)) return false;
+      if (error instanceof QuorateError && isTransientError(error)) return false;
       if (error instanceof QuorateError)
         throw new QuorateError('lease_lost', `lease ${this.id}: ${error.message}`, { cause: error });
       throw error;

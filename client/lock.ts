@@ -46,7 +46,7 @@ const LONGEST_UNLOCK_MS = 60_000;
 
 /** Acquires the lock, waiting if necessary. Waiters are served in order of arrival, and each release wakes only one. */
 export async function acquireLock(client: Client, name: string, options: LockOptions = {}): Promise<Lock> {
-  return (await enterLine(client, name, options, waitForTurn))!;
+  return (await joinQueue(client, name, options, waitForTurn))!;
 }
 
 /**
@@ -57,7 +57,7 @@ export async function tryLock(client: Client, name: string, options: LockOptions
   checkOptions(options, lockOptions);
   // Check first, so that a failed attempt leaves no queue entry that would make the next attempt fail.
   if ((await lockHolder(client, name, { signal: options.signal })) !== null) return null;
-  return enterLine(client, name, options, isFirst);
+  return joinQueue(client, name, options, isFirst);
 }
 
 /**
@@ -98,7 +98,7 @@ type Place = { readonly name: string; readonly key: string };
  *
  * @param hold resolves with whether the lock was acquired
  */
-async function enterLine(
+async function joinQueue(
   client: Client,
   name: string,
   options: LockOptions,
@@ -161,7 +161,7 @@ async function line(
   const places: KeyValue[] = [];
   let revision = 0;
   for await (const page of client.pages({ ...options, prefix: `${name}/` })) {
-    places.push(...page.items.filter((item) => isPlace(name, item)));
+    places.push(...page.items.filter((item) => isQueueEntry(name, item)));
     revision = page.revision;
   }
   places.sort((a, b) => a.createRevision - b.createRevision);
@@ -172,7 +172,7 @@ async function line(
  * Whether a key under the lock's name is an entry of its queue. Entries are named after their lease: in decimal by this
  * client, in hexadecimal by etcd's clients. Unrelated keys and other locks can share the prefix.
  */
-function isPlace(name: string, { key, lease }: KeyValue): boolean {
+function isQueueEntry(name: string, { key, lease }: KeyValue): boolean {
   const own = key.slice(name.length + 1);
   return lease !== null && (own === lease || own === BigInt(lease).toString(16));
 }

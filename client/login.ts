@@ -27,24 +27,24 @@ export function logIn(
     isRepeatable: true,
     isReadOnly: true,
   };
-  let hindrance: QuorateError | null = null;
+  let delayCause: QuorateError | null = null;
   const onRetry = (error: QuorateError): void => {
-    hindrance = moreTelling(hindrance, error);
+    delayCause = moreInformative(delayCause, error);
     anonymous.onRetry(error);
   };
   const caller = new Caller({ ...anonymous, onRetry });
   const fetchToken = async () => {
-    hindrance = null;
+    delayCause = null;
     try {
       return (await caller.at(endpoints()).json<{ token: string }>(request, {})).token;
     } catch (error) {
-      throw error instanceof QuorateError ? moreTelling(hindrance, error) : error;
+      throw error instanceof QuorateError ? moreInformative(delayCause, error) : error;
     }
   };
-  return new Credentials(fetchToken, Promise.resolve(null), () => hindrance);
+  return new Credentials(fetchToken, Promise.resolve(null), () => delayCause);
 }
 
 /** Prefers a member's error response to the failure to reach another member. */
-function moreTelling(earlier: QuorateError | null, last: QuorateError): QuorateError {
+function moreInformative(earlier: QuorateError | null, last: QuorateError): QuorateError {
   return last.code === 'unreachable' && earlier !== null && earlier.code !== 'unreachable' ? earlier : last;
 }

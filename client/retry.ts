@@ -20,7 +20,7 @@ export type Failure = {
 const FIRST_BACKOFF_MS = 50;
 const LONGEST_BACKOFF_MS = 2_000;
 
-export function failureOfAnswer(error: QuorateError, retryAfter: string | null): Failure {
+export function failureOfResponse(error: QuorateError, retryAfter: string | null): Failure {
   const seconds = Number(retryAfter ?? 0);
   const retryAfterMs = Number.isFinite(seconds) ? Math.max(0, seconds * 1000) : 0;
   switch (error.code) {
@@ -39,8 +39,8 @@ export function failureOfAnswer(error: QuorateError, retryAfter: string | null):
       return { certainty: 'Unknown', isClusterWide: false, retryAfterMs, error };
     case 'invalid_answer': {
       // These come from a proxy or load balancer, which does not say whether the member received the request.
-      const isPassing = error.status === 429 || (error.status >= 502 && error.status <= 504);
-      return { certainty: isPassing ? 'Unknown' : 'Final', isClusterWide: false, retryAfterMs, error };
+      const isTransientError = error.status === 429 || (error.status >= 502 && error.status <= 504);
+      return { certainty: isTransientError ? 'Unknown' : 'Final', isClusterWide: false, retryAfterMs, error };
     }
     default:
       return { certainty: 'Final', isClusterWide: false, retryAfterMs, error };
@@ -59,8 +59,8 @@ export function failureOfException(exception: unknown, url: string): Failure {
 }
 
 /** Whether the error is transient, such as an unavailable member, a missing leader or overload. */
-export function isPassing(error: QuorateError): boolean {
-  return error.code === 'unreachable' || failureOfAnswer(error, null).certainty !== 'Final';
+export function isTransientError(error: QuorateError): boolean {
+  return error.code === 'unreachable' || failureOfResponse(error, null).certainty !== 'Final';
 }
 
 /**

@@ -9,10 +9,10 @@ import { mockTime } from './testing/mock-time.ts';
 import { tlsFetch } from './tls.ts';
 
 test('a certificate that was renewed on disk is shown on the next connection', async (t) => {
-  const authority = await makeCa('authority');
+  const issuingCa = await makeCa('authority');
   const [server, own] = [makeTlsPaths(t), makeTlsPaths(t)];
-  await issue(authority, server, ['127.0.0.1']);
-  await issue(authority, own, ['app.example']);
+  await issue(issuingCa, server, ['127.0.0.1']);
+  await issue(issuingCa, own, ['app.example']);
   const log = { info: () => undefined, warn: () => undefined };
   const { url } = await startTestApi(t, {
     adminAuth: { tokenFile: null, certificateNames: ['admin.example'] },
@@ -29,15 +29,15 @@ test('a certificate that was renewed on disk is shown on the next connection', a
   await watch.start();
   rmSync(own.keyPath);
   await assert.rejects(client.cluster({ timeoutMs: 100 }), { code: 'unreachable', message: /no such file/ });
-  await issue(authority, own, ['admin.example']);
+  await issue(issuingCa, own, ['admin.example']);
   assert.equal((await client.cluster()).members.length, 2);
   await watch.close();
 });
 
 test('what was mistaken about TLS is said', async (t) => {
-  const authority = await makeCa('authority');
+  const issuingCa = await makeCa('authority');
   const [server, own] = [makeTlsPaths(t), makeTlsPaths(t)];
-  await issue(authority, server, ['127.0.0.1']);
+  await issue(issuingCa, server, ['127.0.0.1']);
   await issue(await makeCa('another'), own, ['app.example']);
   const log = { info: () => undefined, warn: () => undefined };
   const { url } = await startTestApi(t, {

@@ -5,10 +5,10 @@
 import { abortSignal, checkOptions, flag, type Kinds, textOrBytes, wholeNumber } from './arguments.ts';
 import { type Bytes, setParameter } from './bytes.ts';
 import type { Caller } from './caller.ts';
-import { errorFromAnswer, QuorateError } from './errors.ts';
+import { errorFromResponse, QuorateError } from './errors.ts';
 import { EventStream, type ServerEvent } from './event-stream.ts';
 import { KeyValue } from './key-value.ts';
-import { isPassing, isTokenRefused } from './retry.ts';
+import { isTokenRefused, isTransientError } from './retry.ts';
 import type { ApiWatchEvents, ApiWatchProgress } from './types.ts';
 import { waitMs } from './wait.ts';
 
@@ -119,7 +119,7 @@ export class Watch implements AsyncIterable<WatchBatch> {
       try {
         return await this.#open();
       } catch (error) {
-        if (!(error instanceof QuorateError) || !isPassing(error)) throw error;
+        if (!(error instanceof QuorateError) || !isTransientError(error)) throw error;
         // With a short call timeout, the call may have failed without any backoff.
         await this.#pause();
       }
@@ -154,9 +154,9 @@ export class Watch implements AsyncIterable<WatchBatch> {
   /** Converts an event to a batch. Returns null if it contains nothing new. */
   async #take(event: ServerEvent): Promise<WatchBatch | null> {
     if (event.event === 'failure') {
-      const error = errorFromAnswer(0, JSON.parse(event.data), 'the watch');
+      const error = errorFromResponse(0, JSON.parse(event.data), 'the watch');
       // The next stream may succeed with a new token. If not, it reports the error.
-      if (!isPassing(error) && !isTokenRefused(error)) throw error;
+      if (!isTransientError(error) && !isTokenRefused(error)) throw error;
       return this.#pause();
     }
     if (event.event === 'progress') {

@@ -1,6 +1,6 @@
 /** The errors of `quorate follow`, and which of them a retry can fix. */
 import { QuorateError } from '../client/errors.ts';
-import { isInDoubt, isPassing } from '../client/retry.ts';
+import { isInDoubt, isTransientError } from '../client/retry.ts';
 
 /** A permanent error. Its message is meant for the user. */
 export class FollowError extends Error {
@@ -24,7 +24,7 @@ export class HistoriesDiffer extends Error {}
 
 /** Whether the cluster definitely did not apply the request. After any other error, it may have. */
 export function isRefusal(error: unknown): boolean {
-  return error instanceof QuorateError && !isInDoubt(error) && !isPassing(error);
+  return error instanceof QuorateError && !isInDoubt(error) && !isTransientError(error);
 }
 
 /** Whether the standby's replication state has changed under the session, even if an earlier attempt's response was lost. */
@@ -37,6 +37,7 @@ export function isTransient(error: unknown): boolean {
   if (error instanceof SourceUnavailable || error instanceof SourceCompacted) return true;
   // `auth_outdated`: a request overlapped with a copy of the users. `compacted`: the standby compacted during a comparison.
   return (
-    error instanceof QuorateError && (isPassing(error) || error.code === 'auth_outdated' || error.code === 'compacted')
+    error instanceof QuorateError &&
+    (isTransientError(error) || error.code === 'auth_outdated' || error.code === 'compacted')
   );
 }

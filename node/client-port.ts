@@ -129,7 +129,7 @@ export function startClientPort({
           },
     http2: new Http2Server({
       service: grpc,
-      answers: member.answers,
+      responseBudget: member.responseBudget,
       isDraining: () => drain.isOn,
       limits: http2Limits,
     }),

@@ -21,7 +21,7 @@ const MOST_AWAITED_LOG_BYTES = 256 << 20;
 const AWAITED_LOG_SHARE = 1 / 8;
 
 export function memberOptions(config: Config, addresses: Addresses, version: string): MemberOptions {
-  const initialCluster = toldToFormWith(addresses);
+  const initialCluster = configuredInitialCluster(addresses);
   return {
     ...(initialCluster === null ? {} : { initialCluster }),
     name: addresses.name,
@@ -47,7 +47,7 @@ export function memberOptions(config: Config, addresses: Addresses, version: str
   };
 }
 
-function toldToFormWith({ formation }: Addresses): string[] | null {
+function configuredInitialCluster({ formation }: Addresses): string[] | null {
   switch (formation.kind) {
     case 'InitialCluster':
       return formation.members.map(({ name, url }) => `${name}=${url}`).sort();

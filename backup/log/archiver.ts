@@ -6,7 +6,7 @@
 import { setTimeout } from 'node:timers/promises';
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { isPassing } from '../../client/retry.ts';
+import { isTransientError } from '../../client/retry.ts';
 import type { LogStream } from '../../client/streams.ts';
 import { NewerFormat } from '../../node/storage/errors.ts';
 import { readPieces } from '../../node/storage/log/piece-codec.ts';
@@ -111,7 +111,7 @@ export async function archiveLog(options: FollowOptions): Promise<void> {
  * process runs.
  */
 function isRetryable(error: unknown): boolean {
-  if (error instanceof QuorateError) return isPassing(error);
+  if (error instanceof QuorateError) return isTransientError(error);
   return !(error instanceof PermanentError || error instanceof NewerFormat);
 }
 

@@ -4,7 +4,7 @@ import { EngineSnapshotSource } from '../../node/storage/snapshot-source.ts';
 import type { Engine } from '../../node/store/engine.ts';
 import { raisedRevision } from '../../node/store/initial-state.ts';
 import { readMeta } from '../../node/store/rows/meta.ts';
-import { newestNotedTime } from '../../node/store/rows/revision-times.ts';
+import { newestRecordedTime } from '../../node/store/rows/revision-times.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { newestUpTo, takenBefore } from '../catalog/choose.ts';
 import type { BackupRecord } from '../catalog/record.ts';
@@ -100,7 +100,7 @@ async function replayToTime(
   const { applied } = await readMeta(engine);
   const next = records.find(({ taken_at }) => Date.parse(taken_at) >= wallMs)?.index ?? Number.POSITIVE_INFINITY;
   const entries = committedEntriesAfter(applied.index, archive);
-  const { positions, isReached } = await findPositions(entries, wallMs, await newestNotedTime(engine), next);
+  const { positions, isReached } = await findPositions(entries, wallMs, await newestRecordedTime(engine), next);
   const revisions: number[] = [];
   for (const position of positions) revisions.push(await replay(engine, archive, { position }));
   const [first, last] = [revisions[0]!, revisions.at(-1)!];
@@ -116,7 +116,7 @@ async function replayToTime(
 
 /** The leader's wall clock at the newest entry; null if no time was recorded. */
 async function newestWallMs(engine: Engine): Promise<number | null> {
-  const noted = await newestNotedTime(engine);
+  const noted = await newestRecordedTime(engine);
   return noted === null ? null : noted.wallMs + (await readMeta(engine)).applied.timeMs - noted.timeMs;
 }
 

@@ -7,7 +7,7 @@ import { type Client, createClient } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
 import type { HeldLease } from '../../client/lease.ts';
 import type { ClientOptions } from '../../client/options.ts';
-import { isPassing } from '../../client/retry.ts';
+import { isTransientError } from '../../client/retry.ts';
 import type { ApiCluster } from '../../client/types.ts';
 import { waitMs } from '../../client/wait.ts';
 import { nameOf } from '../members.ts';
@@ -170,7 +170,7 @@ async function outcomeOf(
     if (error instanceof Violation) return { verdict: 'FAILED', why: error.message };
     if (!(error instanceof QuorateError)) throw error;
     if (error.code === 'lease_not_found') return { verdict: 'FAILED', why: LEASE_GONE };
-    const why = isPassing(error) ? `the cluster did not recover in time: ${error.message}` : error.message;
+    const why = isTransientError(error) ? `the cluster did not recover in time: ${error.message}` : error.message;
     return { verdict: 'FAILED', why };
   }
 }

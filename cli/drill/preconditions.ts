@@ -1,7 +1,7 @@
 /** Waits until a drill can start. Results from an unhealthy cluster would be meaningless. */
 import type { Client } from '../../client/client.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { isPassing } from '../../client/retry.ts';
+import { isTransientError } from '../../client/retry.ts';
 import type { ApiCluster } from '../../client/types.ts';
 import { waitMs } from '../../client/wait.ts';
 import { viewMembers } from '../members-view.ts';
@@ -32,7 +32,7 @@ export async function waitUntilHealthy(
     try {
       return await clusterIfHealthy(client, Math.max(1, Math.min(ANSWER_MS, endMs - performance.now())));
     } catch (error) {
-      const mayPass = error instanceof UserError || (error instanceof QuorateError && isPassing(error));
+      const mayPass = error instanceof UserError || (error instanceof QuorateError && isTransientError(error));
       if (!mayPass || interrupted.aborted || performance.now() + LOOK_AGAIN_MS >= endMs) throw error;
       if (error.message !== told) onWait(error.message);
       told = error.message;

@@ -7,7 +7,7 @@ import { fileNameOf, writeReport } from '../../cli/drill/report-file.ts';
 import { printJson, printLines } from '../../cli/output.ts';
 import { UserError } from '../../cli/user-error.ts';
 import { QuorateError } from '../../client/errors.ts';
-import { isPassing } from '../../client/retry.ts';
+import { isTransientError } from '../../client/retry.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { withClient } from '../access/client.ts';
 import { type Kubernetes, openKubernetes } from '../access/kubernetes.ts';
@@ -115,7 +115,7 @@ async function transferLeader(kubernetes: Kubernetes, cluster: RaftCluster): Pro
     await withClient(kubernetes, cluster, (client) => client.transferLeader());
     return true;
   } catch (error) {
-    if (error instanceof QuorateError && (error.code === 'transfer_failed' || isPassing(error))) return false;
+    if (error instanceof QuorateError && (error.code === 'transfer_failed' || isTransientError(error))) return false;
     throw error;
   }
 }

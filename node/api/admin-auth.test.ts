@@ -130,11 +130,11 @@ function getOverTls(port: number, ca: string, credentials: Credentials, call: st
 }
 
 test('a client certificate of an administrator is as good as a token, and another one is not', async (t) => {
-  const authority = await makeCa('clients');
+  const issuingCa = await makeCa('clients');
   const paths = { server: makeTlsPaths(t), admin: makeTlsPaths(t), other: makeTlsPaths(t), foreign: makeTlsPaths(t) };
-  await issue(authority, paths.server, ['127.0.0.1']);
-  await issue(authority, paths.admin, ['admin.example.org']);
-  await issue(authority, paths.other, ['app.example.org']);
+  await issue(issuingCa, paths.server, ['127.0.0.1']);
+  await issue(issuingCa, paths.admin, ['admin.example.org']);
+  await issue(issuingCa, paths.other, ['app.example.org']);
   await issue(await makeCa('strangers'), paths.foreign, ['admin.example.org']);
   const log = { info: () => undefined, warn: () => undefined };
   const { port } = await startTestApi(t, {
@@ -142,7 +142,7 @@ test('a client certificate of an administrator is as good as a token, and anothe
     tls: { files: new ReloadingTls(paths.server, log), clientCertificates: 'Request' },
   });
   const read = (credentials: Credentials, headers = {}, call = '/v1/cluster') =>
-    getOverTls(port, authority.pem, credentials, call, headers);
+    getOverTls(port, issuingCa.pem, credentials, call, headers);
   const of = ({ certPath, keyPath }: { certPath: string; keyPath: string }): Credentials => ({
     cert: readFileSync(certPath),
     key: readFileSync(keyPath),
@@ -156,18 +156,18 @@ test('a client certificate of an administrator is as good as a token, and anothe
   const foreign = await read(of(paths.foreign));
   assert.equal(foreign.status, 401, 'a certificate of another authority is none');
   assert.match(foreign.body, /was rejected: it was not issued by a CA in --client-tls-ca/);
-  await issue(authority, paths.other, ['app.example.org'], [FOR_SERVERS]);
+  await issue(issuingCa, paths.other, ['app.example.org'], [FOR_SERVERS]);
   assert.match((await read(of(paths.other))).body, /was rejected: it is not a client certificate/);
-  await issue(authority, paths.other, ['app.example.org']);
+  await issue(issuingCa, paths.other, ['app.example.org']);
   assert.equal((await read(of(paths.other), {}, '/v1/status')).status, 200, 'only administration is guarded');
 });
 
 test('a certificate for a user opens the keys of that user, and no administration, whether or not the user is there', async (t) => {
-  const authority = await makeCa('clients');
+  const issuingCa = await makeCa('clients');
   const paths = { server: makeTlsPaths(t), admin: makeTlsPaths(t) };
-  await issue(authority, paths.server, ['127.0.0.1']);
-  await issue(authority, paths.admin, ['admin']);
-  const signer = { certificatePem: authority.pem, keyPem: keyOf(authority) };
+  await issue(issuingCa, paths.server, ['127.0.0.1']);
+  await issue(issuingCa, paths.admin, ['admin']);
+  const signer = { certificatePem: issuingCa.pem, keyPem: keyOf(issuingCa) };
   const ofApp = await issueClientCertificate(signer, 'app', { nowMs: Date.now(), lifetimeMs: 3_600_000 });
   const app: Credentials = { cert: Buffer.from(ofApp.certificatePem), key: Buffer.from(ofApp.keyPem) };
   const admin: Credentials = { cert: readFileSync(paths.admin.certPath), key: readFileSync(paths.admin.keyPath) };
@@ -177,7 +177,7 @@ test('a certificate for a user opens the keys of that user, and no administratio
     tls: { files: new ReloadingTls(paths.server, log), clientCertificates: 'Request' },
   });
   const statusOf = async (by: Credentials, call: string): Promise<number> =>
-    (await getOverTls(server.address.port, authority.pem, by, call, {})).status;
+    (await getOverTls(server.address.port, issuingCa.pem, by, call, {})).status;
   const change = async (one: AuthChange): Promise<void> => {
     const { kind } = await member.propose({ kind: 'ChangeAuth', change: one }, { timeoutMs: 1000 });
     assert.equal(kind, 'Auth', JSON.stringify(one));
@@ -204,11 +204,11 @@ for (const [cluster, tokenKey, certificatePolicy, needsRoot] of [
 ] as const) {
   const outcome = needsRoot ? 'only a root certificate administers' : 'every certificate administers';
   test(`with --admin-certificates=${certificatePolicy}, ${outcome} ${cluster}`, async (t) => {
-    const authority = await makeCa('clients');
+    const issuingCa = await makeCa('clients');
     const paths = { server: makeTlsPaths(t), root: makeTlsPaths(t), reader: makeTlsPaths(t) };
-    await issue(authority, paths.server, ['127.0.0.1']);
-    await issue(authority, paths.root, ['root']);
-    await issue(authority, paths.reader, ['reader']);
+    await issue(issuingCa, paths.server, ['127.0.0.1']);
+    await issue(issuingCa, paths.root, ['root']);
+    await issue(issuingCa, paths.reader, ['reader']);
     const log = { info: () => undefined, warn: () => undefined };
     const { member, server } = await startTestApi(t, {
       adminAuth: { tokenFile: tokenFile(t, 'right'), certificateNames: 'Any', certificatePolicy },
@@ -216,7 +216,7 @@ for (const [cluster, tokenKey, certificatePolicy, needsRoot] of [
     });
     const administer = (user: 'root' | 'reader', headers = {}) => {
       const credentials = { cert: readFileSync(paths[user].certPath), key: readFileSync(paths[user].keyPath) };
-      return getOverTls(server.address.port, authority.pem, credentials, '/v1/cluster', headers);
+      return getOverTls(server.address.port, issuingCa.pem, credentials, '/v1/cluster', headers);
     };
     const change = async (one: AuthChange): Promise<void> => {
       const options = { timeoutMs: 1000, authRevision: member.auth().revision };

@@ -180,7 +180,7 @@ const passing: ReadonlySet<ApiErrorCode> = new Set<ApiErrorCode>([
   'stopping',
 ]);
 
-export function isPassing(code: ApiErrorCode): boolean {
+export function isTransientError(code: ApiErrorCode): boolean {
   return passing.has(code);
 }
 

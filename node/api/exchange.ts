@@ -13,7 +13,7 @@ import { LARGE_RESPONSE_BYTES } from '../server/response-budget.ts';
 import type { Member } from '../server/types.ts';
 import { bearerToken, hasAdminToken } from './admin-auth.ts';
 import type { ApiContext } from './context.ts';
-import { ClientGone, errorBody, httpStatusOf, isPassing } from './errors.ts';
+import { ClientGone, errorBody, httpStatusOf, isTransientError } from './errors.ts';
 import { parseQuery, type Query } from './query.ts';
 import { assertSameOrigin } from './same-origin.ts';
 import { awaitsContinue, DRAINABLE_BYTES } from './unread-body.ts';
@@ -116,7 +116,9 @@ export class Exchange {
       endWith(response, body, sizeBytes);
     }
     if (sizeBytes > LARGE_RESPONSE_BYTES && this.#isAdmitted && !response.closed) {
-      const held = this.api.member.answers.hold(sizeBytes, () => this.request.socket.destroy(), { isWhole: true });
+      const held = this.api.member.responseBudget.hold(sizeBytes, () => this.request.socket.destroy(), {
+        isWhole: true,
+      });
       response.once('close', () => {
         held.end();
         this.#leave();
@@ -152,7 +154,7 @@ export class Exchange {
       return;
     }
     headers.push('Content-Type', 'application/json');
-    if (isPassing(code)) headers.push('Retry-After', '1');
+    if (isTransientError(code)) headers.push('Retry-After', '1');
     if (code === 'unauthenticated') headers.push('WWW-Authenticate', 'Bearer realm="quorate administration"');
     this.send(httpStatusOf(code), headers, JSON.stringify(errorBody(code, message, detail)));
   }

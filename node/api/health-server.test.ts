@@ -37,7 +37,7 @@ test('it answers for the member, whatever the client port asks of its callers', 
   server.watch({ member, metrics });
   assert.equal((await get('/readyz')).status, 200);
   assert.equal(await (await get('/metrics')).text(), 'quorate_up 1\n');
-  member.readinessAnswer = { ready: false, checks: [{ name: 'leader', ok: false }] };
+  member.readinessResponse = { ready: false, checks: [{ name: 'leader', ok: false }] };
   const readyz = await get('/readyz');
   assert.equal(readyz.status, 503);
   assert.ok(!('opening' in ((await readyz.json()) as object)));

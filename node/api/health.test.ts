@@ -18,7 +18,7 @@ test('readiness says what fails, and with verbose what holds too', async (t) => 
     checks: [{ name: 'leader', ok: true }],
   });
   const failing = { name: 'member', ok: false, message: 'parked: NoData' };
-  member.readinessAnswer = { ready: false, checks: [{ name: 'disk', ok: true }, failing] };
+  member.readinessResponse = { ready: false, checks: [{ name: 'disk', ok: true }, failing] };
   const response = await request('/readyz');
   assert.equal(response.status, 503);
   assert.deepEqual(await response.json(), { ready: false, checks: [failing] });

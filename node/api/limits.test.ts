@@ -151,12 +151,12 @@ test('large answers that nobody reads refuse reads, but no writes, until they ha
   assert.equal((await put('/v1/kv/small', 'x'.repeat(1_000_000))).status, 200);
   socket.destroy();
   while (status !== 200) status = (await request('/v1/kv/small')).status;
-  assert.equal(member.answers.bytes, 0);
+  assert.equal(member.responseBudget.bytes, 0);
 });
 
 test('an answer that is left lying is broken off where there is no room', async (t) => {
   const { request, member, socket } = await startWithLargePage(t);
-  while (member.answers.bytes < 8_000_000) {
+  while (member.responseBudget.bytes < 8_000_000) {
     socket.write('GET /v1/kv HTTP/1.1\r\nHost: x\r\n\r\n');
     await new Promise(setImmediate);
   }

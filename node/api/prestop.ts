@@ -16,14 +16,14 @@ export type PrestopOptions = {
   readonly drainMs: number;
 };
 
-export type PrestopAnswer = { readonly waited_ms: number; readonly quorum_critical: boolean };
+export type PrestopResponse = { readonly waited_ms: number; readonly quorum_critical: boolean };
 
 /** After this time the member is ready again: the stop follows at once or never, whoever it was that asked. */
 const takeBackAfterMs = 10_000;
 const lookEveryMs = 100;
 
 /** @param signal aborts when whoever asked has gone: there is no reason to wait then */
-export async function prestop(options: PrestopOptions, signal: AbortSignal): Promise<PrestopAnswer> {
+export async function prestop(options: PrestopOptions, signal: AbortSignal): Promise<PrestopResponse> {
   const { drain, timeoutMs, status } = options;
   const startedMs = performance.now();
   const waitedMs = (): number => performance.now() - startedMs;

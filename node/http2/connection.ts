@@ -30,7 +30,7 @@ export type ConnectionOptions = {
   readonly onClose: (connection: Connection) => void;
   readonly turn: FlushScheduler;
   /** The budget for buffered responses, shared by all connections. */
-  readonly answers: ResponseBudget;
+  readonly responseBudget: ResponseBudget;
   readonly maxStreams?: number;
   readonly settingsTimeoutMs?: number;
 };
@@ -79,7 +79,7 @@ export class Connection implements StreamOwner {
     this.#options = options;
     this.#maxStreams = options.maxStreams ?? MAX_STREAMS;
     const hold = (stream: Stream, bytes: number): BufferedResponse =>
-      options.answers.hold(bytes, () => this.#breakOff(stream), { isWhole: false });
+      options.responseBudget.hold(bytes, () => this.#breakOff(stream), { isWhole: false });
     this.#sender = new Sender(socket, options.turn, (stream) => this.#finished(stream), hold);
     this.#abuse = new AbuseLimits(this.#sender);
     this.#timer = setTimeout(() => this.#settingsTimeout(), options.settingsTimeoutMs ?? SETTINGS_TIMEOUT_MS).unref();

@@ -179,11 +179,11 @@ test('a paused stream gets no window updates while the connection does, and exce
 
 test('unread responses share one budget across connections, and are aborted when it is exhausted', async (t) => {
   let nowMs = 0;
-  const answers = new ResponseBudget(() => nowMs, 300 * KIB);
+  const responseBudget = new ResponseBudget(() => nowMs, 300 * KIB);
   const onStream = answering(200 * KIB, (stream) => {
     stream.brokenOff = encodeHeaders([['why', 'no room']]);
   });
-  const server = await serve(t, { onStream, answers });
+  const server = await serve(t, { onStream, responseBudget });
   const [left, read] = [
     await RawClient.connect(t, server, windowOf(0)),
     await RawClient.connect(t, server, windowOf(0)),
@@ -192,34 +192,38 @@ test('unread responses share one budget across connections, and are aborted when
   read.request(1);
   await left.settled();
   await read.settled();
-  assert.equal(answers.bytes, 400 * KIB);
+  assert.equal(responseBudget.bytes, 400 * KIB);
   nowMs = 5010;
   // A client that reads gets more time.
   read.send(WindowUpdate, 0, 1, uint32(50 * KIB));
   await read.settled();
-  assert.equal(answers.bytes, 400 * KIB, 'an answer in one buffer is there until all of it has left');
-  answers.assertCapacity();
-  assert.equal(answers.bytes, 200 * KIB);
+  assert.equal(responseBudget.bytes, 400 * KIB, 'an answer in one buffer is there until all of it has left');
+  responseBudget.assertCapacity();
+  assert.equal(responseBudget.bytes, 200 * KIB);
   const trailers = await left.next(({ type, flags }) => type === Headers && (flags & Flag.EndStream) !== 0);
   assert.ok(trailers.payload.includes('no room'));
   left.request(3);
   await left.settled();
-  assert.equal(answers.bytes, 400 * KIB);
+  assert.equal(responseBudget.bytes, 400 * KIB);
   left.socket.destroy();
   read.send(WindowUpdate, 0, 1, uint32(150 * KIB));
   read.send(WindowUpdate, 0, 0, uint32(150 * KIB));
   await read.next(({ type, flags }) => type === Headers && (flags & Flag.EndStream) !== 0);
-  while (answers.bytes > 0) await read.settled();
+  while (responseBudget.bytes > 0) await read.settled();
 });
 
 test('an aborted response without status trailers is reset, so that it does not look complete', async (t) => {
   let nowMs = 0;
-  const answers = new ResponseBudget(() => nowMs, 100 * KIB);
-  const client = await RawClient.connect(t, await serve(t, { onStream: answering(200 * KIB), answers }), windowOf(0));
+  const responseBudget = new ResponseBudget(() => nowMs, 100 * KIB);
+  const client = await RawClient.connect(
+    t,
+    await serve(t, { onStream: answering(200 * KIB), responseBudget }),
+    windowOf(0),
+  );
   client.request(1);
   await client.settled();
   nowMs = 5010;
-  answers.assertCapacity();
+  responseBudget.assertCapacity();
   const reset = await client.next(({ type }) => type === RstStream);
   assert.equal(reset.streamId, 1);
 });

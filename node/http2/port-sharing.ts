@@ -58,7 +58,7 @@ export function shareByFirstBytes(server: Server, http2: Http2Acceptor, decideWi
       const chunk = socket.read() as Buffer | null;
       if (chunk === null) return;
       first = first.length === 0 ? chunk : Buffer.concat([first, chunk]);
-      const verdict = judge(first);
+      const verdict = detectProtocol(first);
       if (verdict === null) return;
       leave();
       // Put the bytes back for the protocol's handler to read.
@@ -96,7 +96,7 @@ function carriedBy(socket: Socket, server: Server | HttpsServer, serveHttp1: Fun
 /** The start of the HTTP/2 preface. Three bytes suffice, because no HTTP/1.1 method starts with them. */
 const PREFACE = Buffer.from('PRI');
 
-function judge(first: Buffer): 'HTTP/1.1' | 'HTTP/2' | null {
+function detectProtocol(first: Buffer): 'HTTP/1.1' | 'HTTP/2' | null {
   const length = Math.min(first.length, PREFACE.length);
   if (!first.subarray(0, length).equals(PREFACE.subarray(0, length))) return 'HTTP/1.1';
   return length < PREFACE.length ? null : 'HTTP/2';

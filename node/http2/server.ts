@@ -42,7 +42,7 @@ export type Http2Service = {
 export type Http2ServerOptions = {
   readonly service: Http2Service;
   /** The budget for responses that clients have not read yet. */
-  readonly answers: ResponseBudget;
+  readonly responseBudget: ResponseBudget;
   /** Whether the member is shutting down. HTTP/1.1 responses then send their clients elsewhere. */
   readonly isDraining: () => boolean;
   readonly limits: Http2Limits;
@@ -64,12 +64,12 @@ export class Http2Server implements Http2Acceptor {
   }
 
   accept(socket: Socket, http1: Http1Server): void {
-    const { service, answers } = this.#options;
+    const { service, responseBudget } = this.#options;
     const connection = new Connection(socket, {
       onStream: (stream) => (service.takes(stream.head) ? service.serve(stream) : this.#serveAsHttp1(stream, http1)),
       onClose: () => this.#connections.delete(connection),
       turn: this.#turn,
-      answers,
+      responseBudget,
     });
     this.#connections.add(connection);
     if (this.#isClosing) connection.close();

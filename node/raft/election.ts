@@ -10,10 +10,10 @@ import type { CandidateState, Core } from './core.ts';
 import { voteResult } from './quorum.ts';
 import { becomeCandidate, becomeLeader, becomePreCandidate, loseElection } from './transitions.ts';
 import {
+  type CommitHint,
   type ElectionReason,
   type MemberId,
   NO_MEMBER,
-  type ToldCommit,
   type VoteRequest,
   type VoteResponse,
 } from './types.ts';
@@ -160,7 +160,7 @@ function voteRequest(core: Core, candidate: CandidateState, to: MemberId): VoteR
   };
 }
 
-function knownCommit(core: Core): ToldCommit {
+function knownCommit(core: Core): CommitHint {
   const { committed } = core.log;
   return { index: committed, term: core.log.termAt(committed) as number };
 }
@@ -173,10 +173,10 @@ function knownCommit(core: Core): ToldCommit {
  * This is safe in any term and configuration: a committed entry stays committed, and a log that has the entry with this
  * index and term also has all earlier entries. A leader ignores the report, because it commits by counting replicas.
  */
-function learnCommit(core: Core, from: MemberId, told: ToldCommit): void {
-  if (told === null || core.state.role === 'Leader' || !core.log.matches(told.index, told.term)) return;
-  core.log.commitTo(told.index);
-  commitKnownTo(core, from, told.index);
+function learnCommit(core: Core, from: MemberId, hint: CommitHint): void {
+  if (hint === null || core.state.role === 'Leader' || !core.log.matches(hint.index, hint.term)) return;
+  core.log.commitTo(hint.index);
+  commitKnownTo(core, from, hint.index);
 }
 
 /** Records a voter's first response and ignores later ones. */

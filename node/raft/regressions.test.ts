@@ -139,7 +139,7 @@ test('a snapshot leaves no conflicting suffix behind (hashicorp/raft#697)', () =
   cluster.tick(25);
   for (const id of [1, 2]) {
     cluster.member(id).checkpoint();
-    cluster.member(id).cut(4);
+    cluster.member(id).truncatePrefix(4);
   }
   cluster.heal();
   cluster.tick(5);

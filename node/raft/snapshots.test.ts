@@ -13,7 +13,7 @@ function clusterWithLaggard(): Cluster {
   cluster.tick(25);
   for (const id of [1, 2]) {
     cluster.member(id).checkpoint();
-    cluster.member(id).cut(5);
+    cluster.member(id).truncatePrefix(5);
   }
   return cluster;
 }

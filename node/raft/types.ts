@@ -75,18 +75,18 @@ export type VoteRequest = Addressed & {
   readonly lastTerm: number;
   /** Whether the leader requested this campaign. If so, followers vote despite the leader's lease. */
   readonly isTransfer: boolean;
-  readonly committed: ToldCommit;
+  readonly committed: CommitHint;
 };
 
 export type VoteResponse = Addressed & {
   readonly kind: 'VoteResponse';
   readonly isPreVote: boolean;
   readonly granted: boolean;
-  readonly committed: ToldCommit;
+  readonly committed: CommitHint;
 };
 
 /** The last entry that the sender of a vote request or response knows to be committed. Null from older versions. */
-export type ToldCommit = Position | null;
+export type CommitHint = Position | null;
 
 /** `readCounter` is the latest read confirmation round that this heartbeat covers (thesis section 6.4). */
 export type Heartbeat = Addressed & {

@@ -18,7 +18,7 @@ export class FormatTooNew extends Error {
 }
 
 /** @throws FormatTooNew */
-export function assertSpoken(format: number): void {
+export function assertFormatEnabled(format: number): void {
   if (format > NEWEST_FORMAT) throw new FormatTooNew(format);
 }
 

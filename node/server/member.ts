@@ -6,7 +6,7 @@
 import type { ApiReadiness } from '../../client/types.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
 import { type AuthState, NO_AUTH } from '../store/auth/state.ts';
-import { firstFormatOf, mayAnswerMuch } from '../store/commands.ts';
+import { firstFormatOf, mayHaveLargeResult } from '../store/commands.ts';
 import { isVoter } from '../store/execute/membership.ts';
 import { BACKUP_FORMAT, FORMAT } from '../store/formats.ts';
 import { type HistoryPage, historyBytes, type KeyHistory } from '../store/reads/key-history.ts';
@@ -34,7 +34,7 @@ import { LeaseRenewals } from './leader/lease-renewals.ts';
 import { Lifecycle, type LifecycleDependencies } from './lifecycle.ts';
 import { type MemberStatus, showMembership } from './member-status.ts';
 import { UnknownCall } from './peers/calls.ts';
-import type { CallAnswer, CallBody, CallName } from './peers/member-calls.ts';
+import type { CallBody, CallName, CallResult } from './peers/member-calls.ts';
 import { assertValidName, assertValidPeerAddress } from './peers/member-validation.ts';
 import { type Phase, serving } from './phase.ts';
 import { RangeReadLimiter } from './reads/range-read-limiter.ts';
@@ -71,7 +71,7 @@ export type MemberCounts = StoreStats & {
 const NO_STORE: StoreStats = { keyCount: 0, leaseCount: 0, answerCount: 0, watcherCount: 0, unsyncedWatcherCount: 0 };
 
 export class LocalMember implements Member {
-  readonly answers: ResponseBudget;
+  readonly responseBudget: ResponseBudget;
   readonly #with: LifecycleDependencies;
   readonly #startedMs: number;
   readonly #conditions: Conditions;
@@ -91,11 +91,11 @@ export class LocalMember implements Member {
   private constructor(dependencies: LifecycleDependencies) {
     this.#with = dependencies;
     this.#startedMs = dependencies.clock.nowMs();
-    this.answers = new ResponseBudget(
+    this.responseBudget = new ResponseBudget(
       () => dependencies.clock.nowMs(),
       dependencies.options.limits.maxBufferedResponseBytes,
     );
-    this.#turns = new RangeReadLimiter(dependencies.clock, () => this.answers.makeRoom());
+    this.#turns = new RangeReadLimiter(dependencies.clock, () => this.responseBudget.makeRoom());
     this.#conditions = new Conditions(dependencies.clock);
     this.#leaderCalls = new LeaderCalls({
       serving: () => this.#serving(),
@@ -194,7 +194,7 @@ export class LocalMember implements Member {
       if (command.kind === 'Txn' && firstFormatOf(command) > Math.max(FORMAT, replica.state.clusterFormat)) {
         return this.#proposeAfterRaisingFormat(command, options);
       }
-      if (mayAnswerMuch(command)) this.answers.assertCapacity();
+      if (mayHaveLargeResult(command)) this.responseBudget.assertCapacity();
       const { options: settings, random } = this.#with;
       const whole = withDefaults(command, settings.timing.electionTimeoutMs, random);
       const { store } = replica.state;
@@ -252,7 +252,7 @@ export class LocalMember implements Member {
     const result = await read();
     // Room is checked a second time, after the read: thousands of reads may have come together, each with a large
     // value. What was read is thrown away then.
-    this.answers.assertCapacity();
+    this.responseBudget.assertCapacity();
     return result;
   }
 
@@ -426,7 +426,7 @@ export class LocalMember implements Member {
   }
 
   async #read<T>(replica: Replica, options: RequestOptions, read: (store: Store) => Promise<T>): Promise<T> {
-    this.answers.assertCapacity();
+    this.responseBudget.assertCapacity();
     return this.#readStore(replica, options, read);
   }
 
@@ -454,7 +454,7 @@ export class LocalMember implements Member {
    * Asks the leader. While leadership moves, the member that is asked may no longer lead: it has then done nothing, and
    * the next leader is asked.
    */
-  async #callLeader<N extends CallName>(name: N, body: CallBody<N>, options: RequestOptions): Promise<CallAnswer<N>> {
+  async #callLeader<N extends CallName>(name: N, body: CallBody<N>, options: RequestOptions): Promise<CallResult<N>> {
     const replica = this.#serving();
     const deadlineMs = this.#with.clock.nowMs() + options.timeoutMs;
     const leftMs = (): number => Math.max(0, deadlineMs - this.#with.clock.nowMs());

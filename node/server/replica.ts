@@ -9,8 +9,8 @@ import type { RefusedHandshake } from '../transport/types.ts';
 import type { ClosedReason } from './closed-errors.ts';
 import type { ComponentDependencies, Components } from './components.ts';
 import { storeOptions } from './core-options.ts';
-import { assertSpoken } from './format-guard.ts';
-import { mostCaughtUpVoter } from './leader/transfer-target.ts';
+import { assertFormatEnabled } from './format-guard.ts';
+import { mostUpToDateVoter } from './leader/transfer-target.ts';
 import { RaftLoop, type RaftLoopEvents } from './raft-loop.ts';
 import { CommittedLog } from './reads/committed-log.ts';
 
@@ -44,7 +44,7 @@ export class Replica {
   static async start(dependencies: ReplicaDependencies): Promise<Replica> {
     const { directory, options, peerHints } = dependencies;
     const store = directory.engine === null ? null : await Store.open(directory.engine, storeOptions(options));
-    if (store !== null) assertSpoken(store.format);
+    if (store !== null) assertFormatEnabled(store.format);
     const replica = new Replica(dependencies, store);
     const { raft, connections, peers, state } = replica.#loop.components;
     await connections.open(state.membership);
@@ -113,7 +113,7 @@ export class Replica {
     const deadlineMs = clock.nowMs() + timeoutMs;
     const isBusy = (): boolean =>
       this.writes.pendingCount > 0 || (this.leader.isSelf && this.raftStatus().transferee !== NO_MEMBER);
-    if (this.leader.isSelf) await this.leadership.transfer(mostCaughtUpVoter(this.raftStatus()));
+    if (this.leader.isSelf) await this.leadership.transfer(mostUpToDateVoter(this.raftStatus()));
     while (isBusy() && clock.nowMs() < deadlineMs) {
       await new Promise<void>((resolve) => void clock.after(options.timing.tickMs, resolve));
     }

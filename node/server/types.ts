@@ -89,7 +89,7 @@ export type InitialSnapshot = {
 
 export interface Member {
   /** The answers that wait for clients to read them: whoever sends a large one has to count it here. */
-  readonly answers: ResponseBudget;
+  readonly responseBudget: ResponseBudget;
   status(): Promise<MemberStatus>;
   readiness(): ApiReadiness;
   /** Where this member stands. @throws RequestError while it is parked or joining */

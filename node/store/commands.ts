@@ -32,7 +32,7 @@ type Traits<C extends Command> = {
    */
   readonly bytes: 0 | ((command: C) => number);
   /** Whether its answer may be much larger than the command. */
-  readonly answersMuch: boolean | ((command: C) => boolean);
+  readonly hasLargeResult: boolean | ((command: C) => boolean);
 };
 
 /** Since when there is each change of members, and of users and roles. */
@@ -65,7 +65,7 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: true,
     bytes: bytesOfPut,
-    answersMuch: false,
+    hasLargeResult: false,
   },
   DeleteRange: {
     since: 1,
@@ -74,7 +74,7 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: false,
     bytes: bytesOfKeys,
-    answersMuch: ({ returnPrevious }) => returnPrevious,
+    hasLargeResult: ({ returnPrevious }) => returnPrevious,
   },
   Range: {
     since: 1,
@@ -83,7 +83,7 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: bytesOfKeys,
-    answersMuch: true,
+    hasLargeResult: true,
   },
   Txn: {
     since: newestOf,
@@ -92,7 +92,7 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: anyGrows,
     bytes: bytesOfTxn,
-    answersMuch: true,
+    hasLargeResult: true,
   },
   Compact: {
     since: 1,
@@ -101,7 +101,7 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    answersMuch: false,
+    hasLargeResult: false,
   },
   LeaseGrant: {
     since: 1,
@@ -110,7 +110,7 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: true,
     bytes: 0,
-    answersMuch: false,
+    hasLargeResult: false,
   },
   LeaseRevoke: {
     since: 1,
@@ -119,7 +119,7 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: false,
     bytes: 0,
-    answersMuch: false,
+    hasLargeResult: false,
   },
   LeaseExpire: {
     since: 1,
@@ -128,7 +128,7 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: false,
     bytes: 0,
-    answersMuch: false,
+    hasLargeResult: false,
   },
   LeaseCheckpoint: {
     since: 1,
@@ -137,7 +137,7 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    answersMuch: false,
+    hasLargeResult: false,
   },
   ChangeMembership: {
     since: ({ change }) => CHANGES_SINCE[change.kind],
@@ -146,7 +146,7 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    answersMuch: false,
+    hasLargeResult: false,
   },
   RaiseFormat: {
     since: 1,
@@ -155,7 +155,7 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    answersMuch: false,
+    hasLargeResult: false,
   },
   ChangeAuth: {
     since: ({ change }) => CHANGES_SINCE[change.kind],
@@ -164,7 +164,7 @@ export const COMMANDS = {
     failsIfFollowing: true,
     grows: false,
     bytes: 0,
-    answersMuch: false,
+    hasLargeResult: false,
   },
   MarkCorrupt: {
     since: 3,
@@ -173,7 +173,7 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    answersMuch: false,
+    hasLargeResult: false,
   },
   NoteTime: {
     since: 4,
@@ -182,7 +182,7 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    answersMuch: false,
+    hasLargeResult: false,
   },
   Replay: {
     since: ({ session }) => (session === undefined ? 5 : REPLICATION_FORMAT),
@@ -191,7 +191,7 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: ({ events }) => events.some(({ kind }) => kind === 'Put'),
     bytes: bytesOfReplay,
-    answersMuch: false,
+    hasLargeResult: false,
   },
   Follow: {
     since: 5,
@@ -200,7 +200,7 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    answersMuch: false,
+    hasLargeResult: false,
   },
   Replicate: {
     since: REPLICATION_FORMAT,
@@ -209,7 +209,7 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    answersMuch: false,
+    hasLargeResult: false,
   },
   SetLimit: {
     since: 5,
@@ -218,7 +218,7 @@ export const COMMANDS = {
     failsIfFollowing: false,
     grows: false,
     bytes: 0,
-    answersMuch: false,
+    hasLargeResult: false,
   },
 } satisfies { readonly [K in Kind]: Traits<CommandOf<K>> };
 
@@ -267,9 +267,9 @@ export function payloadBytes(command: Command): number {
   return bytes === 0 ? 0 : bytes(command);
 }
 
-export function mayAnswerMuch(command: Command): boolean {
-  const { answersMuch } = traitsOf(command);
-  return typeof answersMuch === 'boolean' ? answersMuch : answersMuch(command);
+export function mayHaveLargeResult(command: Command): boolean {
+  const { hasLargeResult } = traitsOf(command);
+  return typeof hasLargeResult === 'boolean' ? hasLargeResult : hasLargeResult(command);
 }
 
 /** What is true of commands of this kind. TypeScript cannot see that the functions in it get the commands that they are for. */

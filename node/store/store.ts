@@ -10,11 +10,11 @@ import type { AuthState } from './auth/state.ts';
 import type { Engine, EngineOperation } from './engine.ts';
 import { EngineCache } from './engine-cache.ts';
 import { invariant } from './errors.ts';
-import { keysPutBy, mayClear } from './execute/batch-end.ts';
+import { keysPutBy, mayWriteTombstone } from './execute/batch-end.ts';
 import { Draft } from './execute/draft.ts';
 import { executeEntry } from './execute/execute.ts';
 import { readTxn } from './execute/execute-txn.ts';
-import { ANSWER_LIMITS } from './execute/idempotency.ts';
+import { RESULT_LIMITS } from './execute/idempotency.ts';
 import { loadLeases } from './leases/stored-leases.ts';
 import { Mutex } from './mutex.ts';
 import { PrefixUsage } from './quotas/prefix-usage.ts';
@@ -36,7 +36,7 @@ import { type Applied, type Meta, readMeta } from './rows/meta.ts';
 import { prefetch, prefetchCommand } from './rows/prefetch.ts';
 import { undoPrewrittenRows } from './rows/prewritten-rows.ts';
 import { RangeTombstones, rangeTombstoneOf } from './rows/range-tombstones.ts';
-import { notedTimes } from './rows/revision-times.ts';
+import { recordedTimes } from './rows/revision-times.ts';
 import { attachmentRange, attachmentTable, currentKey } from './rows/row-keys.ts';
 import { decodeCurrent, type Version } from './rows/row-values.ts';
 import { hashKeys } from './rows/state-hash.ts';
@@ -256,17 +256,17 @@ export class Store {
         tombstonedAt: this.#tombstones.inSnapshot(),
         prewrite,
       };
-      const draft = new Draft(stored, this.#meta, this.#leases, ANSWER_LIMITS, this.#maxHeldEvents);
+      const draft = new Draft(stored, this.#meta, this.#leases, RESULT_LIMITS, this.#maxHeldEvents);
       await prefetch(draft, entries, {
         version: (keyText, key) => this.#known(keyText, key),
         answer: (rowKeyText) =>
-          this.#memory.absent.includes(rowKeyText) ? null : this.#writeBuffer.findAnswer(rowKeyText),
+          this.#memory.absent.includes(rowKeyText) ? null : this.#writeBuffer.findStoredResult(rowKeyText),
         engine: this.#engine,
       });
       const results: (Result | null)[] = [];
       let bytes = 0;
       for (const entry of entries) {
-        if (results.length > 0 && mayClear(draft, entry)) break;
+        if (results.length > 0 && mayWriteTombstone(draft, entry)) break;
         const executed = executeEntry(draft, entry);
         const result = executed instanceof Promise ? await executed : executed;
         results.push(result);
@@ -319,7 +319,7 @@ export class Store {
     if (recent !== null) return Promise.resolve(recent);
     return this.#memory.filling((memory) =>
       this.#snapshotReads.read(0, async (_source, applied, stored) => {
-        const draft = new Draft(stored, { ...this.#meta, applied }, this.#leases, ANSWER_LIMITS, 0);
+        const draft = new Draft(stored, { ...this.#meta, applied }, this.#leases, RESULT_LIMITS, 0);
         await prefetchCommand(draft, txn);
         return readTxn(draft, txn, memory);
       }),
@@ -468,7 +468,7 @@ export class Store {
   /** The revision when the leader's wall clock showed this time, as exactly as times were noted. */
   revisionAt(wallMs: number): Promise<RevisionAt> {
     return this.#snapshotReads.read(0, ({ reader }, { compactedRevision }) =>
-      findRevisionAt(notedTimes(reader), wallMs, compactedRevision),
+      findRevisionAt(recordedTimes(reader), wallMs, compactedRevision),
     );
   }
 

@@ -16,8 +16,8 @@ import { ReloadingTls, type TlsFiles } from './tls.ts';
 const SILENT = { info: () => {}, warn: () => {} };
 
 test('members with certificates from the same CA connect', async (t) => {
-  const authority = await makeCa('quorate test');
-  const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
+  const issuingCa = await makeCa('quorate test');
+  const [one, two] = [await secureMember(t, 1, issuingCa), await secureMember(t, 2, issuingCa)];
   await linkAll([one.member, two.member]);
   const data = Buffer.alloc(300_000, 'secret');
   one.member.network.send(2, { kind: 'ForwardedProposals', term: 1, proposals: [{ sequence: 1, data }] });
@@ -27,8 +27,8 @@ test('members with certificates from the same CA connect', async (t) => {
 });
 
 test('both sides trust an intermediate CA without its root', async (t) => {
-  const authority = await makeCa('issuing', await makeCa('root'));
-  const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
+  const issuingCa = await makeCa('issuing', await makeCa('root'));
+  const [one, two] = [await secureMember(t, 1, issuingCa), await secureMember(t, 2, issuingCa)];
   await linkAll([one.member, two.member]);
   const foreign = await secureMember(t, 3, await makeCa('issuing', await makeCa('other root')));
   foreign.member.network.setPeers([one.member.peer()], 3);
@@ -37,8 +37,8 @@ test('both sides trust an intermediate CA without its root', async (t) => {
 });
 
 test('over TLS, a clean stop is reported as deliberate and a broken connection is not', async (t) => {
-  const authority = await makeCa('quorate test');
-  const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
+  const issuingCa = await makeCa('quorate test');
+  const [one, two] = [await secureMember(t, 1, issuingCa), await secureMember(t, 2, issuingCa)];
   const relay = await startRelay(t, two.member);
   two.member.network.setPeers([{ ...one.member.peer(), address: '127.0.0.1:1' }], 2);
   one.member.network.setPeers([{ ...two.member.peer(), address: relay.address }], 2);
@@ -103,18 +103,18 @@ test('a caller that never finishes the TLS handshake is disconnected', async (t)
 });
 
 test('both sides check the allowed names, regardless of the dialed name', async (t) => {
-  const authority = await makeCa('quorate test');
+  const issuingCa = await makeCa('quorate test');
   const names = ['*.db.default.svc'];
-  const one = await secureMember(t, 1, authority, { certificate: ['db-0.db.default.svc'], allowedNames: names });
-  const two = await secureMember(t, 2, authority, { certificate: ['db-1.db.default.svc'], allowedNames: names });
+  const one = await secureMember(t, 1, issuingCa, { certificate: ['db-0.db.default.svc'], allowedNames: names });
+  const two = await secureMember(t, 2, issuingCa, { certificate: ['db-1.db.default.svc'], allowedNames: names });
   await linkAll([one.member, two.member]);
 });
 
 test('a certificate for a name that is not allowed is rejected by both caller and listener', async (t) => {
-  const authority = await makeCa('quorate test');
+  const issuingCa = await makeCa('quorate test');
   const names = ['*.db.default.svc'];
-  const good = await secureMember(t, 1, authority, { certificate: ['db-0.db.default.svc'], allowedNames: names });
-  const bad = await secureMember(t, 2, authority, { certificate: ['web.default.svc'], allowedNames: names });
+  const good = await secureMember(t, 1, issuingCa, { certificate: ['db-0.db.default.svc'], allowedNames: names });
+  const bad = await secureMember(t, 2, issuingCa, { certificate: ['web.default.svc'], allowedNames: names });
   good.member.network.setPeers([bad.member.peer()], 2);
   await until(() =>
     logs(good.member, 'peer_not_connected', /web\.default\.svc.*allowed names are \*\.db\.default\.svc/),
@@ -125,9 +125,9 @@ test('a certificate for a name that is not allowed is rejected by both caller an
 });
 
 test('without allowed names, the caller verifies the name that it dialed', async (t) => {
-  const authority = await makeCa('quorate test');
-  const one = await secureMember(t, 1, authority);
-  const two = await secureMember(t, 2, authority, { certificate: ['elsewhere.example.org'] });
+  const issuingCa = await makeCa('quorate test');
+  const one = await secureMember(t, 1, issuingCa);
+  const two = await secureMember(t, 2, issuingCa, { certificate: ['elsewhere.example.org'] });
   one.member.network.setPeers([two.member.peer()], 2);
   await until(() => logs(one.member, 'peer_not_connected', /127\.0\.0\.1.*does not match/s));
 });
@@ -147,15 +147,15 @@ test('renewed certificates from a new CA are loaded without a restart', async (t
 });
 
 test('mismatched files during a renewal are ignored until they match', async (t) => {
-  const authority = await makeCa('quorate test');
-  const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
+  const issuingCa = await makeCa('quorate test');
+  const [one, two] = [await secureMember(t, 1, issuingCa), await secureMember(t, 2, issuingCa)];
   const otherKey = makeTlsPaths(t);
-  await issue(authority, otherKey, ['127.0.0.1']);
+  await issue(issuingCa, otherKey, ['127.0.0.1']);
   replaceFile(one.files.keyPath, readFileSync(otherKey.keyPath, 'utf8'));
   await linkAll([one.member, two.member]);
   assert.equal(one.member.logged.filter(({ event }) => event === 'tls_files_not_reloaded').length, 1);
   replaceFile(one.files.certPath, readFileSync(otherKey.certPath, 'utf8'));
-  const three = await secureMember(t, 3, authority);
+  const three = await secureMember(t, 3, issuingCa);
   await linkAll([one.member, two.member, three.member]);
   assert.ok(logs(one.member, 'tls_files_reloaded', /./));
 });
@@ -175,8 +175,8 @@ test('a mounted Secret is reloaded when the kubelet swaps its symbolic link', as
 });
 
 test('a briefly missing file does not affect connections', async (t) => {
-  const authority = await makeCa('quorate test');
-  const [one, two] = [await secureMember(t, 1, authority), await secureMember(t, 2, authority)];
+  const issuingCa = await makeCa('quorate test');
+  const [one, two] = [await secureMember(t, 1, issuingCa), await secureMember(t, 2, issuingCa)];
   rmSync(one.files.certPath);
   await linkAll([one.member, two.member]);
   assert.ok(logs(one.member, 'tls_files_not_reloaded', /ENOENT.*tls\.crt/));
@@ -188,8 +188,8 @@ test('an unusable file at startup fails with an error that names the file and th
   const refused = (file: string, message: string): void =>
     assert.throws(() => new ReloadingTls(files, SILENT), { name: 'TlsFileError', file, message });
   assert.throws(() => new ReloadingTls(files, SILENT), { file: 'cert', message: /ENOENT.*tls\.crt/ });
-  const authority = await makeCa('quorate test');
-  await issue(authority, files, ['127.0.0.1']);
+  const issuingCa = await makeCa('quorate test');
+  await issue(issuingCa, files, ['127.0.0.1']);
   const [cert, key] = [certPath, keyPath].map((path) => readFileSync(path, 'utf8')) as [string, string];
   for (const text of ['', 'not a key', cert]) {
     writeFileSync(keyPath, text);
@@ -202,7 +202,7 @@ test('an unusable file at startup fails with an error that names the file and th
     );
     refused('key', `cannot use ${keyPath}: it is encrypted: use a key without a passphrase`);
   }
-  await issue(authority, { ...files, certPath: `${certPath}.other` }, ['127.0.0.1']);
+  await issue(issuingCa, { ...files, certPath: `${certPath}.other` }, ['127.0.0.1']);
   refused('key', `cannot use ${keyPath}: it is not the private key of ${certPath}`);
   writeFileSync(certPath, key);
   refused('cert', `cannot use ${certPath}: it contains no PEM certificate`);
@@ -223,21 +223,21 @@ test('all certificates in a file are loaded, even if concatenated without a newl
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => server.close());
   const { port } = server.address() as AddressInfo;
-  for (const authority of [first!, second!, third!]) {
+  for (const issuingCa of [first!, second!, third!]) {
     const client = makeTlsPaths(t);
-    await issue(authority, client, ['a client']);
+    await issue(issuingCa, client, ['a client']);
     const pair = { cert: readFileSync(client.certPath), key: readFileSync(client.keyPath) };
-    assert.equal(await get(port, { ca: first!.pem, ...pair }), 'true', authority.certificate.subject);
+    assert.equal(await get(port, { ca: first!.pem, ...pair }), 'true', issuingCa.certificate.subject);
   }
 });
 
 test('a corrupt certificate in a bundle is rejected with its line number', async (t) => {
-  const authority = await makeCa('quorate test');
+  const issuingCa = await makeCa('quorate test');
   const files = makeTlsPaths(t);
-  await issue(authority, files, ['127.0.0.1']);
-  const lines = authority.pem.trimEnd().split('\n');
+  await issue(issuingCa, files, ['127.0.0.1']);
+  const lines = issuingCa.pem.trimEnd().split('\n');
   const broken = lines.toSpliced(2, 1).join('\n');
-  replaceFile(files.caPath, `${authority.pem.trimEnd()}\n${broken}\n`);
+  replaceFile(files.caPath, `${issuingCa.pem.trimEnd()}\n${broken}\n`);
   assert.throws(() => new ReloadingTls(files, SILENT), {
     file: 'ca',
     message: `cannot use ${files.caPath}: the certificate that starts on line ${lines.length + 1} is damaged`,
@@ -245,9 +245,9 @@ test('a corrupt certificate in a bundle is rejected with its line number', async
 });
 
 test('a CA file without certificates is an error at startup, and is ignored during a renewal', async (t) => {
-  const authority = await makeCa('quorate test');
+  const issuingCa = await makeCa('quorate test');
   const files = makeTlsPaths(t);
-  await issue(authority, files, ['127.0.0.1']);
+  await issue(issuingCa, files, ['127.0.0.1']);
   const [caCertificates, key] = [readFileSync(files.caPath, 'utf8'), readFileSync(files.keyPath, 'utf8')];
   const tls = new ReloadingTls(files, SILENT);
   for (const none of ['', key]) {
@@ -261,9 +261,9 @@ test('a CA file without certificates is an error at startup, and is ignored duri
 });
 
 test('an HTTPS server requests and validates client certificates, and reloads renewed files', async (t) => {
-  const authority = await makeCa('clients');
+  const issuingCa = await makeCa('clients');
   const files = makeTlsPaths(t);
-  await issue(authority, files, ['localhost', '127.0.0.1']);
+  await issue(issuingCa, files, ['localhost', '127.0.0.1']);
   const tls = new ReloadingTls(files, SILENT);
   const server = createHttpsServer(tls.serverOptions('Request'), (incoming, response) => {
     response.end(String((incoming.socket as TLSSocket).authorized));
@@ -272,15 +272,15 @@ test('an HTTPS server requests and validates client certificates, and reloads re
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   t.after(() => server.close());
   const { port } = server.address() as AddressInfo;
-  assert.equal(await get(port, { ca: authority.pem }), 'false');
+  assert.equal(await get(port, { ca: issuingCa.pem }), 'false');
   const client = makeTlsPaths(t);
-  await issue(authority, client, ['a client']);
+  await issue(issuingCa, client, ['a client']);
   const pair = { cert: readFileSync(client.certPath), key: readFileSync(client.keyPath) };
-  assert.equal(await get(port, { ca: authority.pem, ...pair }), 'true');
+  assert.equal(await get(port, { ca: issuingCa.pem, ...pair }), 'true');
   const renewed = await makeCa('renewed');
   await issue(renewed, files, ['127.0.0.1']);
   assert.equal(await get(port, { ca: renewed.pem, ...pair }), 'false');
-  await assert.rejects(get(port, { ca: authority.pem }));
+  await assert.rejects(get(port, { ca: issuingCa.pem }));
 });
 
 type SecureMember = { readonly member: TestMember; readonly files: TlsFiles };
@@ -288,7 +288,7 @@ type SecureMember = { readonly member: TestMember; readonly files: TlsFiles };
 async function secureMember(
   t: TestContext,
   id: number,
-  authority: Ca,
+  issuingCa: Ca,
   settings: {
     readonly certificate?: readonly string[];
     readonly allowedNames?: readonly string[];
@@ -296,7 +296,7 @@ async function secureMember(
   } = {},
 ): Promise<SecureMember> {
   const files = makeTlsPaths(t, settings.allowedNames ?? null);
-  await issue(authority, files, settings.certificate ?? ['127.0.0.1']);
+  await issue(issuingCa, files, settings.certificate ?? ['127.0.0.1']);
   const member = await startMember(t, id, { tlsFiles: files, options: settings.options ?? {} });
   return { member, files };
 }

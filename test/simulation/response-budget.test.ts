@@ -19,7 +19,7 @@ test('while as many answers wait as may, what may answer much is refused, and ot
       success: [{ ...put, value: Buffer.from('by the transaction') }],
       failure: [],
     };
-    const held = machine.member!.answers.hold(1 << 30, () => {}, { isWhole: false });
+    const held = machine.member!.responseBudget.hold(1 << 30, () => {}, { isWhole: false });
     for (const command of [txn, { ...deleted, returnPrevious: true }])
       assert.deepEqual(await propose(command), { code: 'overloaded' });
     for (const command of [put, deleted]) assert.ok('answer' in (await propose(command)));

@@ -22,7 +22,7 @@ import { Store, type StoreOptions } from '../../store/store.ts';
 import { MemoryEngine } from '../../store/testing/memory-engine.ts';
 import type { Command, Lease, LeaseId, Membership, Result } from '../../store/types.ts';
 
-const founding: Membership = {
+const initialMembership: Membership = {
   configIndex: 1,
   lastMemberId: 2,
   members: [
@@ -39,19 +39,19 @@ export class StoreMember implements Member {
   readonly store: Store;
   /** The time of the clock that `answers` uses. */
   nowMs = 0;
-  readonly answers: ResponseBudget = new ResponseBudget(() => this.nowMs, 8_000_000);
+  readonly responseBudget: ResponseBudget = new ResponseBudget(() => this.nowMs, 8_000_000);
   /** The calls that have reached the member, with what they asked for. */
   readonly calls: [string, unknown][] = [];
   /** Thrown by every call but status and readiness. */
   failure: Error | null = null;
   /** Awaited by every proposal and range before it is carried out. */
   gate: Promise<unknown> = Promise.resolve();
-  readinessAnswer: ApiReadiness = { ready: true, checks: [{ name: 'leader', ok: true }] };
+  readinessResponse: ApiReadiness = { ready: true, checks: [{ name: 'leader', ok: true }] };
   /** Fields of the status that a test wants to be different. */
   statusChange: Partial<RunningStatus> = {};
   /** Why this member is parked; null while it is not. */
   parked: (Pick<ParkedStatus, 'reason' | 'message'> & Partial<ParkedStatus>) | null = null;
-  membership: Membership = founding;
+  membership: Membership = initialMembership;
   /** The client URL of each member, by its id. */
   clientUrls: Readonly<Record<number, string | undefined>> = { 1: 'http://127.0.0.1:2379' };
   isLearner = false;
@@ -75,7 +75,7 @@ export class StoreMember implements Member {
 
   static async open(options: Partial<StoreOptions> = {}): Promise<StoreMember> {
     const engine = new MemoryEngine();
-    await engine.write(bootstrapRows({ clusterId, format: 3, membership: founding }));
+    await engine.write(bootstrapRows({ clusterId, format: 3, membership: initialMembership }));
     return new StoreMember(await Store.open(engine, { maxQueuedBytesPerWatch: 1 << 20, ...options }), engine);
   }
 
@@ -132,7 +132,7 @@ export class StoreMember implements Member {
   }
 
   readiness(): ApiReadiness {
-    return this.readinessAnswer;
+    return this.readinessResponse;
   }
 
   position(): MemberPosition {
@@ -186,7 +186,7 @@ export class StoreMember implements Member {
   range: Member['range'] = (range, options) =>
     this.#answer('range', { range, options }, async () => {
       await this.gate;
-      this.answers.assertCapacity();
+      this.responseBudget.assertCapacity();
       return this.store.range(range);
     });
 
@@ -269,7 +269,7 @@ export class StoreMember implements Member {
       return {
         id: 's',
         rows: this.#engine.snapshot(),
-        header: { format: 1, clusterId, index: 7, term: 1, membership: founding, revision: 5 },
+        header: { format: 1, clusterId, index: 7, term: 1, membership: initialMembership, revision: 5 },
         async *chunks(from: number) {
           for (const chunk of chunks.slice(from)) {
             await setImmediate();

@@ -216,12 +216,12 @@ test('health follows readiness, and other paths are for others', async (t) => {
   takeBack();
   const ready = await fetch(`${url}/health`);
   assert.deepEqual([ready.status, await ready.json()], [200, { health: 'true', reason: '' }]);
-  member.readinessAnswer = { ready: false, checks: [{ name: 'leader', ok: false, message: 'no leader' }] };
+  member.readinessResponse = { ready: false, checks: [{ name: 'leader', ok: false, message: 'no leader' }] };
   const not = await fetch(`${url}/health`);
   assert.deepEqual([not.status, await not.json()], [503, { health: 'false', reason: 'no leader' }]);
   assert.equal((await fetch(`${url}/health?serializable=true`)).status, 200);
   assert.equal((await fetch(`${url}/v1/status`)).status, 418);
-  member.readinessAnswer = { ready: false, checks: [{ name: 'same_keys', ok: false }] };
+  member.readinessResponse = { ready: false, checks: [{ name: 'same_keys', ok: false }] };
   assert.equal((await fetch(`${url}/health?serializable=true`)).status, 503);
   assert.equal((await fetch(`${url}/health?exclude=NOSPACE&exclude=CORRUPT`)).status, 200);
 });

@@ -135,7 +135,9 @@ export class Gateway {
     const toJson = (frame: Buffer): object => decodeToJson(route.response, frame.subarray(FRAME_HEAD_BYTES));
     if (method.kind === 'Unary') {
       const frame = await method.run(first, call);
-      return response.destroyed ? undefined : send(response, 200, toJson(frame), this.#options.etcd.member.answers);
+      return response.destroyed
+        ? undefined
+        : send(response, 200, toJson(frame), this.#options.etcd.member.responseBudget);
     }
     this.#open.add(response);
     const { signal } = call;
@@ -205,15 +207,15 @@ function fail(response: ServerResponse, status: number, code: Code, message: str
   send(response, status, errorBody(new GrpcError(code, message)));
 }
 
-function send(response: ServerResponse, status: number, body: object, answers?: ResponseBudget): void {
+function send(response: ServerResponse, status: number, body: object, responseBudget?: ResponseBudget): void {
   if (response.destroyed) return;
   response.writeHead(status, { 'content-type': 'application/json', 'x-content-type-options': 'nosniff' });
   const text = JSON.stringify(body);
   response.end(text);
-  if (answers === undefined || text.length <= LARGE_RESPONSE_BYTES || response.closed) return;
+  if (responseBudget === undefined || text.length <= LARGE_RESPONSE_BYTES || response.closed) return;
   // The connection is destroyed, not only the response: where requests were sent one behind another, a response that
   // waits for its turn has no socket yet, and what was written to it would stay.
-  const held = answers.hold(text.length, () => response.req.socket.destroy(), { isWhole: true });
+  const held = responseBudget.hold(text.length, () => response.req.socket.destroy(), { isWhole: true });
   response.once('close', () => held.end());
 }
 

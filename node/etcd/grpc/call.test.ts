@@ -34,8 +34,8 @@ async function startLooking(t: TestContext, look: (call: Call) => Promise<void>,
     tooMany: new GrpcError(Code.ResourceExhausted, 'too many'),
     overloaded: new GrpcError(Code.Unavailable, 'too many'),
   });
-  const http2 = ({ answers }: StoreMember): Http2Server =>
-    new Http2Server({ service, answers, isDraining: () => false, limits: http2Limits });
+  const http2 = ({ responseBudget }: StoreMember): Http2Server =>
+    new Http2Server({ service, responseBudget, isDraining: () => false, limits: http2Limits });
   const { url } = await startTestApi(t, { ...options, http2 });
   return {
     url,
@@ -76,10 +76,10 @@ test('what waits is told when its caller’s time is over, and when it has gone'
 });
 
 test('the name in a client certificate is known, if our authority has issued it, and otherwise why not', async (t) => {
-  const authority = await makeCa('clients');
+  const issuingCa = await makeCa('clients');
   const paths = { server: makeTlsPaths(t), client: makeTlsPaths(t), foreign: makeTlsPaths(t) };
-  await issue(authority, paths.server, ['127.0.0.1']);
-  await issue(authority, paths.client, ['alice']);
+  await issue(issuingCa, paths.server, ['127.0.0.1']);
+  await issue(issuingCa, paths.client, ['alice']);
   await issue(await makeCa('strangers'), paths.foreign, ['alice']);
   const log = { info: () => undefined, warn: () => undefined };
   const names: (string | null)[] = [];
@@ -91,7 +91,7 @@ test('the name in a client certificate is known, if our authority has issued it,
   const { ask } = await startLooking(t, look, {
     tls: { files: new ReloadingTls(paths.server, log), clientCertificates: 'Request' },
   });
-  const ca = authority.pem;
+  const ca = issuingCa.pem;
   const of = ({ certPath, keyPath }: { certPath: string; keyPath: string }) => ({
     ca,
     cert: readFileSync(certPath),

@@ -12,7 +12,7 @@ test('health follows readiness', async (t) => {
   assert.deepEqual(await check(''), { status: 1 });
   assert.deepEqual(await check('etcdserverpb.KV'), { status: 1 });
   await assert.rejects(check('nobody'), /^Error: 5 unknown service$/);
-  member.readinessAnswer = notReady;
+  member.readinessResponse = notReady;
   assert.deepEqual(await check(''), { status: 2 });
 });
 
@@ -23,9 +23,9 @@ test('a watch tells of each change, of the way out too', async (t) => {
   stream.send({});
   stream.end();
   assert.deepEqual(await stream.next(), { status: 1 });
-  member.readinessAnswer = notReady;
+  member.readinessResponse = notReady;
   assert.deepEqual(await stream.next(), { status: 2 });
-  member.readinessAnswer = { ready: true, checks: [] };
+  member.readinessResponse = { ready: true, checks: [] };
   assert.deepEqual(await stream.next(), { status: 1 });
   const takeBack = drain.begin();
   assert.deepEqual(await client.call('/grpc.health.v1.Health/Check', types, {}), { status: 2 });

@@ -63,7 +63,7 @@ export async function startTestEtcd(
       gateway = etcd.gateway;
       return new Http2Server({
         service: etcd.grpc,
-        answers: member.answers,
+        responseBudget: member.responseBudget,
         isDraining: () => drain.isOn,
         limits: { ...http2Limits, ...limits },
       });

@@ -47,12 +47,12 @@ export async function serve(t: TestContext, options: Partial<ConnectionOptions> 
   const connections: Connection[] = [];
   const closed = { count: 0 };
   const turn = new FlushScheduler();
-  const answers = new ResponseBudget(() => performance.now(), 256 << 20);
+  const responseBudget = new ResponseBudget(() => performance.now(), 256 << 20);
   const server = createServer((socket) => {
     const onClose = (): void => {
       closed.count += 1;
     };
-    connections.push(new Connection(socket, { onStream: echo, onClose, turn, answers, ...options }));
+    connections.push(new Connection(socket, { onStream: echo, onClose, turn, responseBudget, ...options }));
   });
   server.listen(0, '127.0.0.1');
   t.after(() => {

@@ -158,7 +158,7 @@ export class TestMember {
   }
 
   /** Truncates the log through `index`, which the checkpoint must cover. */
-  cut(index: number): void {
+  truncatePrefix(index: number): void {
     const { disk } = this;
     if (index > disk.checkpoint.index || index <= disk.base.index) return;
     const last = disk.entries[index - disk.base.index - 1] as Entry;

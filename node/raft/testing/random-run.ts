@@ -108,7 +108,7 @@ export class RandomRun {
     else if (roll < 0.945) member.raft.reportUnreachable(pick(random, ALL));
     else if (roll < 0.95) member.raft.reportReachable(pick(random, ALL));
     else if (roll < 0.98) member.checkpoint();
-    else member.cut(member.disk.checkpoint.index - Math.floor(random() * 3));
+    else member.truncatePrefix(member.disk.checkpoint.index - Math.floor(random() * 3));
   }
 
   #read(member: TestMember): void {

@@ -67,8 +67,8 @@ export class AuthorizedMember implements Member {
     this.#credentials = credentials;
   }
 
-  get answers(): ResponseBudget {
-    return this.#inner.answers;
+  get responseBudget(): ResponseBudget {
+    return this.#inner.responseBudget;
   }
 
   /** The name of the user; null while authentication is not enabled. @throws RequestError */

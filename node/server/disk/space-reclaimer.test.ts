@@ -72,7 +72,7 @@ test('where space is low it is done once more after a snapshot, whose files brin
   const { pieces, reclaimer, pass } = start();
   await pass(6, true);
   await reclaimer.hold();
-  reclaimer.goOn();
+  reclaimer.resume();
   await pass(20);
   assert.equal(pieces.length, PIECES, 'there is space');
   await pass(6, true);
@@ -100,7 +100,7 @@ test('whoever asks does not wait at leisure, and who wants to close the engine f
   await asked;
   await pass(60, true);
   assert.equal(pieces.length, done);
-  reclaimer.goOn();
+  reclaimer.resume();
   await pass(60, true);
   assert.equal(pieces.length, done + PIECES);
 });

@@ -91,7 +91,7 @@ export class SpaceReclaimer {
   }
 
   /** Goes on with the engine of a snapshot, whose files may hold rows that their sender has deleted. */
-  goOn(): void {
+  resume(): void {
     this.#isHeld = false;
     if (this.#deletedRows === 'None') this.#deletedRows = 'Unknown';
   }

@@ -2,7 +2,7 @@
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
 import type { Clock } from '../clock.ts';
 import type { Calls } from '../peers/calls.ts';
-import type { CallAnswer, CallBody, CallName } from '../peers/member-calls.ts';
+import type { CallBody, CallName, CallResult } from '../peers/member-calls.ts';
 import type { Peers } from '../peers/peers.ts';
 import { RequestError } from '../request-error.ts';
 import type { RequestOptions } from '../types.ts';
@@ -88,7 +88,7 @@ export class KnownLeader {
   }
 
   /** Asks the leader's driver, even where the leader is this member itself. */
-  async ask<N extends CallName>(name: N, body: CallBody<N>, options: RequestOptions): Promise<CallAnswer<N>> {
+  async ask<N extends CallName>(name: N, body: CallBody<N>, options: RequestOptions): Promise<CallResult<N>> {
     const { self, calls, clock } = this.#with;
     if (!this.isKnown) throw this.noLeader();
     if (this.id === self) return calls.answer(self, name, body);

@@ -11,13 +11,13 @@ import type { Conditions } from '../conditions.ts';
 import { notKnownToAll } from '../format-guard.ts';
 import type { Observer } from '../observer.ts';
 import type { LeaderCallHandlers } from '../peers/calls.ts';
-import type { CallAnswer, CallBody } from '../peers/member-calls.ts';
+import type { CallBody, CallResult } from '../peers/member-calls.ts';
 import type { Replica } from '../replica.ts';
 import { RequestError } from '../request-error.ts';
 import { refusalOf } from '../store-errors.ts';
 import type { LeaderDuties } from './leader-duties.ts';
 import { rejectionOf } from './membership-guard.ts';
-import { mostCaughtUpVoter } from './transfer-target.ts';
+import { mostUpToDateVoter } from './transfer-target.ts';
 
 export type LeaderCallsDependencies = {
   /** @throws RequestError while this member serves nothing */
@@ -53,12 +53,12 @@ export class LeaderCalls {
     return { ttlSeconds };
   }
 
-  async #keepAlives({ leases }: CallBody<'keepAlives'>): Promise<CallAnswer<'keepAlives'>> {
+  async #keepAlives({ leases }: CallBody<'keepAlives'>): Promise<CallResult<'keepAlives'>> {
     const confirmed = await this.#confirmed();
     return Promise.all(leases.map((id) => renew(confirmed, BigInt(id))));
   }
 
-  async #leaseRemaining({ lease }: CallBody<'leaseRemaining'>): Promise<CallAnswer<'leaseRemaining'>> {
+  async #leaseRemaining({ lease }: CallBody<'leaseRemaining'>): Promise<CallResult<'leaseRemaining'>> {
     const id = BigInt(lease);
     const { store, duties } = await this.#confirmed();
     if (store.lease(id) === null) throw leaseNotFound(id);
@@ -81,10 +81,10 @@ export class LeaderCalls {
     return { store: replica.state.servingStore(), duties };
   }
 
-  async #transferLeader(body: CallBody<'transferLeader'>): Promise<CallAnswer<'transferLeader'>> {
+  async #transferLeader(body: CallBody<'transferLeader'>): Promise<CallResult<'transferLeader'>> {
     const replica = this.#with.serving();
     if (!replica.leader.isSelf) throw replica.leader.notLeader();
-    const to = body.to ?? mostCaughtUpVoter(replica.raftStatus());
+    const to = body.to ?? mostUpToDateVoter(replica.raftStatus());
     if (to === replica.id) return to;
     const hasBegun = to !== NO_MEMBER && (await replica.leadership.transfer(to));
     if (!hasBegun && !replica.leader.isSelf) throw replica.leader.notLeader();
@@ -114,7 +114,7 @@ export class LeaderCalls {
     return null;
   }
 
-  async #changeMembership(body: CallBody<'changeMembership'>): Promise<CallAnswer<'changeMembership'>> {
+  async #changeMembership(body: CallBody<'changeMembership'>): Promise<CallResult<'changeMembership'>> {
     const { change, timeoutMs } = body;
     const replica = this.#with.serving();
     const deadlineMs = this.#with.clock.nowMs() + timeoutMs;
@@ -173,6 +173,6 @@ function leavesOut(change: MembershipChange, membership: Membership, id: number)
 /** The best successor among those who stay: one that leaves would have to hand over again. `NO_MEMBER` if none. */
 function successorFor(change: MembershipChange, replica: Replica): number {
   const status = replica.raftStatus();
-  if (change.kind !== 'ReplaceVoters') return mostCaughtUpVoter(status);
-  return mostCaughtUpVoter(status, (id) => change.voters.includes(id));
+  if (change.kind !== 'ReplaceVoters') return mostUpToDateVoter(status);
+  return mostUpToDateVoter(status, (id) => change.voters.includes(id));
 }

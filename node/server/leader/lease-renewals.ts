@@ -2,14 +2,14 @@
 import type { LeaseId } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
 import { UnknownCall } from '../peers/calls.ts';
-import type { CallAnswer, CallBody } from '../peers/member-calls.ts';
+import type { CallBody, CallResult } from '../peers/member-calls.ts';
 import { leaseNotFound } from './leader-calls.ts';
 
 type AskLeader = <N extends 'keepAlive' | 'keepAlives'>(
   name: N,
   body: CallBody<N>,
   timeoutMs: number,
-) => Promise<CallAnswer<N>>;
+) => Promise<CallResult<N>>;
 
 type Waiting = {
   readonly lease: LeaseId;

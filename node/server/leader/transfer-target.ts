@@ -2,7 +2,7 @@
 import { type MemberId, NO_MEMBER, type RaftStatus } from '../../raft/types.ts';
 
 /** The live voter, other than this leader, whose log is closest to it; `NO_MEMBER` when there is none. */
-export function mostCaughtUpVoter(status: RaftStatus, isEligible: (id: MemberId) => boolean = () => true): MemberId {
+export function mostUpToDateVoter(status: RaftStatus, isEligible: (id: MemberId) => boolean = () => true): MemberId {
   let best = NO_MEMBER;
   let match = -1;
   for (const peer of status.peers) {

@@ -5,7 +5,7 @@ import type { MemberId } from '../../raft/types.ts';
 import type { Call, CallReply } from '../../transport/types.ts';
 import { type ClosedReason, closed } from '../closed-errors.ts';
 import { RequestError } from '../request-error.ts';
-import { type CallAnswer, type CallBody, type CallName, callSchemas, type MemberCalls } from './member-calls.ts';
+import { type CallBody, type CallName, type CallResult, callSchemas, type MemberCalls } from './member-calls.ts';
 
 /** What answers each call: a value, or a rejection with `RequestError`. */
 export type CallHandlers = {
@@ -38,7 +38,7 @@ const replySchema = z.object({
     .optional(),
 });
 type Failure = NonNullable<z.infer<typeof replySchema>['error']>;
-type Reply = { readonly ok: CallAnswer<CallName> } | { readonly error: Failure };
+type Reply = { readonly ok: CallResult<CallName> } | { readonly error: Failure };
 
 type Waiting = {
   readonly to: MemberId;
@@ -69,7 +69,7 @@ export class Calls {
   }
 
   /** Rejects with `UnknownCall` where the other member is too old for the call. */
-  async ask<N extends CallName>(to: MemberId, name: N, body: CallBody<N>, deadlineMs: number): Promise<CallAnswer<N>> {
+  async ask<N extends CallName>(to: MemberId, name: N, body: CallBody<N>, deadlineMs: number): Promise<CallResult<N>> {
     if (this.#closed !== null) throw closed(this.#closed);
     const id = ++this.#lastId;
     const { promise, resolve, reject } = Promise.withResolvers<unknown>();
@@ -91,11 +91,11 @@ export class Calls {
   }
 
   /** Answers a question. Whatever goes wrong becomes a rejection: no question may end this member. */
-  async answer<N extends CallName>(from: MemberId, name: N, body: CallBody<N>): Promise<CallAnswer<N>> {
+  async answer<N extends CallName>(from: MemberId, name: N, body: CallBody<N>): Promise<CallResult<N>> {
     return this.#handlers[name](body, from);
   }
 
-  async #answerJson<N extends CallName>(from: MemberId, name: N, json: unknown): Promise<CallAnswer<N>> {
+  async #answerJson<N extends CallName>(from: MemberId, name: N, json: unknown): Promise<CallResult<N>> {
     return this.answer(from, name, read(callSchemas[name].body, json, `the call '${name}' of member ${from}`));
   }
 

@@ -38,7 +38,7 @@ export type MemberCalls = {
 
 export type CallName = keyof MemberCalls;
 export type CallBody<N extends CallName> = MemberCalls[N]['body'];
-export type CallAnswer<N extends CallName> = MemberCalls[N]['answer'];
+export type CallResult<N extends CallName> = MemberCalls[N]['answer'];
 
 const integer = z.int();
 const lease = z.string().regex(/^-?\d+$/);

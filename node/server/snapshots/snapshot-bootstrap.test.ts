@@ -11,7 +11,7 @@ const taken = { ...given, snapshotPath: 'https://backups.example/one.snapshot', 
 function start() {
   const fetched: { readonly signal: AbortSignal; readonly fetching: PromiseWithResolvers<InitialSnapshot> }[] = [];
   const did: string[] = [];
-  const founding = new SnapshotBootstrap({
+  const snapshotBootstrap = new SnapshotBootstrap({
     fetch: (_source, signal) => {
       const fetching = Promise.withResolvers<InitialSnapshot>();
       fetched.push({ signal, fetching });
@@ -25,46 +25,46 @@ function start() {
   });
   const bring = (nth: number, sha256 = 'abc'): void =>
     fetched[nth]!.fetching.resolve({ path: '/file', sha256, release: async () => void did.push('released') });
-  return { founding, fetched, did, bring };
+  return { snapshotBootstrap, fetched, did, bring };
 }
 
 const reads = 'reading the initial snapshot https://backups.example/one.snapshot';
 
 test('the record is taken with the checksum of what was brought, and without secrets', async () => {
-  const { founding, did, bring } = start();
-  const outcome = founding.take(given, source);
+  const { snapshotBootstrap, did, bring } = start();
+  const outcome = snapshotBootstrap.take(given, source);
   bring(0);
   assert.deepEqual(await outcome, taken);
   assert.deepEqual(did, [reads, 'founds with /file', 'released']);
 });
 
 test('whoever asks again meanwhile waits for the same outcome, but not with another record', async () => {
-  const { founding, fetched, bring } = start();
-  const first = founding.take(given, source);
-  const second = founding.take({ ...given }, source);
-  await assert.rejects(founding.take({ ...given, clusterId: 'd' }, source), { code: 'grant_conflict' });
+  const { snapshotBootstrap, fetched, bring } = start();
+  const first = snapshotBootstrap.take(given, source);
+  const second = snapshotBootstrap.take({ ...given }, source);
+  await assert.rejects(snapshotBootstrap.take({ ...given, clusterId: 'd' }, source), { code: 'grant_conflict' });
   bring(0);
   assert.deepEqual(await Promise.all([first, second]), [taken, taken]);
   assert.equal(fetched.length, 1);
 });
 
 test('another snapshot than the one that was named is refused, given up again, and may be tried anew', async () => {
-  const { founding, did, bring } = start();
+  const { snapshotBootstrap, did, bring } = start();
   const named = { ...given, snapshotSha256: 'abc' };
-  const refused = founding.take(named, source);
+  const refused = snapshotBootstrap.take(named, source);
   bring(0, 'def');
   await assert.rejects(refused, { code: 'invalid_request', message: /has SHA-256 def on this member, not abc/ });
   assert.equal(did[1], 'released');
   assert.match(did[2]!, /^no data: could not bootstrap from the snapshot: /);
-  const again = founding.take(named, source);
+  const again = snapshotBootstrap.take(named, source);
   bring(1);
   assert.deepEqual(await again, taken);
 });
 
 test('a stop breaks off what is being brought', () => {
-  const { founding, fetched } = start();
-  void founding.take(given, source);
+  const { snapshotBootstrap, fetched } = start();
+  void snapshotBootstrap.take(given, source);
   assert.equal(fetched[0]!.signal.aborted, false);
-  founding.stop();
+  snapshotBootstrap.stop();
   assert.equal(fetched[0]!.signal.aborted, true);
 });

@@ -230,7 +230,7 @@ export class AppliedState {
     this.#membership = newerOf(store.membership, this.#membership);
     if (this.#isStopped) return;
     this.#phase = 'Following';
-    this.#housekeeping.goOn();
+    this.#housekeeping.resume();
   }
 
   /** Begins work that is due beside applying; nothing waits for it. */

@@ -7,7 +7,7 @@ import { decodeProposal } from '../../store/codec/codec.ts';
 import type { Store } from '../../store/store.ts';
 import type { CommittedEntry, Membership, Result } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
-import { assertSpoken } from '../format-guard.ts';
+import { assertFormatEnabled } from '../format-guard.ts';
 import type { Observer } from '../observer.ts';
 
 export type ApplierEvents = {
@@ -118,7 +118,7 @@ export class Applier {
     const results = await this.#store.apply(offered);
     const entries = offered.slice(0, results.length);
     if (results.length < batch.length) this.#queue.unshift(...batch.slice(results.length));
-    assertSpoken(this.#store.format);
+    assertFormatEnabled(this.#store.format);
     this.#observer.batchApplied((this.#clock.nowMs() - startedMs) / 1000, entries.length);
     const last = entries.at(-1);
     if (last?.isConfiguration) await this.#events.configurationApplied(last.index, this.#store.membership);

@@ -74,8 +74,8 @@ export class Housekeeping {
     await reclaimerRests;
   }
 
-  goOn(): void {
-    this.#reclaimer.goOn();
+  resume(): void {
+    this.#reclaimer.resume();
   }
 
   #run(work: Work): Promise<void> {

@@ -10,7 +10,7 @@ export function keysPutBy(entry: CommittedEntry): Buffer[] {
 }
 
 /** Whether an entry may clear a range. The batch that does so has nothing before it, and ends with it. */
-export function mayClear(draft: Draft, entry: CommittedEntry): boolean {
+export function mayWriteTombstone(draft: Draft, entry: CommittedEntry): boolean {
   const command = entry.proposal?.command;
   if (command?.kind === 'Put') return false;
   if (command?.kind === 'Replay') return isLargeDelete(command) || command.session?.hasStagedDeletes === true;

@@ -20,7 +20,7 @@ import { withoutRanges } from '../rows/masked-source.ts';
 import { type Applied, type Cluster, type Meta, putCluster } from '../rows/meta.ts';
 import { RemovalCounts } from '../rows/removal-counts.ts';
 import { RevisionSource } from '../rows/revision-source.ts';
-import type { NotedTime } from '../rows/revision-times.ts';
+import type { RecordedTime } from '../rows/revision-times.ts';
 import { currentKey, currentRange, historyKey, indexKey } from '../rows/row-keys.ts';
 import { CurrentSource, loadValues, type RowSource } from '../rows/row-source.ts';
 import {
@@ -35,7 +35,7 @@ import {
 } from '../rows/row-values.ts';
 import type { NewestVersion } from '../rows/write-buffer.ts';
 import type { Authorship, Keys, KeyValue, Lease, LeaseId, Membership, PrefixLimit } from '../types.ts';
-import type { AnswerLimits } from './idempotency.ts';
+import type { ResultLimits } from './idempotency.ts';
 import { IdempotentResults } from './idempotent-results.ts';
 import { KeyIndex } from './key-index.ts';
 import { PrewrittenDeletes } from './prewritten-deletes.ts';
@@ -98,7 +98,7 @@ export class Draft {
   auth: AuthState;
   corrupt: readonly number[];
   replication: Replication;
-  noted: NotedTime | null;
+  noted: RecordedTime | null;
   /** Of what the running command changes; null where nobody is known. */
   authorship: Authorship | null = null;
   limits: readonly PrefixLimit[];
@@ -124,7 +124,7 @@ export class Draft {
     stored: Stored,
     base: Meta,
     leases: ReadonlyMap<LeaseId, Lease>,
-    limits: AnswerLimits,
+    limits: ResultLimits,
     maxHeldEvents: number,
   ) {
     const { applied, auth, cluster, corrupt, replication, noted, limits: prefixLimits } = base;

@@ -9,7 +9,7 @@ import { withLimit } from '../quotas/prefix-quotas.ts';
 import { ResultBudget } from '../reads/result-budget.ts';
 import { acceptsWrites, whyReadOnly } from '../replication/state.ts';
 import { marked } from '../rows/corrupt-members.ts';
-import { putNotedTime } from '../rows/revision-times.ts';
+import { putRecordedTime } from '../rows/revision-times.ts';
 import { txnOperationsIn } from '../txn-size.ts';
 import type {
   Authorship,
@@ -145,7 +145,7 @@ function run(draft: Draft, command: Command, index: number): Result | Promise<Re
       // The clock went on from the moment when it was read until the entry was appended.
       const wallMs = command.wallMs + Math.max(0, draft.timeMs - command.timeMs);
       draft.noted = { revision: draft.revision, timeMs: draft.timeMs, wallMs };
-      draft.times.push(putNotedTime(index, draft.noted));
+      draft.times.push(putRecordedTime(index, draft.noted));
       return { kind: 'Time', revision: draft.revision };
     }
     case 'Replay':

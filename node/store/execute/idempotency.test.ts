@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { del, put, range, StoreUnderTest } from '../testing/store-under-test.ts';
-import { ANSWER_LIMITS, ANSWER_PERIOD_MS, advanceWindow } from './idempotency.ts';
+import { advanceWindow, RESULT_LIMITS, RESULT_PERIOD_MS } from './idempotency.ts';
 import { IdempotentResults } from './idempotent-results.ts';
 
-const PERIOD = ANSWER_PERIOD_MS;
+const PERIOD = RESULT_PERIOD_MS;
 const fingerprint = Buffer.alloc(32, 1);
 const keyed = (key: string, timeMs = 0) => ({ timeMs, idempotency: { key, fingerprint } });
 async function answerRows({ engine, store }: StoreUnderTest): Promise<number> {
@@ -106,7 +106,7 @@ test('an answer is never dropped early nor kept past two periods', () => {
             { keys: 0, sizeBytes: 0 },
           ],
         },
-        ANSWER_LIMITS,
+        RESULT_LIMITS,
       );
       const givenMs: number[] = [];
       let nowMs = 0;

@@ -3,15 +3,15 @@
 import { decodeResult, encodeResult } from '../codec/result-codec.ts';
 import type { EngineOperation } from '../engine.ts';
 import { failed } from '../errors.ts';
-import { answerKey, answersBefore } from '../rows/row-keys.ts';
+import { storedResultKey, storedResultsBefore } from '../rows/row-keys.ts';
 import type { Failed, Proposal, Result } from '../types.ts';
 import {
-  type AnswerLimits,
-  type AnswerWindow,
   advanceWindow,
   isDecidedByState,
   isFull,
   liveGenerations,
+  type ResultLimits,
+  type ResultWindow,
   withAnswer,
 } from './idempotency.ts';
 
@@ -23,17 +23,17 @@ export class IdempotentResults {
   readonly operations: EngineOperation[] = [];
   /** Rows of the answers that were given in this batch, by the text of their key. */
   readonly added: Map<string, Buffer> = new Map();
-  readonly #limits: AnswerLimits;
+  readonly #limits: ResultLimits;
   /** Row values by idempotency key, as found in the engine or given in this batch. */
   readonly #known = new Map<string, { readonly generation: number; readonly row: Buffer }>();
-  #window: AnswerWindow;
+  #window: ResultWindow;
 
-  constructor(window: AnswerWindow, limits: AnswerLimits) {
+  constructor(window: ResultWindow, limits: ResultLimits) {
     this.#window = { generation: window.generation, answers: window.answers };
     this.#limits = limits;
   }
 
-  get window(): AnswerWindow {
+  get window(): ResultWindow {
     return this.#window;
   }
 
@@ -46,12 +46,15 @@ export class IdempotentResults {
       if (generation < oldest) this.#known.delete(key);
     }
     if (before.answers[0].keys + before.answers[1].keys === 0) return;
-    this.operations.push({ kind: 'DeleteRange', ...answersBefore(oldest) });
+    this.operations.push({ kind: 'DeleteRange', ...storedResultsBefore(oldest) });
   }
 
   /** Keys of the rows that may hold the answer; each row that is found is then given to `remember`. */
   rowKeys(key: string): { readonly generation: number; readonly rowKey: Buffer }[] {
-    return liveGenerations(this.#window).map((generation) => ({ generation, rowKey: answerKey(generation, key) }));
+    return liveGenerations(this.#window).map((generation) => ({
+      generation,
+      rowKey: storedResultKey(generation, key),
+    }));
   }
 
   remember(key: string, generation: number, row: Buffer): void {
@@ -74,7 +77,7 @@ export class IdempotentResults {
     if (result.kind === 'Failed' && !isDecidedByState(result)) return;
     const { generation } = this.#window;
     const row = Buffer.concat([fingerprint, encodeResult(result)]);
-    const rowKey = answerKey(generation, key);
+    const rowKey = storedResultKey(generation, key);
     this.#window = withAnswer(this.#window, rowKey.length + row.length);
     this.#known.set(key, { generation, row });
     this.added.set(rowKey.toString('latin1'), row);
@@ -82,7 +85,7 @@ export class IdempotentResults {
   }
 }
 
-function full(limits: AnswerLimits): Failed {
+function full(limits: ResultLimits): Failed {
   return failed(
     'too_many_idempotency_keys',
     `the store has reached its limit of ${limits.keys} idempotency keys or ${limits.sizeBytes} bytes of stored ` +

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { LARGE_TXN_FORMAT } from '../formats.ts';
-import { MAX_ANSWER_BYTES } from '../reads/result-budget.ts';
+import { MAX_WRITE_RESULT_BYTES } from '../reads/result-budget.ts';
 import { keyCommands, txns } from '../testing/arbitraries.ts';
 import { del, put, range, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import { DEFAULT_TXN_OPERATIONS, MAX_TXN_DEPTH, MAX_TXN_OPERATIONS } from '../txn-size.ts';
@@ -133,7 +133,7 @@ test('commands that say nonsense are refused at the door', () => {
 
 test('a write that would answer more than every member should hold is refused, and writes nothing', async () => {
   const subject = await StoreUnderTest.found();
-  const value = 'x'.repeat(MAX_ANSWER_BYTES / 16);
+  const value = 'x'.repeat(MAX_WRITE_RESULT_BYTES / 16);
   await subject.applyAll(Array.from({ length: 8 }, (_, n) => put(`a${n}`, value)));
   const all = range('a', 'b');
   const { revision } = subject.store;

@@ -10,7 +10,7 @@ import { toKeyValue } from '../rows/row-values.ts';
 import type { Keys, Range, RangeResult, Txn, TxnResult } from '../types.ts';
 import type { CountCache } from './count-cache.ts';
 import { isOneByOne, PageBudget, pointResult } from './range-read.ts';
-import { MAX_ANSWER_BYTES } from './result-budget.ts';
+import { MAX_WRITE_RESULT_BYTES } from './result-budget.ts';
 import { textSpan } from './text-span.ts';
 
 /** What memory holds, all of one moment. */
@@ -39,7 +39,7 @@ export function cachedRange(recent: Recent, range: Range): RangeResult | null {
 
 /** @returns null also where too much is asked for: only the engine's way of reading tells exactly how much that is */
 export function cachedTxn(recent: Recent, txn: Txn): TxnResult | null {
-  return runTxn(recent, txn, { leftBytes: MAX_ANSWER_BYTES });
+  return runTxn(recent, txn, { leftBytes: MAX_WRITE_RESULT_BYTES });
 }
 
 function recentPage({ versions, counts, applied }: Recent, range: Range): RangeResult | null {

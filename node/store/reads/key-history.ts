@@ -1,7 +1,7 @@
 /** What was done to a key, by whom and when: newest first and some at a time, as far as history goes back. */
 import type { EngineReader } from '../engine.ts';
 import type { Applied } from '../rows/meta.ts';
-import { firstNotedSince, newestNotedTime } from '../rows/revision-times.ts';
+import { firstRecordedSince, newestRecordedTime } from '../rows/revision-times.ts';
 import { currentKey, historyKey, indexRangeOfKey, revisionOfIndex } from '../rows/row-keys.ts';
 import {
   decodeAuthorship,
@@ -91,10 +91,10 @@ export async function changeOf(
 
 /** While something is written, times are noted every few seconds: so a revision was written shortly before the next of them. */
 async function timeOf(reader: EngineReader, revision: number, reached: Reached): Promise<ChangeTime | null> {
-  const next = await firstNotedSince(reader, revision);
+  const next = await firstRecordedSince(reader, revision);
   // Of compacted history only the last time is left.
   if (next !== null) return { wallMs: next.wallMs, isLatest: revision <= reached.compactedRevision };
-  const last = await newestNotedTime(reader);
+  const last = await newestRecordedTime(reader);
   return last && { wallMs: last.wallMs + reached.timeMs - last.timeMs, isLatest: false };
 }
 

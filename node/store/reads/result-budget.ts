@@ -16,14 +16,14 @@ import { resultBytes } from './result-bytes.ts';
  * The most bytes of keys and values in one answer. It is the same on every member, because it decides whether an entry
  * changes anything.
  */
-export const MAX_ANSWER_BYTES: number = 16 << 20;
+export const MAX_WRITE_RESULT_BYTES: number = 16 << 20;
 
 /** Counts what the operations of one command will answer, before any of them is carried out. */
 export class ResultBudget {
   readonly #draft: Draft;
   /** The puts among the operations so far: reads that follow will see them. */
   readonly #puts = new KeyIndex<Put>();
-  #left = MAX_ANSWER_BYTES;
+  #left = MAX_WRITE_RESULT_BYTES;
 
   constructor(draft: Draft) {
     this.#draft = draft;
@@ -62,7 +62,7 @@ export class ResultBudget {
     if (this.#left >= 0) return null;
     return failed(
       'too_large',
-      `a write may answer ${MAX_ANSWER_BYTES} bytes of keys and values: read them page by page, outside of it`,
+      `a write may answer ${MAX_WRITE_RESULT_BYTES} bytes of keys and values: read them page by page, outside of it`,
     );
   }
 

@@ -1,5 +1,5 @@
 /** Finds the revision that the store had when the leader's wall clock showed a certain time. */
-import type { NotedTime } from '../rows/revision-times.ts';
+import type { RecordedTime } from '../rows/revision-times.ts';
 
 export type RevisionAt =
   | {
@@ -23,13 +23,13 @@ const SMALLEST_STEP_MS = 1000;
 
 /** @param times in the order of the log */
 export async function findRevisionAt(
-  times: AsyncIterable<NotedTime>,
+  times: AsyncIterable<RecordedTime>,
   wallMs: number,
   compactedRevision: number,
 ): Promise<RevisionAt> {
-  let oldest: NotedTime | null = null;
-  let first: NotedTime | null = null;
-  let last: NotedTime | null = null;
+  let oldest: RecordedTime | null = null;
+  let first: RecordedTime | null = null;
+  let last: RecordedTime | null = null;
   for await (const { time, untilMs } of spansOf(times)) {
     if (time.revision < compactedRevision) continue;
     oldest ??= time;
@@ -44,8 +44,8 @@ export async function findRevisionAt(
 }
 
 /** Each time with what the clock had come to when the next was noted. */
-async function* spansOf(times: AsyncIterable<NotedTime>): AsyncGenerator<{ time: NotedTime; untilMs: number }> {
-  let previous: NotedTime | null = null;
+async function* spansOf(times: AsyncIterable<RecordedTime>): AsyncGenerator<{ time: RecordedTime; untilMs: number }> {
+  let previous: RecordedTime | null = null;
   for await (const time of times) {
     if (previous !== null) yield { time: previous, untilMs: shownUntilMs(previous, time) };
     previous = time;
@@ -54,7 +54,7 @@ async function* spansOf(times: AsyncIterable<NotedTime>): AsyncGenerator<{ time:
 }
 
 /** That is beyond the next time where the clock was set back. */
-function shownUntilMs(time: NotedTime, next: NotedTime): number {
+function shownUntilMs(time: RecordedTime, next: RecordedTime): number {
   const reachedMs = time.wallMs + next.timeMs - time.timeMs;
   return reachedMs - next.wallMs > SMALLEST_STEP_MS ? reachedMs : next.wallMs;
 }

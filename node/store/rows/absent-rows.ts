@@ -7,7 +7,7 @@ import type { Engine, KeyRange } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import { BloomFilter } from './bloom-filter.ts';
 import type { Applied } from './meta.ts';
-import { answerTable, currentTable, keyOfCurrent } from './row-keys.ts';
+import { currentTable, keyOfCurrent, storedResultTable } from './row-keys.ts';
 import type { WriteBuffer } from './write-buffer.ts';
 
 /** 32 KiB: a small store stays small. */
@@ -22,7 +22,7 @@ type Part = { readonly range: KeyRange; readonly textOf: (rowKey: Buffer) => str
 
 const ALL: readonly Part[] = [
   { range: currentTable(), textOf: (rowKey) => keyOfCurrent(rowKey).toString('latin1') },
-  { range: answerTable(), textOf: (rowKey) => rowKey.toString('latin1') },
+  { range: storedResultTable(), textOf: (rowKey) => rowKey.toString('latin1') },
 ];
 
 /** A filter in the making: it has all rows but those that are left, and all that came since it was begun. */

@@ -14,11 +14,11 @@ import { readReplication } from '../replication/rows.ts';
 import type { Replication } from '../replication/state.ts';
 import type { Membership, PrefixLimit } from '../types.ts';
 import { readCorrupt } from './corrupt-members.ts';
-import { type NotedTime, newestNotedTime } from './revision-times.ts';
+import { newestRecordedTime, type RecordedTime } from './revision-times.ts';
 import { metaKey } from './row-keys.ts';
 
 /** How many answers of one period of leader time are remembered, and their size. */
-export type AnswerCount = { readonly keys: number; readonly sizeBytes: number };
+export type ResultCount = { readonly keys: number; readonly sizeBytes: number };
 
 export type Applied = {
   readonly index: number;
@@ -30,7 +30,7 @@ export type Applied = {
   readonly leaseCount: number;
   /** Number of the period of leader time that `answers[0]` counts; `answers[1]` is the one before. */
   readonly generation: number;
-  readonly answers: readonly [AnswerCount, AnswerCount];
+  readonly answers: readonly [ResultCount, ResultCount];
 };
 
 export type Cluster = { readonly clusterId: string; readonly format: number; readonly membership: Membership };
@@ -43,7 +43,7 @@ export type Meta = {
   readonly corrupt: readonly number[];
   readonly replication: Replication;
   /** The last time that was noted. */
-  readonly noted: NotedTime | null;
+  readonly noted: RecordedTime | null;
   /** In order of their prefixes. */
   readonly limits: readonly PrefixLimit[];
 };
@@ -68,7 +68,7 @@ export async function readMeta(engine: EngineReader): Promise<Meta> {
     auth: await readAuth(engine),
     corrupt: await readCorrupt(engine),
     replication: await readReplication(engine),
-    noted: await newestNotedTime(engine),
+    noted: await newestRecordedTime(engine),
     limits: await readLimits(engine),
   };
 }
@@ -130,7 +130,7 @@ function decodeCluster(row: Buffer): Cluster {
   return cluster;
 }
 
-function readCount(reader: ByteReader): AnswerCount {
+function readCount(reader: ByteReader): ResultCount {
   return { keys: reader.varint(), sizeBytes: reader.varint() };
 }
 

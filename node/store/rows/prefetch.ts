@@ -23,7 +23,7 @@ export type RowSources = {
 /** Loads into `draft` all keys that the entries name one by one, their values where needed, and remembered answers. */
 export async function prefetch(draft: Draft, entries: readonly CommittedEntry[], sources: RowSources): Promise<void> {
   const rows: KeyRows = { keys: new Map(), values: [] };
-  const answers: AnswerRow[] = [];
+  const answers: ResultRow[] = [];
   for (const { proposal } of entries) {
     if (proposal === null) continue;
     addRowsOf(rows, proposal.command);
@@ -49,19 +49,19 @@ export async function prefetch(draft: Draft, entries: readonly CommittedEntry[],
 export async function prefetchCommand(draft: Draft, command: Command): Promise<void> {
   const rows: KeyRows = { keys: new Map(), values: [] };
   addRowsOf(rows, command);
-  if (rows.keys.size > 0) await fetchRows(draft, draft.reader, [...rows.keys.values()], NO_ANSWERS);
+  if (rows.keys.size > 0) await fetchRows(draft, draft.reader, [...rows.keys.values()], NO_RESULTS);
   if (rows.values.length > 0) await draft.loadValues(rows.values);
 }
 
-type AnswerRow = { readonly key: string; readonly generation: number; readonly rowKey: Buffer };
+type ResultRow = { readonly key: string; readonly generation: number; readonly rowKey: Buffer };
 
-const NO_ANSWERS: readonly AnswerRow[] = [];
+const NO_RESULTS: readonly ResultRow[] = [];
 
 async function fetchRows(
   draft: Draft,
   reader: EngineReader,
   keys: readonly Buffer[],
-  answers: readonly AnswerRow[],
+  answers: readonly ResultRow[],
 ): Promise<void> {
   const rows = await reader.getMany([...keys.map(currentKey), ...answers.map(({ rowKey }) => rowKey)]);
   for (let n = 0; n < keys.length; n += 1) draft.remember(keys[n]!, rows[n]!);

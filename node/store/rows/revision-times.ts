@@ -8,38 +8,38 @@ import type { EngineOperation, EngineReader, Row } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import { revisionOfTime, timeKey, timesThrough } from './row-keys.ts';
 
-export type NotedTime = { readonly revision: number; readonly timeMs: number; readonly wallMs: number };
+export type RecordedTime = { readonly revision: number; readonly timeMs: number; readonly wallMs: number };
 
 const PAGE_ROWS = 1000;
 
 /** @param index of the entry: several may note the time at one revision */
-export function putNotedTime(index: number, { revision, timeMs, wallMs }: NotedTime): EngineOperation {
+export function putRecordedTime(index: number, { revision, timeMs, wallMs }: RecordedTime): EngineOperation {
   const writer = new ByteWriter(16);
   writer.varint(timeMs);
   writer.varint(wallMs);
   return { kind: 'Put', key: timeKey(revision, index), value: writer.finish() };
 }
 
-export async function* notedTimes(reader: EngineReader): AsyncGenerator<NotedTime, void, void> {
+export async function* recordedTimes(reader: EngineReader): AsyncGenerator<RecordedTime, void, void> {
   let { from, to } = timesThrough(Number.MAX_SAFE_INTEGER - 1);
   for (;;) {
     const rows = await reader.scan({ from, to }, { limit: PAGE_ROWS, hasSmallValues: true });
-    yield* rows.map(notedTimeOf);
+    yield* rows.map(recordedTimeOf);
     if (rows.length < PAGE_ROWS) return;
     from = keyAfter(rows.at(-1)!.key);
   }
 }
 
-export async function newestNotedTime(reader: EngineReader): Promise<NotedTime | null> {
+export async function newestRecordedTime(reader: EngineReader): Promise<RecordedTime | null> {
   const rows = await reader.scan(timesThrough(Number.MAX_SAFE_INTEGER - 1), { limit: 1, reverse: true });
-  return rows.map(notedTimeOf)[0] ?? null;
+  return rows.map(recordedTimeOf)[0] ?? null;
 }
 
 /** The first time that was noted when the store had reached a revision; null where none was since. */
-export async function firstNotedSince(reader: EngineReader, revision: number): Promise<NotedTime | null> {
+export async function firstRecordedSince(reader: EngineReader, revision: number): Promise<RecordedTime | null> {
   const { to } = timesThrough(Number.MAX_SAFE_INTEGER - 1);
   const rows = await reader.scan({ from: timeKey(revision, 0), to }, { limit: 1, hasSmallValues: true });
-  return rows.map(notedTimeOf)[0] ?? null;
+  return rows.map(recordedTimeOf)[0] ?? null;
 }
 
 /** Removes the times through a compacted revision but for the newest, which still holds when nothing was written since. */
@@ -49,7 +49,7 @@ export async function forgetTimes(reader: EngineReader, revision: number): Promi
   return newest === undefined ? [] : [{ kind: 'DeleteRange', from: range.from, to: newest.key }];
 }
 
-function notedTimeOf({ key, value }: Row): NotedTime {
+function recordedTimeOf({ key, value }: Row): RecordedTime {
   const fields = new ByteReader(value);
   return { revision: revisionOfTime(key), timeMs: fields.varint(), wallMs: fields.varint() };
 }

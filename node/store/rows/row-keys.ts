@@ -150,7 +150,7 @@ export function keyOfAttachment(rowKey: Buffer): Buffer {
   return rowKey.subarray(9);
 }
 
-export function answerKey(generation: number, idempotencyKey: string): Buffer {
+export function storedResultKey(generation: number, idempotencyKey: string): Buffer {
   const text = Buffer.from(idempotencyKey);
   const row = Buffer.allocUnsafe(1 + REVISION_BYTES + text.length);
   row[0] = ANSWER;
@@ -256,13 +256,13 @@ export function blocksTable(): KeyRange {
   return wholeTable(BLOCKS);
 }
 
-export function answerTable(): KeyRange {
+export function storedResultTable(): KeyRange {
   return wholeTable(ANSWER);
 }
 
 /** Remembered answers of generations before `generation`. */
-export function answersBefore(generation: number): KeyRange {
-  return { from: Buffer.from([ANSWER]), to: answerKey(generation, '') };
+export function storedResultsBefore(generation: number): KeyRange {
+  return { from: Buffer.from([ANSWER]), to: storedResultKey(generation, '') };
 }
 
 export function attachmentRange(lease: LeaseId): KeyRange {

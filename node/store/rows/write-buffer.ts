@@ -104,7 +104,7 @@ export class WriteBuffer {
   }
 
   /** The row of a remembered answer; undefined when only the engine can tell. */
-  findAnswer(rowKeyText: string): Buffer | undefined {
+  findStoredResult(rowKeyText: string): Buffer | undefined {
     return this.#gathered.answers.get(rowKeyText) ?? this.#onItsWay.answers.get(rowKeyText);
   }
 

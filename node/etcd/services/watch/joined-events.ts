@@ -21,23 +21,23 @@ export class RevisionTooLarge extends Error {
 
 export class JoinedEvents {
   readonly #revision: number;
-  readonly #answers: ResponseBudget;
+  readonly #responseBudget: ResponseBudget;
   readonly #maxBytes: number;
   readonly #held: BufferedResponse;
   readonly #chunks: Buffer[] = [];
   #bytes = 0;
 
   /** @param breakOff ends the watch when others need the room */
-  constructor(revision: number, answers: ResponseBudget, maxBytes: number, breakOff: () => void) {
+  constructor(revision: number, responseBudget: ResponseBudget, maxBytes: number, breakOff: () => void) {
     this.#revision = revision;
-    this.#answers = answers;
+    this.#responseBudget = responseBudget;
     this.#maxBytes = maxBytes;
-    this.#held = answers.hold(0, breakOff, { isWhole: false });
+    this.#held = responseBudget.hold(0, breakOff, { isWhole: false });
   }
 
   /** @throws RevisionTooLarge; RequestError `overloaded` while the member holds too much */
   add(events: readonly WatchedEvent[]): void {
-    this.#answers.assertCapacity();
+    this.#responseBudget.assertCapacity();
     const chunk = encodeWatchedEvents(events);
     this.#bytes += chunk.length;
     if (this.#bytes > this.#maxBytes) throw new RevisionTooLarge(this.#revision, this.#maxBytes);

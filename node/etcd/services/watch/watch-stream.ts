@@ -231,7 +231,7 @@ export class WatchStream {
    */
   #join(watching: Watching, { revision, events, isContinued }: WatchBatch, call: Call): Promise<void> | undefined {
     const breakOff = (): void => this.#failed.reject(etcdError('overloaded'));
-    watching.joined ??= new JoinedEvents(revision, this.#member.answers, call.maxReplyBytes, breakOff);
+    watching.joined ??= new JoinedEvents(revision, this.#member.responseBudget, call.maxReplyBytes, breakOff);
     watching.joined.add(events);
     if (isContinued === true) return undefined;
     const joined = watching.joined.take();

@@ -276,7 +276,7 @@ test('a revision that comes in several batches is one answer, and nothing waits 
   for (const { prev_kv } of whole['events']) assert.equal(String(prev_kv.value), 'v');
   await put(etcd, 'a1');
   assert.deepEqual(told(await stream.next()), ['put a1=v@13']);
-  assert.equal(etcd.member.answers.bytes, 0);
+  assert.equal(etcd.member.responseBudget.bytes, 0);
 });
 
 test('fragments of a revision come one right after the other, whatever else the stream has to tell', async (t) => {
