@@ -115,6 +115,25 @@ test('every page that the code, the chart or an example names exists', () => {
   );
 });
 
+test('every message on the troubleshooting page occurs in the code', () => {
+  const page = pages.find(({ file }) => file === 'docs/guides/troubleshooting.md')!.text;
+  const cells = [...page.split('\n## Error messages\n')[1]!.matchAll(/^\| (`.+?`) \|/gm)].map(([, cell]) => cell!);
+  const messages = cells.flatMap((cell) => [...cell.matchAll(/`([^`]+)`/g)].map(([, message]) => message!));
+  assert.ok(messages.length > 20);
+  const lines = globSync('{bin,cli,client,node}/**/*.{ts,cjs}', {
+    cwd: root,
+    exclude: ['**/*.test.ts', '**/testing/**'],
+  })
+    .flatMap((file) => readFileSync(path.join(root, file), 'utf8').split('\n'))
+    .filter((line) => !/^\s*(?:\/?\*|\/\/)/.test(line));
+  const isInCode = (message: string): boolean =>
+    lines.some((line) => message.split('…').every((part) => line.includes(part)));
+  assert.deepEqual(
+    messages.filter((message) => !isInCode(message)),
+    [],
+  );
+});
+
 test('every label and annotation of the operator is explained', () => {
   const page = readFileSync(path.join(root, 'docs/reference/labels.md'), 'utf8');
   for (const name of [...Object.values(labels), ...Object.values(annotations), ...Object.keys(argoCdProtection)]) {
