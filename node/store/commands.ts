@@ -1,6 +1,6 @@
 /**
- * What is true of each replicated command, said once. Whoever treats some commands otherwise than others asks here, so that
- * the compiler wants the answers for a new command, and none is forgotten.
+ * The single table of each replicated command's properties. Code that treats commands differently consults this table,
+ * so the compiler requires every property to be defined for a new command.
  */
 import type { AuthChange } from './auth/state.ts';
 import { LARGE_TXN_FORMAT, REPLICATION_FORMAT } from './formats.ts';
@@ -11,31 +11,33 @@ type Kind = Command['kind'];
 
 type Traits<C extends Command> = {
   /**
-   * The first format of clusters in which all members know it. Older ones would stop at its entry; at an old command with
-   * something new in it, too, so this is then a function of the command.
+   * The first cluster format in which all members know the command. Older members would stop at its entry. They would
+   * also stop at a new option of an old command, in which case this is a function of the command.
    */
   readonly since: number | ((command: C) => number);
   /**
-   * Who proposes it in a cluster that has users: any of them who has the rights to its keys, only one with the role root, or
-   * members by themselves; root may ask for what they propose, too.
+   * Who may propose the command when authentication is enabled: any user with permission for its keys, only a user with
+   * the root role, or the members themselves. Root may also request the commands that members propose.
    */
   readonly proposer: 'User' | 'Root' | 'Member';
-  /** Whether it is refused while a member is marked as corrupt: as in etcd, that is what works on keys and leases. */
+  /**
+   * Whether the command is rejected while a member is marked corrupt. As in etcd, this covers key and lease operations.
+   */
   readonly failsIfCorrupt: boolean;
-  /** Whether it is refused while the store follows another one, whose keys, leases and users it has then. */
+  /** Whether the command is rejected on a standby, which takes its keys, leases and users from its source. */
   readonly failsIfFollowing: boolean;
-  /** Whether it makes the store larger, and so is refused while a disk is nearly full. */
+  /** Whether the command grows the store, and is therefore rejected while a disk is nearly full. */
   readonly grows: boolean | ((command: C) => boolean);
   /**
-   * How many bytes of keys and values it carries. 0 says that it names no keys: then none is fetched for it ahead, and it waits for
-   * no range that is being cleared.
+   * The size of the keys and values that the command carries. 0 means that it names no keys, so nothing is prefetched
+   * for it and it never waits for a range tombstone.
    */
   readonly bytes: 0 | ((command: C) => number);
-  /** Whether its answer may be much larger than the command. */
+  /** Whether the result can be much larger than the command. */
   readonly hasLargeResult: boolean | ((command: C) => boolean);
 };
 
-/** Since when there is each change of members, and of users and roles. */
+/** The format that introduced each membership change and auth change. */
 const CHANGES_SINCE = {
   AddLearner: 1,
   AddUnclaimed: 2,
@@ -222,7 +224,7 @@ export const COMMANDS = {
   },
 } satisfies { readonly [K in Kind]: Traits<CommandOf<K>> };
 
-/** The commands that any user may ask for. */
+/** The commands that any user may request. */
 export type UserCommand = CommandOf<{ [K in Kind]: (typeof COMMANDS)[K]['proposer'] extends 'User' ? K : never }[Kind]>;
 
 /** The commands that name the keys that they read or write. */
@@ -232,17 +234,17 @@ export function namesKeys(command: Command): command is KeyCommand {
   return traitsOf(command).bytes !== 0;
 }
 
-/** Whether any user may ask for the command, who has the rights to what it touches. */
+/** Whether any user may request the command, given permission for the keys that it touches. */
 export function isOfUsers(command: Command): command is UserCommand {
   return traitsOf(command).proposer === 'User';
 }
 
-/** Whether members propose the command by themselves, without a user who asked. */
+/** Whether members propose the command on their own, without a user request. */
 export function isOfMembers(command: Command): boolean {
   return traitsOf(command).proposer === 'Member';
 }
 
-/** The first format of clusters that know the command. */
+/** The first cluster format that supports the command. */
 export function firstFormatOf(command: Command): number {
   const { since } = traitsOf(command);
   return typeof since === 'number' ? since : since(command);
@@ -261,7 +263,7 @@ export function growsStore(command: Command): boolean {
   return typeof grows === 'boolean' ? grows : grows(command);
 }
 
-/** How many bytes of keys and values the command carries. */
+/** The size of the keys and values that the command carries. */
 export function payloadBytes(command: Command): number {
   const { bytes } = traitsOf(command);
   return bytes === 0 ? 0 : bytes(command);
@@ -272,12 +274,14 @@ export function mayHaveLargeResult(command: Command): boolean {
   return typeof hasLargeResult === 'boolean' ? hasLargeResult : hasLargeResult(command);
 }
 
-/** What is true of commands of this kind. TypeScript cannot see that the functions in it get the commands that they are for. */
+/**
+ * The cast is needed because TypeScript cannot tell that each function in the table receives a command of its own kind.
+ */
 function traitsOf({ kind }: Command): Traits<Command> {
   return COMMANDS[kind] as Traits<Command>;
 }
 
-/** The first format that has all operations of a transaction. */
+/** The first format that supports all operations of a transaction. */
 function newestOf(txn: Txn): number {
   const { success, failure } = txn;
   let newest = txnSize(txn) > DEFAULT_TXN_OPERATIONS ? LARGE_TXN_FORMAT : 1;

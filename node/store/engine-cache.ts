@@ -1,7 +1,7 @@
 /**
- * What the store remembers of the engine: which rows it certainly does not have, the newest versions of single keys and of whole
- * ranges, how many keys ranges have, and which keys leases have. Like the hub, it is told of each batch in the moment in which readers
- * see it. What the engine does not have yet is in `Unwritten` alone, and never forgotten.
+ * The store's caches of engine state: rows known to be absent, the newest versions of keys and ranges, key counts of
+ * ranges, and the keys of leases. Like the watch hub, they are updated when each batch becomes visible to readers.
+ * Changes that have not reached the engine are held in `WriteBuffer`, which never evicts them.
  */
 import type { Draft } from './execute/draft.ts';
 import { LeaseKeys } from './leases/lease-keys.ts';
@@ -38,14 +38,14 @@ export class EngineCache {
     this.leaseKeys = new LeaseKeys(readLeaseKeys);
   }
 
-  /** Begins anew but for absent rows: keys have gone that nobody has a list of. */
+  /** Resets all caches except the filter of absent rows. Needed after a large delete, whose keys are not listed. */
   forget(revision: number): void {
     this.versions = this.#noVersions();
     this.counts = new CountCache(revision);
     this.leaseKeys = new LeaseKeys(this.#readLeaseKeys);
   }
 
-  /** @param versions what the batch leaves of each key that it has changed */
+  /** @param versions the final version of each key that the batch changed */
   changed({ answers, events, leases }: Draft, versions: readonly NewestVersion[]): void {
     for (const rowKeyText of answers.added.keys()) this.absent.added(rowKeyText);
     for (const { keyText, version } of versions) this.versions.set(keyText, version);
@@ -53,7 +53,7 @@ export class EngineCache {
     this.leaseKeys.changed(leases.withOtherKeys);
   }
 
-  /** Has a read take from memory what is there, and leave there what it finds. */
+  /** Runs a read that uses the caches and populates them with its results. */
   async filling<T>(read: (memory: ReadMemory) => Promise<T>): Promise<T> {
     const { counts } = this;
     const { ranges } = this.versions;

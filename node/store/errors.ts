@@ -1,4 +1,4 @@
-/** Why the store refuses a read or a watch, and what it throws at entries it must not apply. */
+/** The errors of the store: rejected reads and watches, and entries that must not be applied. */
 import type { Failed, StoreErrorCode } from './types.ts';
 
 export class StoreError extends Error {
@@ -14,8 +14,8 @@ export class StoreError extends Error {
 }
 
 /**
- * An entry of a version or kind that this build does not know. The member must stop: skipping it would make its
- * state differ from that of members that know it.
+ * An entry has a version or kind that this build does not know. The member must stop, because skipping the entry would
+ * make its state diverge from members that applied it.
  */
 export class UnknownEntry extends Error {
   constructor(what: string, value: number) {
@@ -26,7 +26,7 @@ export class UnknownEntry extends Error {
   }
 }
 
-/** Thrown at bytes that no encoder of this format has written. */
+/** Thrown for bytes that are not a valid encoding. */
 export class DamagedRecord extends Error {
   constructor(message: string) {
     super(message);
@@ -39,15 +39,15 @@ export function failed(code: StoreErrorCode, message: string): Failed {
 }
 
 /**
- * Crashes on a broken invariant: going on would spread it to every row that is written next. A message with values in
- * it is given as a function, so that the text is not made when all is well.
+ * Crashes on a broken invariant, because continuing would spread the damage to later rows. Pass a message that includes
+ * values as a function, so that it is built only on failure.
  */
 export function invariant(condition: boolean, message: string | (() => string)): asserts condition {
   if (condition) return;
   throw new Error(`store invariant broken: ${typeof message === 'string' ? message : message()}`);
 }
 
-/** Thrown when the engine gives back no disk space until it is opened anew. */
+/** Thrown when the engine cannot reclaim disk space until it is reopened. */
 export class MergesStopped extends Error {
   constructor() {
     super('RocksDB ran out of disk space and has stopped compacting until this process is restarted');

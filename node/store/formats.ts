@@ -20,19 +20,20 @@ export const NEWEST_FORMAT: number = Math.max(FORMAT, 6);
 /** The first format with explicit replication states. A cluster adopts it when it becomes a standby or is fenced. */
 export const REPLICATION_FORMAT = 6;
 
-/** The first format of clusters whose entries and history tell who has written. A cluster that has users takes it up. */
+/** The first format whose entries and history record the author of a write. A cluster that has users adopts it. */
 export const AUTHORS_FORMAT = 5;
 
 /**
- * The highest format that a backup says it has. Later formats change what rows there are, of which those need to know nothing who
- * only save and check a backup: so programs of the last release do that for clusters of later formats, too. Members that
- * begin with one must know the cluster's own format, which the header tells beside this one (`dataFormat`).
+ * The highest format that a backup declares. Later formats add rows that tools need not understand to save or verify a
+ * backup, so the previous release's tools still work with newer clusters. A member that restores the backup must
+ * support the cluster's actual format, which the header also records (`dataFormat`).
  */
 export const BACKUP_FORMAT = 3;
 
 /**
- * The format of snapshots that were made of an etcd's, whatever the format of the cluster that begins with them: members that read
- * no more than the one before would raise revisions that shall go on, and know no password of etcd's.
+ * The format of snapshots converted from etcd, whatever the format of the cluster restored from them. Members that
+ * support only the previous format would bump revisions that must be preserved, and could not check etcd's password
+ * hashes.
  */
 export const FROM_ETCD_FORMAT = 5;
 

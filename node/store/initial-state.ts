@@ -1,8 +1,8 @@
 /**
- * States that no entry has made: the empty one of a new cluster, one restored from a snapshot under a new cluster
- * id, and the survivor's after a lost quorum. The last two raise the revision by a gap and compact through it:
- * whatever revision a client has seen from a member that is gone is never given again, and a watch that goes on
- * from it is told to read anew instead of missing what was undone.
+ * States that are not produced by a log entry: the empty state of a new cluster, a state restored from a snapshot under
+ * a new cluster ID, and the survivor's state after quorum loss. The last two bump the revision by a gap and compact up
+ * to it. A revision that a client saw before is therefore never reused, and a watch that resumes from it fails as
+ * compacted instead of silently missing the lost writes.
  */
 
 import type { EngineOperation, EngineReader } from './engine.ts';
@@ -17,20 +17,20 @@ import { metaKey, stagedTable } from './rows/row-keys.ts';
 import type { Membership } from './types.ts';
 
 /**
- * More writes than a cluster can have acknowledged after the state that is left: 100,000 a second for four months. There is room for
- * thousands of such gaps below 2^53, up to which numbers are exact.
+ * More writes than a cluster can have acknowledged after the surviving state: 100,000 per second for four months.
+ * Thousands of such gaps fit below 2^53, the limit of exact integers.
  */
 export const REVISION_GAP = 1_000_000_000_000;
 
 /**
- * Each founder of a restored cluster adds the gap by itself, and all must come to the same revision. Those that do not
- * know format 4 add this one.
+ * The gap that members without support for format 4 add. Each initial member of a restored cluster adds the gap
+ * independently, and all must reach the same revision.
  */
 const GAP_BEFORE_FORMAT_4 = 1_000_000;
 
 /**
- * A row of snapshots that were made of another store, which has ended: its clients go on with the revisions that they know. It is in
- * the snapshot, so that all founders do the same.
+ * Marks a snapshot taken from another store that has been shut down, whose clients keep using their revisions. The
+ * marker is part of the snapshot, so that all initial members behave the same.
  */
 const GOES_ON = metaKey('goes-on');
 
@@ -49,12 +49,12 @@ const BOOTSTRAPPED: Applied = {
   ],
 };
 
-/** Has the cluster that begins with this state go on with its revisions and its history. */
+/** Makes a cluster that is restored from this state keep its revisions and history. */
 export function goingOn(): EngineOperation {
   return { kind: 'Put', key: GOES_ON, value: Buffer.alloc(0) };
 }
 
-/** The state of a new cluster before its first entry: what every founder writes into its empty engine. */
+/** The state of a new cluster before its first entry. Every initial member writes it to its empty engine. */
 export function bootstrapRows(cluster: Cluster): EngineOperation[] {
   invariant(cluster.membership.configIndex === 1, 'the initial membership must have index 1');
   return [putApplied(BOOTSTRAPPED), putCluster(cluster)];
@@ -69,10 +69,10 @@ export function standbyRows(cluster: Omit<Cluster, 'format'>): EngineOperation[]
 }
 
 /**
- * What turns a snapshot's content into the founding state of a new cluster: keys, leases and remembered answers stay,
- * the log starts anew.
+ * The operations that turn a snapshot into the initial state of a new cluster. Keys, leases and idempotent results are
+ * kept, and the log starts over.
  *
- * @param membership of the founders, with `configIndex` 1
+ * @param membership the initial members, with `configIndex` 1
  */
 export async function restoredRows(
   reader: EngineReader,
@@ -88,16 +88,16 @@ export async function restoredRows(
     // A restored cluster has a new ID and no follower, so it is no standby.
     ...putReplication(PRIMARY),
     { kind: 'DeleteRange', ...stagedTable() },
-    // Marks of corrupt members go: all founders begin with the same content, and ids mean other members than before.
+    // Clear the corruption marks: all initial members start with the same data, and the IDs now refer to other members.
     putCorrupt([]),
     ...(await renewAllLeases(reader)),
   ];
 }
 
 /**
- * What makes `survivorId` the only voter and member, under a new cluster id. Applied index and term stay, so that the
- * log goes on. The new `configIndex` is above all that were applied: changes still in the log were made for the
- * old membership and come out void.
+ * The operations that make `survivorId` the only member, under a new cluster ID. The applied index and term are kept so
+ * that the log continues. The new `configIndex` exceeds all applied ones, which invalidates any membership change that
+ * is still in the log.
  */
 export async function recoveryOperations(
   reader: EngineReader,
@@ -115,7 +115,7 @@ export async function recoveryOperations(
     leaving: null,
   };
   return [
-    // What a follower has lost, the store that it follows does again, under the same revisions.
+    // A standby needs no gap, because its source replays the lost writes under the same revisions.
     putApplied(acceptsWrites(replication) ? raised(applied, cluster) : applied),
     putCluster({ clusterId, format: cluster.format, membership }),
     putCorrupt(amongMembers(corrupt, membership)),
@@ -124,8 +124,8 @@ export async function recoveryOperations(
 }
 
 /**
- * What raises the revision of a state that went back in time, at least to the last one that its cluster is known to have
- * reached. A cluster that begins with it adds the gap.
+ * The operations that raise the revision of a rolled-back state to at least the last revision that its cluster is known
+ * to have reached. A cluster restored from that state then adds the gap.
  */
 export async function raisedRevision(reader: EngineReader, reached: number): Promise<EngineOperation[]> {
   const { applied } = await readMeta(reader);

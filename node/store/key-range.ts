@@ -1,4 +1,4 @@
-/** Ranges of keys. */
+/** Operations on key ranges. */
 import type { Keys } from './types.ts';
 
 const ZERO = Buffer.alloc(1);
@@ -11,7 +11,7 @@ export function coversAllKeys(keys: Keys): boolean {
   return isOpenEnded(keys) && keys.key.length === 1 && keys.key[0] === 0;
 }
 
-/** Whether no key can be in the range, because its end does not come after its beginning. */
+/** Whether the range can contain no key, because its end is not after its start. */
 export function isEmpty({ key, rangeEnd }: Keys): boolean {
   return rangeEnd !== null && !isOpenEnded({ key, rangeEnd }) && key.compare(rangeEnd) >= 0;
 }
@@ -21,7 +21,7 @@ export function includes(keys: Keys, key: Buffer): boolean {
   return keys.key.compare(key) <= 0 && (isOpenEnded(keys) || key.compare(keys.rangeEnd) < 0);
 }
 
-/** Whether some key may be in both. */
+/** Whether the two ranges can have a key in common. */
 export function overlap(one: Keys, other: Keys): boolean {
   return startsWithin(one, other) || startsWithin(other, one);
 }
@@ -35,7 +35,7 @@ export function rangeAfter(keys: Keys, key: Buffer): Keys {
   return { key: keyAfter(key), rangeEnd: keys.rangeEnd };
 }
 
-/** The first key that comes after `key`. The next page begins there, whether of users' keys or of rows. */
+/** The immediate successor of `key`, where the next page of user keys or rows starts. */
 export function keyAfter(key: Uint8Array): Buffer {
   return Buffer.concat([key, ZERO]);
 }
@@ -50,7 +50,7 @@ export function keysWithPrefix(prefix: Buffer): Keys {
   return prefix.length === 0 ? { key: ZERO, rangeEnd: ZERO } : { key: prefix, rangeEnd: endOfPrefix(prefix) };
 }
 
-/** The smallest key above every key with the prefix; the open end where there is none (only bytes of 255). */
+/** The smallest key above all keys with the prefix, or the open end if the prefix consists only of 0xff bytes. */
 function endOfPrefix(prefix: Buffer): Buffer {
   let last = prefix.length - 1;
   while (last >= 0 && prefix[last] === 0xff) last -= 1;
@@ -60,7 +60,7 @@ function endOfPrefix(prefix: Buffer): Buffer {
   return end;
 }
 
-/** The prefix whose keys are exactly this range; null when the range is not of that kind. */
+/** The prefix that matches exactly this range, or null if there is none. */
 export function prefixOf(keys: Keys): Buffer | null {
   if (coversAllKeys(keys)) return Buffer.alloc(0);
   const { key, rangeEnd } = keys;

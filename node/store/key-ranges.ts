@@ -1,12 +1,12 @@
 import { includes, isEmpty, isOpenEnded, keyAfter } from './key-range.ts';
 import type { Keys } from './types.ts';
 
-/** The keys from `from` up to, not including, `to`; null: without an end. */
+/** The keys in [from, to). A null `to` means unbounded. */
 type Span = { readonly from: Buffer; readonly to: Buffer | null };
 
-/** All keys of some ranges, which may be thousands and may overlap: each question costs a few comparisons. */
+/** The union of up to thousands of possibly overlapping ranges. Each query costs a few comparisons. */
 export class KeyRanges {
-  /** In order, and none touches the next. */
+  /** Sorted. No span overlaps or adjoins the next. */
   readonly #spans: readonly Span[];
 
   constructor(ranges: readonly Keys[]) {
@@ -31,14 +31,14 @@ export class KeyRanges {
     return span !== undefined && span.from.compare(key) <= 0;
   }
 
-  /** Whether some key may be in both. */
+  /** Whether `keys` can have a key in common with these ranges. */
   overlaps(keys: Keys): boolean {
     if (isEmpty(keys)) return false;
     const span = this.#spans[this.#firstNotBefore(keys.key)];
     return span !== undefined && (span.from.compare(keys.key) <= 0 || includes(keys, span.from));
   }
 
-  /** What is left of `keys` without these, in order. */
+  /** The parts of `keys` outside these ranges, in order. */
   partsWithout(keys: Keys): Keys[] {
     if (isEmpty(keys)) return [];
     if (keys.rangeEnd === null) return this.includes(keys.key) ? [] : [keys];
@@ -56,7 +56,7 @@ export class KeyRanges {
     return parts;
   }
 
-  /** The position of the first span that has this key or later ones. */
+  /** The index of the first span that contains this key or later keys. */
   #firstNotBefore(key: Buffer): number {
     let low = 0;
     let high = this.#spans.length;

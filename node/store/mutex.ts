@@ -1,11 +1,11 @@
-/** Lets one action run at a time, in the order of the calls. */
+/** Runs one action at a time, in call order. */
 
 export class Mutex {
   #last: Promise<unknown> = Promise.resolve();
 
   run<T>(action: () => Promise<T>): Promise<T> {
     const result = this.#last.then(action);
-    // The caller deals with the failure of its own action; whoever is next still gets its turn.
+    // Each caller handles the failure of its own action, and the next action still runs.
     this.#last = result.catch(() => {});
     return result;
   }

@@ -1,10 +1,10 @@
 /**
- * The replicated state machine over an engine. It is a thin shell: it fetches rows, has the pure parts decide, and lets
- * readers, watchers and callers know. Rows are written later, in larger batches (write-buffer.ts), because the log has
- * everything.
+ * The replicated state machine. It is a thin shell over an engine: it fetches rows, lets pure functions decide, and
+ * publishes the results to readers, watchers and callers. Rows are written later in larger batches (write-buffer.ts),
+ * because the log already makes them durable.
  *
- * One entry is applied exactly once: its index is written with its effects in one atomic batch, and `open` goes on from
- * what it finds there (etcd issue 13766 is what happens otherwise).
+ * Each entry is applied exactly once. Its index is written atomically with its effects, and `open` resumes from the
+ * stored index (etcd issue 13766 shows what happens otherwise).
  */
 import type { AuthState } from './auth/state.ts';
 import type { Engine, EngineOperation } from './engine.ts';
@@ -61,16 +61,16 @@ import type { BatchLimits } from './watch/queued-batch.ts';
 import { WatchHub } from './watch/watch-hub.ts';
 
 /**
- * Numbers that metrics show. They are this store's own: the one that a snapshot puts in its place counts anew, which Prometheus
- * takes for a restart.
+ * Values for metrics. They belong to this instance and reset when a snapshot replaces it, which Prometheus treats as a
+ * restart.
  */
 export type StoreStats = {
   readonly keyCount: number;
   readonly leaseCount: number;
-  /** How many idempotency keys have a remembered answer. */
+  /** The number of idempotency keys with a stored result. */
   readonly answerCount: number;
   readonly watcherCount: number;
-  /** How many watchers do not keep up with the store and are served from history: slow ones, and those that began in the past. */
+  /** The number of watchers that are served from history, because they are slow or started at a past revision. */
   readonly unsyncedWatcherCount: number;
 };
 
@@ -80,38 +80,41 @@ export type StateHash = {
   /** The revision at which the keys were hashed. */
   readonly hashedRevision: number;
   readonly compactedRevision: number;
-  /** 256 bits in hexadecimal: see state-hash.ts. */
+  /** 256 bits in hexadecimal. See state-hash.ts. */
   readonly hash: string;
 };
 
-/** Options that each member may choose by itself: nothing that is replicated depends on them. */
+/** Options that can differ between members, because no replicated state depends on them. */
 export type StoreOptions = {
-  /** The most bytes that one watch holds of events that its consumer has not pulled yet. */
+  /** The maximum size of the events that one watch queues for its consumer. */
   readonly maxQueuedBytesPerWatch: number;
-  /** A watch is given the events of a revision together, unless they are more than this. */
+  /** A revision's events are delivered in one batch unless they exceed these limits. */
   readonly watchBatch?: BatchLimits | undefined;
-  /** How many of the newest versions are kept in memory, beside the engine. */
+  /** The limits of the cache of newest versions. */
   readonly recentVersions?: CacheLimits | undefined;
-  /** How many keys are counted together. */
+  /** The sizes of the blocks in which keys are counted. */
   readonly blockSizes?: BlockSizes | undefined;
-  /** A delete of more keys than this has its events made afterwards, in small steps. */
+  /** A delete of more keys than this creates its events later, in small steps. */
   readonly maxHeldEvents?: number | undefined;
 };
 
 /**
- * About how much the results of one `apply` may hold. An answer of a transaction may have 16 MiB, every member has it in
- * memory until its batch is done, and again when it applies the same entries after a restart: hundreds of them in one batch
- * would end all members, again and again.
+ * The approximate limit on the total result size of one `apply`. A transaction's result can have 16 MiB. Every member
+ * holds it until the batch completes, and again when it reapplies the entries after a restart. Hundreds of such results
+ * in one batch would put all members in a crash loop.
  */
 const MAX_RESULT_BYTES = 16 << 20;
-/** Each event that is held takes some kilobytes until its batch is done. */
+/** Each held event takes a few kilobytes until its batch completes. */
 const MAX_HELD_EVENTS = 5000;
-/** How many keys of a range that was deleted become history before one of them is put again. Each is some ten microseconds. */
+/**
+ * The number of tombstoned keys that are converted to events before one of them is put again. Each takes tens of
+ * microseconds.
+ */
 const KEYS_PER_SPLIT = 200;
 const WATCH_BATCH: BatchLimits = { events: 1000, bytes: 1 << 20 };
 
 export class Store {
-  /** What there is below the prefixes that have limits. */
+  /** The usage of the prefixes that have quotas. */
   readonly usage: PrefixUsage;
   readonly #engine: Engine;
   readonly #leases: Map<LeaseId, Lease>;
@@ -167,7 +170,7 @@ export class Store {
     });
   }
 
-  /** @throws DamagedRecord where no state was ever made, or its own rows cannot be read */
+  /** @throws DamagedRecord if the engine was never initialized or its metadata is unreadable */
   static async open(engine: Engine, options: StoreOptions): Promise<Store> {
     await undoPrewrittenRows(engine);
     const meta = await readMeta(engine);
@@ -208,12 +211,12 @@ export class Store {
     return this.#meta.cluster.clusterId;
   }
 
-  /** Users, roles, and whether authentication is enabled. Any change makes a new object. */
+  /** Users, roles, and whether authentication is enabled. Every change creates a new object. */
   get auth(): AuthState {
     return this.#meta.auth;
   }
 
-  /** Ids of the members whose keys differ from those of a quorum, 0 when no quorum agrees: see `MarkCorrupt`. */
+  /** The IDs of the members whose keys differ from a quorum's, or 0 if no quorum agrees. See `MarkCorrupt`. */
   get corrupt(): readonly number[] {
     return this.#meta.corrupt;
   }
@@ -227,17 +230,18 @@ export class Store {
     return this.#meta.cluster.format;
   }
 
-  /** The latest leader time that an entry has carried. */
+  /** The latest leader time of any applied entry. */
   get timeMs(): number {
     return this.#meta.applied.timeMs;
   }
 
   /**
-   * Applies the entries that follow `appliedIndex`. Readers and watchers see all of them or none; the engine has them
-   * after `writeBack`. One call at a time. After a rejection nobody knows what the engine holds, so the member must end.
+   * Applies the entries that follow `appliedIndex`. Readers and watchers see the batch atomically, and the engine has
+   * it after `writeBack`. Calls must not overlap. After a rejection the engine's state is unknown, so the member must
+   * stop.
    *
-   * @returns results in order, null for an entry that carries no command; fewer than entries, but at least one, where
-   * they have grown so large that the rest must wait for the next call.
+   * @returns the results in order, with null for an entry without a command. If the batch grows too large, only a
+   * prefix of the entries (at least one) is applied, and the caller must offer the rest again.
    */
   async apply(offered: readonly CommittedEntry[]): Promise<(Result | null)[]> {
     invariant(!this.#isApplying, 'batches are applied one at a time');
@@ -289,7 +293,7 @@ export class Store {
       draft.leases.commitTo(this.#leases);
       if (isLarge) this.#hub.publishTombstoned(draft.events, applied, draft.tombstonedRanges);
       else this.#hub.publish(draft.events, applied);
-      // What comes next asks the engine for the keys that were deleted ahead, and must not find them there.
+      // Later entries look up the deleted keys in the engine and must not find them there.
       if (draft.prewrittenDeletes !== null) await this.#writeBuffer.write();
       return results;
     } finally {
@@ -298,7 +302,7 @@ export class Store {
   }
 
   /**
-   * Reads a range while `apply` may go on. Everything in the answer is of one moment, whose revision it tells.
+   * Reads a range concurrently with `apply`. The result is consistent as of the revision that it reports.
    *
    * @throws StoreError with `compacted` or `future_revision`
    */
@@ -310,8 +314,8 @@ export class Store {
   }
 
   /**
-   * Carries out a transaction that writes nothing, on the state of one moment, while `apply` may go on. `Failed` where
-   * it would be refused from the log, too.
+   * Executes a read-only transaction on a consistent state, concurrently with `apply`. Returns `Failed` in the same
+   * cases as execution through the log.
    */
   read(txn: Txn): Promise<TxnResult | Failed> {
     invariant(isReadOnly(txn), 'only the log may carry a transaction that writes');
@@ -327,8 +331,8 @@ export class Store {
   }
 
   /**
-   * The entries before the first one that must wait for a clearing: it puts a key into a range whose rows are still being
-   * removed. What the very first entry needs is removed here, so that there is always one to go on with.
+   * Returns the entries before the first one that puts a key under a pending range tombstone. If the very first entry
+   * does so, the tombstone is split here, so that at least one entry can always be applied.
    */
   async #avoidRangeTombstones(entries: readonly CommittedEntry[]): Promise<readonly CommittedEntry[]> {
     if (this.#tombstones.isEmpty) return entries;
@@ -341,9 +345,9 @@ export class Store {
   }
 
   /**
-   * Has the keys of a large delete gone. Nobody has a list of them, so memories begin anew.
+   * Publishes a large delete. Its keys are not listed, so the caches are reset.
    *
-   * @returns what belongs into the batch for it
+   * @returns the operations to add to the batch
    */
   #forget({ tombstoned, prewrittenDeletes }: Draft, { revision }: Applied): EngineOperation[] {
     const { blocks } = this.#storedBlocks;
@@ -365,14 +369,14 @@ export class Store {
     return this.#writeBuffer.isEmpty;
   }
 
-  /** About how many bytes are applied and not in the engine yet. */
+  /** The approximate size of the changes that are applied but not yet written to the engine. */
   get unwrittenBytes(): number {
     return this.#writeBuffer.bytes;
   }
 
   /**
-   * Resolves when the engine has everything that was applied before the call, in memory: it is durable after the
-   * engine's `flush`. Rejects as the engine does, and then always: the member must end.
+   * Resolves when everything applied before the call has been written to the engine. It is durable only after the
+   * engine's `flush`. Once an engine write fails, every call rejects and the member must stop.
    */
   async writeBack(): Promise<void> {
     await this.#writeBuffer.write();
@@ -383,16 +387,16 @@ export class Store {
   }
 
   /**
-   * Stops the watches' reads of history, before a snapshot replaces this state and its engine is closed. They wait for
-   * the store that adopts them.
+   * Pauses the watches' history reads before a snapshot replaces this state and closes its engine. The watches wait
+   * until the new store adopts them.
    */
   holdWatches(): void {
     this.#hub.isHeld = true;
   }
 
   /**
-   * Goes on with the watches of a store whose state was replaced by this later one of the same log (a snapshot was
-   * installed): without a gap, or with `compacted`.
+   * Adopts the watches of a store that this one replaced by installing a snapshot of the same log. Each watch continues
+   * without a gap or fails with `compacted`.
    */
   adoptWatches(replaced: Store): void {
     this.#hub.adopt(replaced.#hub);
@@ -416,56 +420,60 @@ export class Store {
     return this.#memory.leaseKeys.of(id);
   }
 
-  /** Calls `visit` with all keys that are attached to leases, some at a time. What `visit` throws ends it. */
+  /**
+   * Calls `visit` with all keys that are attached to leases, in chunks. An exception from `visit` stops the iteration.
+   */
   visitLeaseKeys(visit: (keys: readonly Buffer[]) => void): Promise<void> {
     return this.#snapshotReads.visitAttachedKeys(attachmentTable(), visit);
   }
 
   /**
-   * Deletes some of the history that `Compact` commands have given up, in the background and on this member alone: it
-   * looks at no more than `maxRows` events. True when there is more to do. One call at a time.
+   * Deletes some compacted history on this member, as a background step. Processes up to `maxRows` events, and returns
+   * true if more remain. Calls must not overlap.
    */
   compactStep(maxRows: number): Promise<boolean> {
     const revision = Math.min(this.compactedRevision, this.#tombstones.completeRevision);
     return this.#compaction.step(revision, maxRows, this.#hub.largeValueRevision);
   }
 
-  /** How many events `compactStep` has deleted: the engine gives their disk space back only when it is asked to. */
+  /** The number of events that `compactStep` has deleted. The engine reclaims their disk space only on request. */
   get erasedEvents(): number {
     return this.#compaction.erasedEvents;
   }
 
-  /** Whether history has the events of all deletes, and the engine no rows of keys that are gone. */
+  /**
+   * Whether no range tombstone is pending: history has all delete events, and the engine has no rows of deleted keys.
+   */
   get isSettled(): boolean {
     return this.#tombstones.isEmpty;
   }
 
   /**
-   * Turns some of the keys of ranges that were deleted into history: no more than `maxKeys`. True when there is more to do. It is to
-   * be called again and again, beside everything else: watches of these keys wait for it.
+   * Converts up to `maxKeys` tombstoned keys to delete events, and returns true if more remain. It must be called
+   * repeatedly in the background, because watches on these keys wait for the events.
    */
   settleStep(maxKeys: number): Promise<boolean> {
     return this.#tombstones.step(Math.min(maxKeys, this.#maxHeldEvents));
   }
 
-  /** Resolves when all that was deleted before the call is settled. */
+  /** Resolves when all range tombstones created before the call are fully converted. */
   settle(): Promise<void> {
     return this.#tombstones.settle();
   }
 
-  /** Some of the changes of a key, as far as history goes back. */
+  /** One page of a key's change history. */
   async history(key: Buffer, page: HistoryPage): Promise<KeyHistory> {
-    // Events of a large delete come later: that of this key is made now.
+    // A large delete creates its events later, so create this key's event now.
     if (this.#tombstones.includes(key))
       await this.#tombstones.splitAround(key, Math.min(KEYS_PER_SPLIT, this.#maxHeldEvents));
     const found = await this.#snapshotReads.read(0, async (_source, applied, { reader, tombstonedAt }) =>
       tombstonedAt(applied.revision).includes(key) ? null : readHistory(reader, key, page, applied),
     );
-    // The key was deleted with others meanwhile.
+    // A large delete removed the key in the meantime.
     return found ?? this.history(key, page);
   }
 
-  /** The revision when the leader's wall clock showed this time, as exactly as times were noted. */
+  /** The revision at a time on the leader's wall clock, to the precision of the recorded times. */
   revisionAt(wallMs: number): Promise<RevisionAt> {
     return this.#snapshotReads.read(0, ({ reader }, { compactedRevision }) =>
       findRevisionAt(recordedTimes(reader), wallMs, compactedRevision),
@@ -473,17 +481,18 @@ export class Store {
   }
 
   /**
-   * Learns which keys there are, where that is not known, so that the first put of a key need not ask for it, how many there are
-   * where, and what prefixes with limits have. It looks at no more than `maxRows` rows. True when there is more to do. One call at a time.
+   * Runs one background step that builds the filter of absent keys, the block counts or the quota usage. Reads up to
+   * `maxRows` rows, and returns true if more work remains. Calls must not overlap.
    */
   async learnKeysStep(maxRows: number): Promise<boolean> {
-    // Rows of keys that are gone would be looked at again and again: a filter that has them is soon made anew.
+    // Wait for range tombstones. Their rows would be scanned repeatedly, and a filter that included them would soon be
+    // rebuilt.
     if (!this.isSettled) return false;
     if (await this.usage.countStep(this.#engine, this.#writeBuffer, maxRows)) return true;
     if (await this.#memory.absent.fillStep(this.#meta.applied, maxRows)) return true;
     if (!this.isSettled) return false;
     if (await this.#blockSplitter.step(maxRows)) return true;
-    // Blocks that were cut are kept with the next write, which a store at rest does not have.
+    // Split blocks are normally saved with the next write, but an idle store has none.
     if (this.#storedBlocks.blocks.hasChanged && this.#writeBuffer.isEmpty) {
       await this.#writeBuffer.writeBeside((written) =>
         this.#writeBuffer.isEmpty ? this.#storedBlocks.operations(written) : [],
@@ -493,14 +502,14 @@ export class Store {
   }
 
   /**
-   * Digest of all keys at a revision (0: the newest), equal on all members that hold the same.
+   * The digest of all keys at a revision (0 means the newest). Members with the same data get the same digest.
    *
    * @throws StoreError with `compacted` or `future_revision`
    */
   async hash(revision: number): Promise<StateHash> {
     await this.settle();
     const hash = await this.#snapshotReads.read(revision, async ({ reader }, applied, { tombstonedAt }) => {
-      // Another range was deleted meanwhile.
+      // Another large delete was applied in the meantime.
       if (!tombstonedAt(applied.revision).isEmpty) return null;
       const hashedRevision = revision === 0 ? applied.revision : revision;
       return {
@@ -513,7 +522,7 @@ export class Store {
     return hash ?? this.hash(revision);
   }
 
-  /** The newest version of each of these keys, perhaps without its value; null where there is no such key. */
+  /** The newest version of each key, possibly without its value, or null for a key that does not exist. */
   async newestVersions(keys: readonly Buffer[]): Promise<(Version | null)[]> {
     const known = keys.map((key) => this.#known(key.toString('latin1'), key));
     if (!known.includes(undefined)) return known as (Version | null)[];
@@ -541,7 +550,7 @@ export class Store {
     );
   }
 
-  /** What memory holds at this moment. */
+  /** The current cached state. */
   get #recent(): Recent {
     const { versions, counts } = this.#memory;
     return { versions, counts, applied: this.#meta.applied };
@@ -553,7 +562,7 @@ export class Store {
     return all;
   }
 
-  /** The newest version of a key as far as memory tells; undefined when the engine has to be asked. */
+  /** The newest version of a key according to memory, or undefined if the engine must be read. */
   #known(keyText: string, key: Buffer): Version | null | undefined {
     if (this.#tombstones.includes(key)) return null;
     const version = this.#memory.versions.get(keyText, key);

@@ -9,7 +9,7 @@ import type { Txn } from './types.ts';
 export const DEFAULT_TXN_OPERATIONS = 128;
 /** The highest value of `--max-txn-operations`. Changing it needs a new format. */
 export const MAX_TXN_OPERATIONS = 65_536;
-/** Transactions are executed recursively, and a stack overflow would not happen on every member alike. */
+/** Transactions are executed recursively, and a stack overflow would not be deterministic across members. */
 export const MAX_TXN_DEPTH = 128;
 
 export function txnOperationsIn(clusterFormat: number): number {

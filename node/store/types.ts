@@ -1,16 +1,16 @@
 /**
- * The replicated state machine's commands, results and queries. The semantics are etcd's: the empty store has
- * revision 1, a writing command takes one revision for all that it does, a command that changes nothing takes
- * none. Commands travel in log entries, so their encoding (codec/command-codec.ts) is a format; what else has to be known
- * of each kind is in commands.ts.
+ * The commands, results and queries of the replicated state machine. The semantics are etcd's: an empty store is at
+ * revision 1, all changes of a command share one revision, and a command that changes nothing consumes no revision.
+ * Commands are stored in log entries, so their encoding (codec/command-codec.ts) is part of the data format.
+ * commands.ts defines the other properties of each kind.
  */
 import type { AuthChange, AuthState } from './auth/state.ts';
 import type { ReplicationChange } from './replication/state.ts';
 
-/** A key, or with `rangeEnd` the keys in [key, rangeEnd); rangeEnd of one zero byte means all keys from `key` on. */
+/** A single key, or the range [key, rangeEnd). A `rangeEnd` of one zero byte means all keys from `key` on. */
 export type Keys = { readonly key: Buffer; readonly rangeEnd: Buffer | null };
 
-/** Id of a lease: a positive int64, or 0n for no lease. */
+/** A positive int64, or 0n for no lease. */
 export type LeaseId = bigint;
 
 export type KeyValue = {
@@ -18,7 +18,7 @@ export type KeyValue = {
   readonly value: Buffer;
   readonly createRevision: number;
   readonly modRevision: number;
-  /** How often the key was put since its creation: 1 at first. It starts again after a delete. */
+  /** The number of puts since the key was created, starting at 1. A delete resets it. */
   readonly version: number;
   readonly lease: LeaseId;
 };
@@ -26,9 +26,9 @@ export type KeyValue = {
 export type Put = {
   readonly kind: 'Put';
   readonly key: Buffer;
-  /** `Keep` leaves the present value; the key must exist then. */
+  /** `Keep` keeps the current value and requires the key to exist. */
   readonly value: Buffer | 'Keep';
-  /** `Keep` leaves the key bound to its present lease; the key must exist then. */
+  /** `Keep` keeps the current lease and requires the key to exist. */
   readonly lease: LeaseId | 'Keep';
   readonly returnPrevious: boolean;
 };
@@ -39,19 +39,19 @@ export type SortTarget = 'Key' | 'Version' | 'Create' | 'Mod' | 'Value';
 
 export type Range = Keys & {
   readonly kind: 'Range';
-  /** The revision to read at. The first one is 1: 0 is the newest. */
+  /** The revision to read at. Revisions start at 1, and 0 means the newest. */
   readonly revision: number;
-  /** The most keys to return, one at least; null for all. */
+  /** The maximum number of keys to return, at least 1. Null means no limit. */
   readonly limit: number | null;
   /**
-   * The page ends after the item with which keys and values reach this many bytes; `more` then says so. This keeps one
-   * read of large values from filling memory. Absent: no bound. Only reads use it: entries do not carry it.
+   * The page ends, with `more` set, after the item that brings the size of keys and values to this many bytes. This
+   * keeps a read of large values from exhausting memory. Default: unlimited. Log entries do not carry this field.
    */
   readonly maxBytes?: number;
   readonly sort: { readonly target: SortTarget; readonly descending: boolean } | null;
   readonly keysOnly: boolean;
   readonly countOnly: boolean;
-  /** Bounds on revisions, which are applied before the limit. Null is no upper bound. */
+  /** Revision filters, applied before the limit. Null means no upper bound. */
   readonly minModRevision: number;
   readonly maxModRevision: number | null;
   readonly minCreateRevision: number;
@@ -61,9 +61,9 @@ export type Range = Keys & {
 export type Comparison = 'Equal' | 'NotEqual' | 'Greater' | 'Less';
 
 /**
- * A condition of a transaction. Over a range, every key in it must satisfy it. An absent key, or a range without keys,
- * compares as zeros; an absent value satisfies nothing. All compares, also those of nested transactions, are over the
- * state before the transaction.
+ * A condition of a transaction. For a range, every key must satisfy it. An absent key or an empty range compares as 0,
+ * and an absent value fails every comparison. All comparisons, including nested ones, see the state before the
+ * transaction.
  */
 export type Compare = Keys & { readonly comparison: Comparison } & (
     | { readonly target: 'Value'; readonly value: Buffer }
@@ -85,14 +85,14 @@ export type Compact = { readonly kind: 'Compact'; readonly revision: number };
 export type LeaseGrant = { readonly kind: 'LeaseGrant'; readonly id: LeaseId; readonly ttlSeconds: number };
 export type LeaseRevoke = { readonly kind: 'LeaseRevoke'; readonly id: LeaseId };
 /**
- * Ends leases; only the leader proposes it. A lease whose `epoch` (the index of the entry that granted it) has moved is
- * left alone: it was granted anew while this entry was on its way.
+ * Expires leases. Only the leader proposes it. A lease whose `epoch` (the index of the entry that granted it) differs
+ * is skipped, because it was granted again while this entry was in flight.
  */
 export type LeaseExpire = {
   readonly kind: 'LeaseExpire';
   readonly leases: readonly { readonly id: LeaseId; readonly epoch: number }[];
 };
-/** Notes the remaining time of a long lease, so that a change of leader does not start it anew (etcd issue 9888). */
+/** Records the remaining TTL of long leases, so that a leader change does not reset it (etcd issue 9888). */
 export type LeaseCheckpoint = {
   readonly kind: 'LeaseCheckpoint';
   readonly leases: readonly { readonly id: LeaseId; readonly remainingSeconds: number }[];
@@ -100,10 +100,7 @@ export type LeaseCheckpoint = {
 
 export type ChangeMembership = {
   readonly kind: 'ChangeMembership';
-  /**
-   * The `configIndex` that the proposer saw. It is checked again at apply: the change is void when another one was
-   * applied first.
-   */
+  /** The `configIndex` that the proposer saw. The change fails at apply time if another change was applied first. */
   readonly expectedConfigIndex: number;
   readonly change: MembershipChange;
 };
@@ -111,25 +108,25 @@ export type ChangeMembership = {
 export type MembershipChange =
   | { readonly kind: 'AddLearner'; readonly name: string; readonly peerAddress: string; readonly incarnation: string }
   /**
-   * Adds a member without a name. Whoever is then added from this peer address claims it; until then it is not
+   * Adds an unnamed member. The next member that is added with this peer address claims it. Until then, it cannot be
    * promoted.
    */
   | { readonly kind: 'AddUnclaimed'; readonly peerAddress: string }
   | { readonly kind: 'UpdateAddress'; readonly id: number; readonly peerAddress: string }
   | { readonly kind: 'Promote'; readonly id: number }
   | { readonly kind: 'Remove'; readonly id: number }
-  /** Makes exactly these members the voters, by one joint change; voters that are left out leave the cluster. */
+  /** Makes exactly these members the voters in one joint change. Other voters are removed from the cluster. */
   | { readonly kind: 'ReplaceVoters'; readonly voters: readonly number[] };
 
 /** Changes users, roles, or whether authentication is enabled. */
 export type ChangeAuth = { readonly kind: 'ChangeAuth'; readonly change: AuthChange };
 
-/** Raises the cluster's format, never lowers it. */
+/** Raises the cluster format. The format never decreases. */
 export type RaiseFormat = { readonly kind: 'RaiseFormat'; readonly format: number };
 
 /**
- * Marks members whose keys are found to differ from those of a quorum, or 0 where no quorum agrees. With `isCorrupt`
- * false it takes the marks away again. While a member is marked, keys and leases stay as they are.
+ * Marks members whose keys differ from a quorum's, or ID 0 if no quorum agrees. With `isCorrupt` false, it clears the
+ * marks. While any member is marked, keys and leases cannot change.
  */
 export type MarkCorrupt = {
   readonly kind: 'MarkCorrupt';
@@ -138,49 +135,50 @@ export type MarkCorrupt = {
 };
 
 /**
- * Tells what the leader's wall clock showed at a moment of leader time, so that a time of day has a revision, and each
- * entry a time of day.
+ * Records the leader's wall-clock time at a point in leader time. This maps times to revisions and gives each entry a
+ * time.
  */
 export type NoteTime = { readonly kind: 'NoteTime'; readonly timeMs: number; readonly wallMs: number };
 
 /**
- * Repeats one revision of the store that this one follows, under the same number. It is passed over where the store has it already, so
- * whoever is not sure of an outcome asks again.
+ * Replays one revision of the source under the same number. A revision that the store already has is skipped, so a
+ * retry is safe.
  */
 export type Replay = {
   readonly kind: 'Replay';
-  /** The id of the cluster that is followed, as in `Follow`: what another one did is refused. */
+  /** The source's cluster ID, as in `Follow`. Revisions from any other cluster are rejected. */
   readonly source: string;
-  /** The revision before this one there. It must be here already. */
+  /** The preceding revision of the source, which this store must already have. */
   readonly previous: number;
   readonly revision: number;
   /**
-   * What is known of the revisions before this one is not whole. It is given up here with the entry that reaches it; 0 where there is none.
+   * The source's history before this revision is incomplete, so the entry that reaches it also compacts up to it. 0
+   * means none.
    */
   readonly compactedRevision: number;
-  /** In their order there. The `modRevision` of all is `revision`. */
+  /** In the source's order. The `modRevision` of each is `revision`. */
   readonly events: readonly KeyEvent[];
-  /** Leases that are granted first where they are not there yet. An event whose lease is not there has none. */
+  /** Leases to grant first, unless they exist. A key whose lease does not exist is stored without a lease. */
   readonly leases: readonly { readonly id: LeaseId; readonly ttlSeconds: number }[];
-  /** Leases that have ended there. They end here once no key is attached to them. */
+  /** Leases that have ended on the source. They are removed here once no key is attached to them. */
   readonly endedLeases: readonly LeaseId[];
   /** The follower session that sends it (data format 6). `hasStagedDeletes`: the revision also deletes the keys staged for it. */
   readonly session?: { readonly epoch: number; readonly hasStagedDeletes: boolean };
 };
 
-/** Has this store follow another one, so that only `Replay` changes its keys and leases, or go on by itself, as one does that follows none. */
+/** Makes this store a standby, whose keys and leases only `Replay` can change, or makes it writable again. */
 export type Follow = {
   readonly kind: 'Follow';
-  /** The id of the cluster to follow; null: none. */
+  /** The ID of the cluster to follow, or null to stop following. */
   readonly source: string | null;
-  /** The store's revision, as whoever asks has seen it: at another one nothing is done. Null: at any. */
+  /** The revision that the store must be at for the command to take effect. Null means any revision. */
   readonly revision: number | null;
   /**
-   * Whether the other store may have gone further than this one, which goes on by itself: revisions then rise by a gap, so that none is
-   * given twice.
+   * Whether the source may be ahead of this store when it stops following. If so, the revision is bumped by a gap, so
+   * that no revision is reused.
    */
   readonly mayLack: boolean;
-  /** Takes the place of all users and roles; null leaves them. */
+  /** Replaces all users and roles. Null keeps them. */
   readonly auth: AuthState | null;
 };
 
@@ -188,20 +186,21 @@ export type Follow = {
 export type Replicate = { readonly kind: 'Replicate'; readonly change: ReplicationChange; readonly wallMs: number };
 
 /**
- * Limits of all keys that begin with a prefix; null where there is none. Each is from 1 on. Many files name them one by one, and the
- * compiler finds few of these: for another limit, search for `writesPerSecond` and `writes_per_second`.
+ * The quota for all keys with a prefix. Each limit is at least 1, or null for no limit. Many files list the limits
+ * individually where the compiler cannot check them. To add a limit, search for `writesPerSecond` and
+ * `writes_per_second`.
  */
 export type PrefixLimit = {
   readonly prefix: Buffer;
   readonly keys: number | null;
-  /** Of keys and values, without history. */
+  /** The size of keys and values, excluding history. */
   readonly bytes: number | null;
   readonly writesPerSecond: number | null;
 };
 
 /**
- * Gives a prefix these limits in the place of those that it has. Members keep to them where writes enter, and not here: whatever is in
- * the log is carried out, so members need not count alike.
+ * Replaces the quota of a prefix. Members enforce quotas when they accept a write, not when they apply it, so their
+ * usage counts need not agree.
  */
 export type SetLimit = { readonly kind: 'SetLimit' } & PrefixLimit;
 
@@ -227,37 +226,37 @@ export type Command =
 
 export type CommandOf<Kind extends Command['kind']> = Extract<Command, { readonly kind: Kind }>;
 
-/** The content of an entry. `origin` and `sequence` let the member that took the request find who waits for it. */
+/** The content of a log entry. The proposing member uses `origin` and `sequence` to find the waiting request. */
 export type Proposal = {
-  /** 48 bits that each process draws at random when it starts. */
+  /** 48 random bits that each process generates at startup. */
   readonly origin: number;
   readonly sequence: number;
-  /** Leader time when the entry was appended, no wall clock's; the store's own never goes back (`Store.timeMs`). */
+  /** The leader time (not wall-clock time) at which the entry was appended. `Store.timeMs` never goes backward. */
   readonly timeMs: number;
-  /** Makes the command take effect once: a second entry of the same key gets the first one's answer. */
+  /** Makes the command take effect at most once. A later entry with the same key gets the first entry's result. */
   readonly idempotency: {
     readonly key: string;
     /** SHA-256 of the request, 32 bytes. */
     readonly fingerprint: Buffer;
   } | null;
   /**
-   * The revision of users and roles at which the user was found to have the right to this command. A command is refused
-   * when they have changed by the time it is applied. Absent where no user asked.
+   * The auth revision at which the command was authorized. The command is rejected if that revision has changed by the
+   * time it is applied. Absent if no user requested the command.
    */
   readonly authRevision?: number;
   /**
-   * Who asked: a user, or in a cluster without users whom the client's certificate names. Absent where nobody is known, and where the
-   * cluster speaks a format before `AUTHORS_FORMAT`.
+   * The requesting user or, if authentication is disabled, the name in the client certificate. Absent if unknown, or if
+   * the cluster format is below `AUTHORS_FORMAT`.
    */
   readonly user?: string;
   readonly command: Command;
 };
 
-/** Who has made a change, and when. */
+/** The author and time of a change. */
 export type Authorship = {
-  /** Null where a lease has ended, for which nobody asked. */
+  /** Null for a lease expiry, which no user requested. */
   readonly user: string | null;
-  /** What the leader's wall clock showed, by the last time that was noted (see `NoteTime`); null where there was none yet. */
+  /** The leader's wall-clock time, derived from the last `NoteTime`. Null if no time had been recorded. */
   readonly wallMs: number | null;
 };
 
@@ -269,8 +268,8 @@ export type StoreErrorCode =
   | 'lease_exists'
   | 'duplicate_key' // one key written twice in one branch of a transaction
   | 'invalid_request'
-  | 'too_large' // the reads of a write would answer too much
-  | 'idempotency_key_reused' // the same key came with another request
+  | 'too_large' // the result of a write would be too large
+  | 'idempotency_key_reused' // the key was already used for a different request
   | 'too_many_idempotency_keys'
   | 'config_index_mismatch'
   | 'member_exists' // another member has the name, address or incarnation
@@ -278,11 +277,11 @@ export type StoreErrorCode =
   | 'not_a_learner'
   | 'configuration_joint'
   | 'last_voter'
-  | 'auth_refused' // a change of users and roles; the message is etcd's
-  | 'auth_outdated' // users or roles have changed since the right was looked up
+  | 'auth_refused' // an invalid change of users or roles; the message is etcd's
+  | 'auth_outdated' // users or roles changed after the command was authorized
   | 'corrupt' // members hold different keys
-  | 'follower' // the store follows another one, or does not follow the one that is replayed
-  | 'revision_mismatch'; // the store is at another revision than whoever asks believes
+  | 'follower' // the store is a standby, or does not follow the replayed cluster
+  | 'revision_mismatch'; // the store is not at the revision that the caller expected
 
 export type Failed = { readonly kind: 'Failed'; readonly code: StoreErrorCode; readonly message: string };
 
@@ -295,10 +294,10 @@ export type DeleteRangeResult = {
 };
 export type RangeResult = {
   readonly kind: 'Range';
-  /** The store's revision when the range was read, whatever revision was asked for. */
+  /** The store's revision at the time of the read, regardless of the requested revision. */
   readonly revision: number;
   readonly items: readonly KeyValue[];
-  /** How many keys are in the range, whatever the limit and the bounds on revisions (as etcd counts). */
+  /** The number of keys in the range. As in etcd, it ignores the limit and the revision filters. */
   readonly count: number;
   readonly more: boolean;
 };
@@ -323,13 +322,13 @@ export type LeasesResult = {
 export type MembershipResult = {
   readonly kind: 'Membership';
   readonly membership: Membership;
-  /** The id of the member that an AddLearner has added. */
+  /** The ID of the member that an AddLearner added. */
   readonly id: number;
 };
 export type AuthResult = { readonly kind: 'Auth'; readonly revision: number; readonly authRevision: number };
-/** The result of a MarkCorrupt: the members that it changed, in order. */
+/** The result of a MarkCorrupt: the sorted IDs of the members whose mark changed. */
 export type CorruptResult = { readonly kind: 'Corrupt'; readonly members: readonly number[] };
-/** The result of a NoteTime: the revision of which the time is known now. */
+/** The result of a NoteTime: the revision whose time was recorded. */
 export type TimeResult = { readonly kind: 'Time'; readonly revision: number };
 /** The result of a Replay or Follow: the store's revision after it. */
 export type FollowResult = { readonly kind: 'Follow'; readonly revision: number };
@@ -337,7 +336,7 @@ export type FollowResult = { readonly kind: 'Follow'; readonly revision: number 
 export type LimitResult = {
   readonly kind: 'Limit';
   readonly revision: number;
-  /** Whether the prefix had limits before. */
+  /** Whether the prefix already had a quota. */
   readonly hadLimit: boolean;
 };
 export type FormatResult = { readonly kind: 'Format'; readonly format: number };
@@ -360,8 +359,8 @@ export type Result =
   | Failed;
 
 /**
- * One member of the cluster. Ids count up from 1 and are never used again; name, address and incarnation are unique.
- * Name and incarnation are empty until somebody claims the member.
+ * One member of the cluster. IDs count up from 1 and are never reused. The name, address and incarnation are unique.
+ * The name and incarnation are empty until the member is claimed.
  */
 export type MemberRecord = {
   readonly id: number;
@@ -370,15 +369,15 @@ export type MemberRecord = {
   readonly incarnation: string;
 };
 
-/** Who belongs to the cluster. It is replicated, and nothing else decides this. */
+/** The replicated membership, which is the only authority on which members belong to the cluster. */
 export type Membership = {
-  /** Index of the entry that made this membership; the founding's is 1. */
+  /** The index of the entry that produced this membership, or 1 for the initial membership. */
   readonly configIndex: number;
   readonly lastMemberId: number;
-  /** Voters of both halves and learners, in order of id. */
+  /** All learners and voters, including both sets of a joint configuration, sorted by ID. */
   readonly members: readonly MemberRecord[];
   readonly voters: readonly number[];
-  /** The old half of the voters while a joint change is under way, else null. */
+  /** The old voter set of a joint configuration, otherwise null. */
   readonly leaving: readonly number[] | null;
 };
 
@@ -388,7 +387,9 @@ export type KeyEvent = {
   readonly item: KeyValue;
 };
 
-/** A committed entry, decoded at the door of the store. `proposal` is null for a leader's empty first entry and for leaving a joint configuration. */
+/**
+ * A decoded committed entry. `proposal` is null for a new leader's empty entry and for leaving a joint configuration.
+ */
 export type CommittedEntry = {
   readonly index: number;
   readonly term: number;
@@ -398,28 +399,28 @@ export type CommittedEntry = {
 
 export type Lease = {
   readonly id: LeaseId;
-  /** The time to live that the lease was granted. */
+  /** The granted TTL. */
   readonly ttlSeconds: number;
-  /** Seconds left at the last checkpoint, or the granted ones when there was none. */
+  /** The remaining TTL at the last checkpoint, or the granted TTL if there was none. */
   readonly remainingSeconds: number;
   /** Index of the entry that granted the lease. */
   readonly epoch: number;
 };
 
 export type WatchOptions = Keys & {
-  /** The first revision that is wanted, which may be in the future; 0 means from now. */
+  /** The first revision to deliver, which may be in the future. 0 means from now. */
   readonly startRevision: number;
   readonly returnPrevious: boolean;
   readonly skipPuts?: boolean;
   readonly skipDeletes?: boolean;
 };
 
-/** `previous` is null where it was not asked for, where the key was absent before, and where it is compacted. */
+/** `previous` is null if it was not requested, if the key did not exist, or if that version is compacted. */
 export type WatchedEvent = KeyEvent & { readonly previous: KeyValue | null };
 
 /**
- * The events of one revision that this watch wants, or with none a mark that everything through it was delivered. Those of a large
- * revision come in several batches, one right after the other.
+ * The events of one revision that match a watch. A batch without events is a progress mark: everything up to its
+ * revision has been delivered. A large revision is delivered in several consecutive batches.
  */
 export type WatchBatch = {
   readonly revision: number;
@@ -429,18 +430,18 @@ export type WatchBatch = {
 };
 
 /**
- * Delivers batches in order of revision, without a gap or a repeat. The consumer pulls: a slow one is served from
- * history, so that the memory held for it stays bounded. The watch ends with a `StoreError` of code `compacted` when
- * that history is gone.
+ * Delivers batches in revision order, without gaps or duplicates. The consumer pulls batches, and a slow consumer is
+ * served from history, which bounds its memory. The watch fails with a `StoreError` of code `compacted` if that history
+ * is gone.
  */
 export interface Watch extends AsyncIterable<WatchBatch> {
-  /** The store's revision when the watch was made. */
+  /** The store's revision when the watch was created. */
   readonly revision: number;
-  /** Asks for a mark, which comes in its turn: after everything that happened before the call. */
+  /** Requests a progress mark, which is delivered after all events that precede the call. */
   requestProgress(): void;
   /**
-   * The next batch: at once where one is at hand, null after the last. One call at a time, and only by a consumer that
-   * does not iterate.
+   * Returns the next batch, synchronously if one is ready, or null after the last. Calls must not overlap or be mixed
+   * with iteration.
    */
   next(): WatchBatch | null | Promise<WatchBatch | null>;
   /** Ends the iteration; a waiting `next` resolves as done. */

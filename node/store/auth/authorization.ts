@@ -1,6 +1,6 @@
 /**
- * The one place that says who may do what. Every command is flattened, with all that it nests, into keys and the right to
- * them that it needs; what is not granted is denied.
+ * Makes all authorization decisions. Each command, including its nested operations, is flattened into the keys that it
+ * touches and the permission that it needs for them. Anything not granted is denied.
  */
 import { isOfUsers } from '../commands.ts';
 import { isOpenEnded, keyAfter } from '../key-range.ts';
@@ -9,11 +9,11 @@ import { type AuthState, type Permission, type PermissionType, ROOT } from './st
 
 export type Need = Keys & { readonly right: 'Read' | 'Write' };
 
-/** The rights that a command needs. Rank `Root` needs the role of that name; rank `User` needs to be any user. */
+/** The permissions that a command needs. Rank `Root` requires the root role; rank `User` requires any valid user. */
 export type Needs = {
   readonly rank: 'User' | 'Root';
   readonly keys: readonly Need[];
-  /** Leases that the command attaches keys to, or ends. It needs the right to write to all keys attached to them. */
+  /** Leases that the command attaches keys to or revokes. It needs write permission for all keys attached to them. */
   readonly leases: readonly bigint[];
 };
 
@@ -61,7 +61,10 @@ export function isRoot(state: AuthState, userName: string): boolean {
   return rolesOf(state, userName).includes(ROOT);
 }
 
-/** Whether this user has this right to all of these keys: the union of what its roles have must cover them without a gap. */
+/**
+ * Whether the user has the permission for all of these keys. The union of the user's roles must cover them without a
+ * gap.
+ */
 export function permits(state: AuthState, userName: string, need: Need): boolean {
   const names = rolesOf(state, userName);
   if (names.includes(ROOT)) return true;
@@ -90,7 +93,7 @@ function includes(held: PermissionType, needed: Need['right']): boolean {
   return held === 'ReadWrite' || held === needed;
 }
 
-/** A half-open range of keys; without an end when `to` is null. */
+/** A half-open key range, unbounded when `to` is null. */
 type Interval = { readonly from: Buffer; readonly to: Buffer | null };
 
 function intervalOf({ key, rangeEnd }: Permission): Interval {

@@ -1,10 +1,12 @@
-/** Changes of users and roles, pure. Refusals are worded as etcd words them, because its clients look at the text. */
+/** Pure functions that change users and roles. Error messages match etcd's, because etcd clients match on the text. */
 import { failed } from '../errors.ts';
 import { ENABLED_AT_FORMAT } from '../formats.ts';
 import type { Failed } from '../types.ts';
 import { type AuthChange, type AuthState, byName, type Permission, ROOT, type Role, type User } from './state.ts';
 
-/** The largest size of users and roles when written out: they are one row, and in the memory of every member. */
+/**
+ * The maximum serialized size of all users and roles. They are stored in one row, which every member keeps in memory.
+ */
 const MAX_STATE_CHARACTERS = 4 << 20;
 
 export function applyAuthChange(state: AuthState, change: AuthChange, clusterFormat: number): AuthState | Failed {
@@ -76,7 +78,7 @@ function grantRole(
   { name, role }: Extract<AuthChange, { kind: 'GrantRole' }>,
 ): Partial<AuthState> | Failed {
   const hasUser = state.users.some((one) => one.name === name);
-  // As in etcd, root can be given before anyone has added a role of that name: it needs no permissions.
+  // As in etcd, the root role can be granted before it is created, because it needs no permissions.
   const hasRole = role === ROOT || roleOf(state, role) !== undefined;
   if (hasUser && !hasRole) return refused('role name not found');
   return onUser(state, name, (user) => ({ ...user, roles: sorted([...user.roles, role]) }));
@@ -124,7 +126,7 @@ function onRole(
   return { roles: state.roles.map((one) => (one === role ? { ...role, permissions } : one)) };
 }
 
-/** The permissions with this one added. For the same keys, the new right takes the old one's place. */
+/** Adds a permission, replacing any existing permission for the same keys. */
 function granted(permissions: readonly Permission[], permission: Permission): readonly Permission[] {
   return [...permissions.filter((one) => !areSameKeys(one, permission)), permission];
 }

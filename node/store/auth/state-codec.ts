@@ -1,4 +1,4 @@
-/** Users and roles as bytes: the state as a row, and changes of it as part of entries. */
+/** Encodes the auth state as a row, and auth changes as part of log entries. */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { DamagedRecord, UnknownEntry } from '../errors.ts';
 import { metaKey } from '../rows/row-keys.ts';
@@ -29,7 +29,7 @@ export function putAuth(state: AuthState): EngineOperation {
 }
 
 /**
- * Reads a whole state that a command brings; no text is none.
+ * Decodes the complete auth state that a command carries. Returns null for an empty string.
  *
  * @throws DamagedRecord
  */
@@ -42,7 +42,7 @@ export function decodeAuth(text: string): AuthState | null {
   }
 }
 
-/** The number of the change's kind, which is never reused, and the change itself as text. */
+/** Returns the number of the change's kind, which is never reused, and the change as JSON. */
 export function encodeAuthChange(change: AuthChange): { readonly number: number; readonly text: string } {
   const { kind, ...rest } = change;
   return { number: kinds.indexOf(kind), text: JSON.stringify(rest) };

@@ -1,34 +1,33 @@
 /**
- * Users, roles and what they may do, replicated as all else. They are few and seldom changed, so they are one row,
- * written anew as a whole at each change; keys are in base64, so that the row can be JSON.
+ * The replicated users, roles and permissions. They are few and rarely change, so they are stored in one row that each
+ * change rewrites. Keys are base64-encoded so that the row can be JSON.
  */
 
-/** What a role may do with keys; ReadWrite is both rights. */
 export type PermissionType = 'Read' | 'Write' | 'ReadWrite';
 
-/** A right to some keys, which are given as in `Keys`, but in base64. */
+/** A permission for a key or range. The fields are those of `Keys`, in base64. */
 export type Permission = { readonly right: PermissionType; readonly key: string; readonly rangeEnd: string | null };
 
 export type Role = { readonly name: string; readonly permissions: readonly Permission[] };
 
 export type User = {
   readonly name: string;
-  /** Null for a user that is known by a client certificate alone. */
+  /** Null for a user who authenticates only with a client certificate. */
   readonly passwordHash: string | null;
   readonly roles: readonly string[];
-  /** The revision of this state at which the user was last changed. JSON web tokens from before are void. */
+  /** The auth revision at which the user last changed. JWTs issued earlier are invalid. */
   readonly changedAt: number;
 };
 
 export type AuthState = {
   readonly isEnabled: boolean;
-  /** Number of this state, which rises with each change. */
+  /** The auth revision, which increases with each change. */
   readonly revision: number;
   /** The revision at which authentication was last enabled. Absent if that happened before `ENABLED_AT_FORMAT`. */
   readonly enabledAt?: number;
-  /** The key that signs tokens, in base64. Drawn anew when authentication is enabled. */
+  /** The base64 key that signs tokens. It is regenerated whenever authentication is enabled. */
   readonly tokenKey: string;
-  /** Users in order of name; roles are ordered the same way. */
+  /** Sorted by name, as are the roles. */
   readonly users: readonly User[];
   readonly roles: readonly Role[];
 };
@@ -51,12 +50,12 @@ export type AuthChange =
       readonly rangeEnd: string | null;
     };
 
-/** The name of the user, and of the role, that may do everything. */
+/** The name of the user and of the role that have all permissions. */
 export const ROOT = 'root';
 
 export const NO_AUTH: AuthState = { isEnabled: false, revision: 1, tokenKey: '', users: [], roles: [] };
 
-/** The order of users and roles. It compares code units, which is the same on every machine. */
+/** Orders users and roles by code unit, so that the order does not depend on the machine's locale. */
 export function byName(a: { readonly name: string }, b: { readonly name: string }): number {
   return a.name < b.name ? -1 : a.name > b.name ? 1 : 0;
 }

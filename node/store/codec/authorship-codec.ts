@@ -1,10 +1,10 @@
-/** Who has made a change, as bytes. */
+/** Encodes the author and time of a change. */
 import type { Authorship } from '../types.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';
 
 export function writeAuthorship(writer: ByteWriter, { user, wallMs }: Authorship): void {
-  // No user has an empty name.
+  // User names are never empty, so the empty string can stand for no user.
   writer.text(user ?? '');
   writer.varint(wallMs ?? 0);
 }

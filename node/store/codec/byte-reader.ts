@@ -1,6 +1,6 @@
 /**
- * Takes numbers and bytes off a buffer: the reading half of every format in this folder. Bytes are views, not
- * copies. Reading past the end throws `DamagedRecord`, never returns something short.
+ * Reads numbers and bytes from a buffer, for every format in this directory. Returned bytes are views, not copies.
+ * Reading past the end throws `DamagedRecord` instead of returning a short result.
  */
 import { DamagedRecord } from '../errors.ts';
 
@@ -59,7 +59,7 @@ export class ByteReader {
     return this.raw(this.#buffer.length - this.#position);
   }
 
-  /** Throws unless everything was taken: bytes left over mean that writer and reader disagree. */
+  /** Throws unless the whole buffer was consumed. Trailing bytes mean that the writer and the reader disagree. */
   end(): void {
     if (this.#position !== this.#buffer.length) {
       throw new DamagedRecord(`a record has ${this.#buffer.length - this.#position} trailing bytes`);

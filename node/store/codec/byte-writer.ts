@@ -1,13 +1,13 @@
-/** Appends numbers and bytes to a growing buffer: the writing half of every format in this folder. */
+/** Appends numbers and bytes to a growing buffer, for every format in this directory. */
 import { invariant } from '../errors.ts';
 
-/** Larger records get memory of their own. */
+/** Larger records get their own allocation. */
 const MAX_SHARED_BYTES = 8 * 1024;
 const SLAB_BYTES = 64 * 1024;
 
 /**
- * Memory that records share, one after the other, so that a small one costs a single object. It is free to go once none of
- * its records is used any more: those of one slab should live equally long.
+ * Memory shared by consecutive records, so that a small record costs a single object. A slab is freed only when all of
+ * its records are unreachable, so they should have similar lifetimes.
  */
 export class Slab {
   bytes: Buffer = Buffer.allocUnsafeSlow(SLAB_BYTES);
@@ -23,7 +23,7 @@ export class ByteWriter {
   #position: number;
   #end: number;
 
-  /** @param sizeBytes a guess of the final size; a good one saves a copy */
+  /** @param sizeBytes an estimate of the final size; a good estimate saves a copy */
   constructor(sizeBytes: number, slab: Slab = shortLived) {
     this.#slab = slab;
     if (sizeBytes > MAX_SHARED_BYTES) {
@@ -45,7 +45,7 @@ export class ByteWriter {
   /** Returns what was written. The writer must not be used afterwards. */
   finish(): Buffer {
     const slab = this.#slab;
-    // What was guessed too much is for the next record, unless another has been begun meanwhile.
+    // Return the unused space to the slab, unless another record has been started since.
     if (this.#buffer === slab.bytes && this.#end === slab.used) slab.used = this.#position;
     return this.#buffer.subarray(this.#start, this.#position);
   }
@@ -55,7 +55,7 @@ export class ByteWriter {
     this.#buffer[this.#position++] = value;
   }
 
-  /** Writes 32 bits, big-endian: rows are ordered by these numbers. */
+  /** Writes 32 bits in big-endian order, because rows are sorted by these numbers. */
   u32(value: number): void {
     this.#reserve(4);
     this.#position = this.#buffer.writeUInt32BE(value, this.#position);
@@ -94,7 +94,7 @@ export class ByteWriter {
     this.#position += bytes.length;
   }
 
-  /** Writes the bytes with their length before them. */
+  /** Writes length-prefixed bytes. */
   bytes(bytes: Uint8Array): void {
     this.varint(bytes.length);
     this.raw(bytes);

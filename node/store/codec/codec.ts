@@ -1,5 +1,5 @@
 /**
- * Log entries as bytes. Byte 0 is the version: a member that meets one it does not know stops (`UnknownEntry`).
+ * Encodes log entries. Byte 0 is the version. A member stops when it reads an unknown version (`UnknownEntry`).
  *
  *   0 version · 1 flags · 2 leader time (6 bytes) · 8 origin (6) · 14 sequence (6) · 20 [idempotency] [auth revision] [user] command
  */
@@ -16,12 +16,12 @@ const TIME_OFFSET = 2;
 const TIME_BYTES = 6;
 const HAS_IDEMPOTENCY = 1;
 const HAS_AUTH_REVISION = 2;
-/** Only in clusters of `AUTHORS_FORMAT`: earlier members stop at an entry with this flag. */
+/** Requires `AUTHORS_FORMAT`. Members of earlier releases stop at an entry with this flag. */
 const HAS_USER = 4;
 const ALL_FLAGS = HAS_IDEMPOTENCY | HAS_AUTH_REVISION | HAS_USER;
 const FINGERPRINT_BYTES = 32;
 
-/** Encoded proposals stay in memory as long as the log has them. */
+/** Encoded proposals stay in memory for as long as the log holds them. */
 const proposals = new Slab();
 
 export function encodeProposal(proposal: Proposal): Buffer {
@@ -47,10 +47,10 @@ export function encodeProposal(proposal: Proposal): Buffer {
 }
 
 /**
- * Decodes an entry's data. Keys and values of the result are views of `data`, which must not change any more.
+ * Decodes an entry's data. Keys and values in the result are views of `data`, which must not be modified afterwards.
  *
- * @throws UnknownEntry for a version or kind of a newer build
- * @throws DamagedRecord for anything else that `encodeProposal` does not write
+ * @throws UnknownEntry for a version or kind from a newer build
+ * @throws DamagedRecord for any other input that `encodeProposal` cannot produce
  */
 export function decodeProposal(data: Uint8Array): Proposal {
   const reader = new ByteReader(data);
@@ -70,7 +70,9 @@ export function decodeProposal(data: Uint8Array): Proposal {
   return { origin, sequence, timeMs, idempotency, ...authRevision, ...user, command };
 }
 
-/** Writes the leader's time into an encoded proposal, in place: it is known only when the leader appends. */
+/**
+ * Writes the leader time into an encoded proposal in place. The time is not known until the leader appends the entry.
+ */
 export function stampTime(data: Uint8Array, timeMs: number): void {
   if (data[0] !== VERSION) throw new DamagedRecord('only an encoded proposal can be stamped with a time');
   let rest = timeMs;
@@ -80,7 +82,7 @@ export function stampTime(data: Uint8Array, timeMs: number): void {
   }
 }
 
-/** A guess that costs nothing: a put's payload is known at once, that of a transaction is not. */
+/** A cheap size estimate. A put's payload size is known immediately, but a transaction's is not. */
 function expectedBytes(command: Command): number {
   return command.kind === 'Put' ? payloadBytes(command) : 256;
 }

@@ -1,4 +1,4 @@
-/** Commands as bytes: a kind byte, then the fields in the order of their type. Kinds are never reused. */
+/** Encodes commands as a kind byte followed by the fields in declaration order. Kind numbers are never reused. */
 import { decodeAuth, decodeAuthChange, encodeAuthChange } from '../auth/state-codec.ts';
 import { DamagedRecord, UnknownEntry } from '../errors.ts';
 import { deletionOf } from '../rows/row-values.ts';
@@ -43,7 +43,7 @@ const Kind = {
   Follow: 16,
   SetLimit: 17,
   Replicate: 18,
-  /** A `Replay` with a session. One without keeps the bytes of format 5. */
+  /** A `Replay` with a session. A `Replay` without a session keeps the encoding of format 5. */
   SessionReplay: 19,
 } as const;
 
@@ -470,8 +470,8 @@ function writeList<T>(writer: ByteWriter, items: readonly T[], write: (writer: B
 function readList<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
   const count = reader.varint();
   const items: T[] = [];
-  // The list grows one by one instead of by `new Array(count)`: a damaged count must run into the end of the record,
-  // not fill memory.
+  // Grow the list incrementally instead of using `new Array(count)`, so that a corrupt count hits the end of the record
+  // instead of exhausting memory.
   for (let n = 0; n < count; n += 1) items.push(read(reader));
   return items;
 }

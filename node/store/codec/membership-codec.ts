@@ -1,4 +1,4 @@
-/** Membership as bytes, in rows and in remembered answers. */
+/** Encodes the membership for rows and for stored idempotent results. */
 
 import type { MemberRecord, Membership } from '../types.ts';
 import type { ByteReader } from './byte-reader.ts';

@@ -1,4 +1,4 @@
-/** Limits of a prefix as bytes, in a row and in entries. A limit is from 1 on, so that 0 stands for none. */
+/** Encodes a prefix quota for rows and log entries. Limits are at least 1, so 0 means no limit. */
 import type { PrefixLimit } from '../types.ts';
 import type { ByteReader } from './byte-reader.ts';
 import type { ByteWriter } from './byte-writer.ts';

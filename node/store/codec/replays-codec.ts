@@ -1,4 +1,4 @@
-/** Revisions that travel together to a store that follows: how many there are, then each as the log has it. */
+/** Encodes a batch of revisions for a standby: their count, then each revision in its log encoding. */
 import { DamagedRecord } from '../errors.ts';
 import type { Replay } from '../types.ts';
 import { ByteReader } from './byte-reader.ts';

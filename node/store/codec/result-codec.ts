@@ -1,4 +1,4 @@
-/** Answers as bytes: they are remembered with an idempotency key, so that a retry gets the first request's answer. */
+/** Encodes results. A result is stored under its idempotency key, so that a retry gets the original response. */
 
 import { DamagedRecord } from '../errors.ts';
 import type { KeyValue, RangeResult, Result, StoreErrorCode, TxnResult } from '../types.ts';

@@ -1,4 +1,4 @@
-/** Where a batch of entries ends, because a large delete has to be carried out by itself or is still under way. */
+/** Decides where a batch of entries must end: a large delete either has to run alone or is still in progress. */
 import type { CommittedEntry } from '../types.ts';
 import type { Draft } from './draft.ts';
 import { isLargeDelete } from './execute-follow.ts';
@@ -9,13 +9,13 @@ export function keysPutBy(entry: CommittedEntry): Buffer[] {
   return [...writesOfEntry(entry)].flatMap(({ kind, key }) => (kind === 'Put' ? [key] : []));
 }
 
-/** Whether an entry may clear a range. The batch that does so has nothing before it, and ends with it. */
+/** Whether an entry may create a range tombstone. Such an entry is the only one in its batch. */
 export function mayWriteTombstone(draft: Draft, entry: CommittedEntry): boolean {
   const command = entry.proposal?.command;
   if (command?.kind === 'Put') return false;
   if (command?.kind === 'Replay') return isLargeDelete(command) || command.session?.hasStagedDeletes === true;
   let hasRange = false;
-  // Deletes of a transaction that are small each may be too large together.
+  // Several small deletes in one transaction can add up to a large delete.
   let mostEvents = 0;
   for (const write of writesOfEntry(entry)) {
     const isRange = write.kind === 'DeleteRange' && write.rangeEnd !== null;

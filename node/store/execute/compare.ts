@@ -1,8 +1,8 @@
-/** One compare of a transaction against one key. */
+/** Evaluates one comparison of a transaction against one key. */
 import type { Version } from '../rows/row-values.ts';
 import type { Compare } from '../types.ts';
 
-/** @param version null for a key that is absent: it compares as zeros, and its value satisfies nothing */
+/** @param version null for an absent key, whose numeric fields compare as 0 and whose value fails every comparison */
 export function satisfies(compare: Compare, version: Version | null): boolean {
   const order = orderOf(compare, version);
   if (order === null) return false;
@@ -18,7 +18,7 @@ export function satisfies(compare: Compare, version: Version | null): boolean {
   }
 }
 
-/** Below, at or above 0 as the key's property is less than, equal to or greater than what it is compared with. */
+/** Negative, zero or positive if the key's field is less than, equal to or greater than the operand. */
 function orderOf(compare: Compare, version: Version | null): number | null {
   switch (compare.target) {
     case 'Value':

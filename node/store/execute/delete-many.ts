@@ -1,10 +1,16 @@
-/** Deletes keys by name that are too many for their events to be held: those of leases that end, or of a revision that is replayed. */
+/**
+ * Deletes a list of keys whose events are too many to hold in memory: the keys of ended leases or of a replayed
+ * revision.
+ */
 import type { Draft } from './draft.ts';
 
-/** Between two pieces others have their turn. */
+/** Other work can run between two chunks of this size. */
 export const KEYS_PER_PIECE = 1000;
 
-/** Mostly the keys lie together and are cleared as a range, for which nobody waits. Others are parted until they do. */
+/**
+ * The keys are usually contiguous, so a range tombstone deletes them without blocking. Otherwise they are split into
+ * contiguous groups.
+ */
 export async function deleteMany(draft: Draft, keyTexts: readonly string[]): Promise<void> {
   const [first, last] = buffersOf([keyTexts[0]!, keyTexts.at(-1)!]) as [Buffer, Buffer];
   if (await draft.clearBetween(first, last, keyTexts.length)) return;

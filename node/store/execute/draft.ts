@@ -1,6 +1,6 @@
 /**
- * The state that a batch of entries makes. Later entries see what earlier ones did; readers and watchers see nothing of
- * it before the store takes it over as a whole.
+ * The state that a batch of entries produces. Later entries see the effects of earlier ones. Readers and watchers see
+ * nothing until the store publishes the whole draft.
  */
 
 import type { AuthState } from '../auth/state.ts';
@@ -40,10 +40,10 @@ import { IdempotentResults } from './idempotent-results.ts';
 import { KeyIndex } from './key-index.ts';
 import { PrewrittenDeletes } from './prewritten-deletes.ts';
 
-/** An event, with what is kept of it in memory only. */
+/** An event with additional fields that are kept only in memory. */
 export type DraftEvent = {
   readonly event: StoredEvent;
-  /** The key as latin1 text, by which maps find it. */
+  /** The key as a latin1 string, for use as a map key. */
   readonly keyText: string;
   readonly previous: Version | null;
 };
@@ -59,26 +59,26 @@ type DraftKey = {
 };
 
 const PAGE_ROWS = 1000;
-/** More than the two blocks at the ends of a range have together. */
+/** More than the combined size of the two blocks at the ends of a range. */
 const MAX_KEYS_LOOKED_AT = 5000;
 
-/** What the engine has, as far as a draft needs to know. */
+/** The stored state that a draft reads. */
 export type Stored = {
   readonly reader: EngineReader;
-  /** Counts of the keys that are there. */
+  /** The counts of the existing keys. */
   readonly blocks: { readonly counts: BlockCounts | null };
-  /** Ranges that are cleared at a revision, though rows of their keys are still there: see range-tombstones.ts. */
+  /** The ranges that are deleted as of a revision but whose rows still exist. See range-tombstones.ts. */
   readonly tombstonedAt: (revision: number) => KeyRanges;
-  /** Writes rows of a batch that is not applied yet (see prewritten-rows.ts); null where nothing is to be written. */
+  /** Writes rows of a batch before it is applied (see prewritten-rows.ts). Null for a read-only draft. */
   readonly prewrite: ((operations: readonly EngineOperation[]) => Promise<void>) | null;
 };
 
-/** A range that the batch has cleared. */
+/** A range that the batch deleted with a range tombstone. */
 export type TombstonedRange = {
   readonly keys: Keys;
-  /** The place of its first event. */
+  /** The position of the range's first event. */
   readonly first: Position;
-  /** Its keys at the ends, of which no whole blocks are made. */
+  /** The counts of the keys at both ends of the range that do not fill a whole block. */
   readonly ends: RemovalCounts;
   readonly authorship: Authorship | null;
 };
@@ -87,7 +87,7 @@ export class Draft {
   readonly leases: LeaseDraft;
   readonly answers: IdempotentResults;
   readonly events: DraftEvent[] = [];
-  /** The rows of times that were noted. */
+  /** The rows written by `NoteTime` commands. */
   readonly times: EngineOperation[] = [];
   /** Changes to the table of staged deletes. */
   readonly stagedRows: EngineOperation[] = [];
@@ -99,16 +99,16 @@ export class Draft {
   corrupt: readonly number[];
   replication: Replication;
   noted: RecordedTime | null;
-  /** Of what the running command changes; null where nobody is known. */
+  /** The author of the current command's changes, or null if unknown. */
   authorship: Authorship | null = null;
   limits: readonly PrefixLimit[];
-  /** All keys of these ranges are deleted, in the last revision of the batch, which has no events for them. */
+  /** The ranges deleted in the last revision of the batch. `events` does not include their keys. */
   readonly tombstoned: TombstonedRange[] = [];
-  /** What `deleteAhead` has done; null where it was not called. */
+  /** The work done by `deleteAhead`, or null if it was not called. */
   prewrittenDeletes: PrewrittenDeletes | null = null;
   readonly #eventRows: EngineOperation[] = [];
   readonly #stored: Stored;
-  /** Ranges whose keys are gone, though the engine still has their rows. */
+  /** Ranges whose keys are deleted although the engine still has their rows. */
   readonly #gone: KeyRanges;
   readonly #maxHeldEvents: number;
   readonly #base: Meta;
@@ -116,10 +116,13 @@ export class Draft {
   readonly #changed = new KeyIndex<DraftKey>();
   #keyCount: number;
   #takenCounts: BlockCounts | null = null;
-  /** How many keys the running command has changed: the position of its next event within its revision. */
+  /**
+   * The number of keys that the current command has changed, which is also the position of its next event in the
+   * revision.
+   */
   #sub = 0;
 
-  /** @param maxHeldEvents how many events of one command are held in memory, and about how many of a batch */
+  /** @param maxHeldEvents the maximum number of events held in memory for a command, and approximately for a batch */
   constructor(
     stored: Stored,
     base: Meta,
@@ -146,14 +149,14 @@ export class Draft {
     this.#keyCount = applied.keyCount;
   }
 
-  /** Moves leader time on. It never goes back, whatever the clock of the next leader says. */
+  /** Advances leader time. It never goes backward, regardless of the next leader's clock. */
   advanceTime(timeMs: number): void {
     if (timeMs <= this.timeMs) return;
     this.timeMs = timeMs;
     this.answers.advance(timeMs);
   }
 
-  /** What the wall clock of the leader shows, as far as it was noted. */
+  /** The leader's wall-clock time, extrapolated from the last recorded time. */
   get wallMs(): number | null {
     return this.noted === null ? null : this.noted.wallMs + this.timeMs - this.noted.timeMs;
   }
@@ -167,12 +170,14 @@ export class Draft {
     this.cluster = { ...this.cluster, format };
   }
 
-  /** Whether the command that is running has changed a key. */
+  /** Whether the current command has changed a key. */
   get hasWritten(): boolean {
     return this.#sub > 0;
   }
 
-  /** The revision that the running command's reads report: its own once it has written. */
+  /**
+   * The revision that the current command's reads report. After its first write, this is the command's own revision.
+   */
   get readRevision(): number {
     return this.hasWritten ? this.revision + 1 : this.revision;
   }
@@ -181,27 +186,27 @@ export class Draft {
     return this.#stored.reader;
   }
 
-  /** How many more events of the running command there is room for in memory. */
+  /** How many more events of the current command fit in memory. */
   get roomForEvents(): number {
     return this.#maxHeldEvents - this.#sub;
   }
 
-  /** Whether the batch ends with the command that was carried out last. */
+  /** Whether the batch must end after the last executed command. */
   get isFull(): boolean {
     return this.tombstoned.length > 0 || this.prewrittenDeletes !== null || this.events.length >= this.#maxHeldEvents;
   }
 
-  /** No range had more keys than this when the batch began. Tells it without a look at them. */
+  /** An upper bound on the number of keys in the range at the start of the batch, computed without reading them. */
   mostKeys(keys: Keys): number {
     return this.#counts?.most(keys) ?? this.#keyCount;
   }
 
-  /** Whether so many more events can be held in memory with those of the batch. */
+  /** Whether this many more events fit in memory along with those of the batch. */
   hasRoomFor(events: number): boolean {
     return this.events.length + events <= this.#maxHeldEvents;
   }
 
-  /** Those of some keys, as latin1 text, that are not gone with a range whose rows are still there: an earlier one, or one of this batch. */
+  /** Filters out the keys (latin1 strings) that are covered by a range tombstone of this batch or an earlier one. */
   notTombstoned(keyTexts: string[]): string[] {
     if (this.#gone.isEmpty && this.tombstoned.length === 0) return keyTexts;
     const tombstoned = new KeyRanges(this.tombstoned.map(({ keys }) => keys));
@@ -216,13 +221,13 @@ export class Draft {
     return this.#sub + (await this.source(0, keys).count(keys)) > this.#maxHeldEvents;
   }
 
-  /** Ends a command: it takes one revision for all that it wrote, none if it wrote nothing. */
+  /** Ends a command. All of its writes share one revision, and a command without writes consumes none. */
   endCommand(): void {
     if (this.hasWritten) this.revision += 1;
     this.#sub = 0;
   }
 
-  /** Fetches the stored versions of `keys`, so that `version` can tell them. */
+  /** Loads the stored versions of `keys`, so that `version` can return them. */
   async load(keys: readonly Buffer[]): Promise<void> {
     const absent = keys.filter((key) => !this.#keys.has(textOf(key)));
     if (absent.length === 0) return;
@@ -230,12 +235,12 @@ export class Draft {
     for (let n = 0; n < absent.length; n += 1) this.remember(absent[n]!, rows[n]!);
   }
 
-  /** Takes over a version that is known to be the newest. */
+  /** Records a version that is known to be the newest. */
   rememberVersion(key: Buffer, keyText: string, version: Version | null): void {
     this.#keys.set(keyText, { key, keyText, version, wasStored: version !== null, isChanged: false });
   }
 
-  /** What the batch leaves of each key that it has changed. */
+  /** The final version of each key that the batch changed. */
   changedKeys(): NewestVersion[] {
     const changed: NewestVersion[] = [];
     this.#keys.forEach((entry) => {
@@ -244,12 +249,12 @@ export class Draft {
     return changed;
   }
 
-  /** Takes over a current row as it is stored. */
+  /** Records a key's stored current row. */
   remember(key: Buffer, row: Buffer | null): void {
     this.rememberVersion(key, textOf(key), row === null || this.#gone.includes(key) ? null : decodeCurrent(key, row));
   }
 
-  /** Fetches those values of loaded `keys` that only history holds. */
+  /** Loads the values that are stored only in history. The keys must already be loaded. */
   async loadValues(keys: readonly Buffer[]): Promise<void> {
     const absent = keys.map((key) => this.#loaded(textOf(key))).filter(({ version }) => version?.value === null);
     if (absent.length === 0) return;
@@ -268,7 +273,7 @@ export class Draft {
     return this.tombstoned.some(({ keys }) => includes(keys, key)) ? null : version;
   }
 
-  /** @param past of the key, where the store that is followed tells it: this one may lack the versions before */
+  /** @param past the key's metadata as reported by the source, because a standby may lack the earlier versions */
   put(key: Buffer, value: Buffer, lease: LeaseId, past: Past | null = null): void {
     const keyText = textOf(key);
     const entry = this.#loaded(keyText);
@@ -294,7 +299,9 @@ export class Draft {
     this.#addEvent(putEvent(entry.version, value, previous), keyText, previous);
   }
 
-  /** Deletes a key that is there. `stored` is its version where the key was not loaded but found in a range. */
+  /**
+   * Deletes an existing key. Pass its version as `stored` if the key was found by a range scan instead of being loaded.
+   */
   delete(key: Buffer, stored: Version | null = null): void {
     const keyText = textOf(key);
     if (stored !== null && !this.#keys.has(keyText)) this.rememberVersion(key, keyText, stored);
@@ -309,13 +316,13 @@ export class Draft {
     this.#keyCount -= 1;
   }
 
-  /** Deletes all keys of a range that is too large for their events to be held. Returns how many they are. */
+  /** Deletes a range with a range tombstone, because its events would not fit in memory. Returns the number of keys. */
   async clear(keys: Keys): Promise<number> {
     const source = this.source(0, keys);
     const counts = this.#counts;
     invariant(counts !== null, 'a read-only draft cannot delete');
     const count = await source.count(keys);
-    // A range without keys would take the place of the next one, by which the row of that is found.
+    // An empty range would have the same position as the next range, and that position is the tombstone's row key.
     if (count === 0) return 0;
     const ends = new RemovalCounts(counts);
     for (const part of counts.within(keys).parts) {
@@ -331,8 +338,8 @@ export class Draft {
   }
 
   /**
-   * Deletes keys as `clear` does, from the first through the last of them. False where others lie between them, where the batch has
-   * changed one there, which would go with them, or where it takes a look at too many keys to tell.
+   * Deletes the keys from `first` through `last` as `clear` does. Returns false if other keys lie between them, if the
+   * batch has changed a key in the range (which would be deleted too), or if checking would read too many keys.
    */
   async clearBetween(first: Buffer, last: Buffer, count: number): Promise<boolean> {
     const keys = { key: first, rangeEnd: keyAfter(last) };
@@ -350,8 +357,8 @@ export class Draft {
   }
 
   /**
-   * Deletes keys that are there and need not be a range, in memory that hardly grows with them. For a command that is an entry of
-   * its own: it calls this with all that it deletes, in order of key and some at a time.
+   * Deletes existing keys that need not be contiguous, in nearly constant memory. The command must be an entry of its
+   * own, and must pass all keys that it deletes to this method, in key order and in chunks.
    */
   async deleteAhead(keys: readonly Buffer[]): Promise<void> {
     const { reader, prewrite } = this.#stored;
@@ -373,10 +380,9 @@ export class Draft {
   }
 
   /**
-   * The versions that a range read takes its rows from, as of a revision. 0 is the newest, with what the running
-   * command has written.
+   * The row source for a range read at a revision. Revision 0 is the newest and includes the current command's writes.
    *
-   * @param keys the source is valid only for this range, so that its cost does not grow with the whole batch
+   * @param keys the source is valid only for this range, so that its cost does not grow with the size of the batch
    */
   source(revision: number, keys: Keys): RowSource {
     if (revision !== 0) {
@@ -393,22 +399,22 @@ export class Draft {
   }
 
   /**
-   * The counts by blocks, the same ones for the whole batch though blocks are cut meanwhile: `KeyBlocks.clear` relies on that. They
-   * are taken only when they are needed, since the blocks are copied for whoever holds them.
+   * The key counts per block. They stay the same for the whole batch even if blocks are split meanwhile, which
+   * `KeyBlocks.clear` relies on. They are fetched lazily, because holding them forces a copy of the blocks.
    */
   get #counts(): BlockCounts | null {
     this.#takenCounts ??= this.#stored.blocks.counts;
     return this.#takenCounts;
   }
 
-  /** Where those keys lie that were deleted without an event among `events`. */
+  /** The ranges that contain the keys deleted without an entry in `events`. */
   get tombstonedRanges(): Keys[] {
     const ranges = this.tombstoned.map(({ keys }) => keys);
     const span = this.prewrittenDeletes?.span ?? null;
     return span === null ? ranges : [...ranges, span];
   }
 
-  /** The store's own rows once entry `index` is applied. */
+  /** The store's metadata after entry `index` is applied. */
   stateAfter(index: number, term: number): Applied {
     const { revision, compactedRevision, timeMs } = this;
     const { generation, answers } = this.answers.window;
@@ -427,8 +433,8 @@ export class Draft {
   }
 
   /**
-   * The writes of this batch, but for the newest versions of keys and the applied index, which the next batch may
-   * replace.
+   * The writes of this batch, except the current rows of keys and the applied index, which the next batch may
+   * overwrite.
    */
   operations(): EngineOperation[] {
     const operations = [...this.#eventRows];

@@ -1,4 +1,4 @@
-/** Puts, deletes and reads, alone or in a transaction: first what may refuse them, then what they do. */
+/** Validates and executes puts, deletes and reads, whether standalone or in a transaction. */
 
 import { failed, invariant } from '../errors.ts';
 import { pointResult, readRange, unreadable } from '../reads/range-read.ts';

@@ -1,4 +1,4 @@
-/** Changes of leases by entries. No time passes here: which leases are due, the leader says (lease-clock.ts). */
+/** Executes lease commands. They do not depend on time: the leader decides when leases expire (lease-clock.ts). */
 
 import { failed, invariant } from '../errors.ts';
 import type {
@@ -41,7 +41,7 @@ export function executeLeaseCheckpoint(draft: Draft, { leases }: LeaseCheckpoint
   return { kind: 'Leases', revision: draft.revision, affected };
 }
 
-/** Removes leases with all keys attached to them, in one revision and in order of key. */
+/** Removes leases and deletes all their keys, in one revision and in key order. */
 async function drop(draft: Draft, ids: readonly LeaseId[]): Promise<LeasesResult> {
   const keyTexts = draft.notTombstoned(await draft.leases.keyTextsOf(ids));
   if (keyTexts.length > draft.roomForEvents) await deleteMany(draft, keyTexts);

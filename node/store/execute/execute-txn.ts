@@ -1,7 +1,7 @@
 /**
- * Transactions: first every compare, also of nested transactions, decides which branches run; then everything that
- * could refuse them is checked; only then is anything written. So a refused transaction has changed nothing, on
- * every member alike (etcd issue 18667).
+ * Executes transactions in three phases: evaluate all comparisons, including nested ones, to choose the branches; check
+ * every reason for rejection; then write. A rejected transaction therefore changes nothing on any member (etcd issue
+ * 18667).
  */
 
 import { invariant } from '../errors.ts';
@@ -13,7 +13,7 @@ import { satisfies } from './compare.ts';
 import type { Draft } from './draft.ts';
 import { deleteKeys, putKey, refusePut, refuseRange, runRange } from './execute-key.ts';
 
-/** A transaction with its branches decided. */
+/** A transaction whose branches have been chosen. */
 type Path = { readonly succeeded: boolean; readonly steps: readonly Step[] };
 type Step = Exclude<TxnOperation, Txn> | { readonly kind: 'Path'; readonly path: Path };
 
@@ -25,8 +25,8 @@ export async function executeTxn(draft: Draft, txn: Txn): Promise<TxnResult | Fa
 }
 
 /**
- * Carries out a transaction that only reads. There is nothing to undo, so it is refused only once its reads turn out to
- * be too much: that way each is read once.
+ * Executes a read-only transaction. There is nothing to undo, so the result size is checked while reading instead of
+ * beforehand, and each range is read only once.
  */
 export async function readTxn(draft: Draft, txn: Txn, memory: ReadMemory): Promise<TxnResult | Failed> {
   return readPath(draft, await decide(draft, txn), new ResultBudget(draft), memory);

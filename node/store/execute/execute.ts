@@ -1,4 +1,4 @@
-/** Carries out one committed entry on a draft. The same draft and entry give the same result on every member. */
+/** Executes one committed entry on a draft. The same draft and entry give the same result on every member. */
 
 import { applyAuthChange } from '../auth/change.ts';
 import type { AuthState } from '../auth/state.ts';
@@ -32,8 +32,7 @@ import { applyMembershipChange, leaveJoint } from './membership.ts';
 import { validate } from './validate.ts';
 
 /**
- * Carries out an entry on the draft. The result is null for an entry without a command, and a promise only where the
- * engine has to be asked for more than was fetched.
+ * Returns null for an entry without a command. Returns a promise only if the entry needs rows that were not prefetched.
  */
 export function executeEntry(draft: Draft, entry: CommittedEntry): Result | null | Promise<Result | null> {
   const { proposal, index, isConfiguration } = entry;
@@ -56,7 +55,7 @@ export function executeEntry(draft: Draft, entry: CommittedEntry): Result | null
     const known = draft.answers.find(idempotency);
     if (known !== null) return known;
   }
-  // These refusals are not remembered as answers: once the reason has gone, the same request may be made again.
+  // These rejections are not stored under the idempotency key, so the request can be retried once the cause is gone.
   if (draft.corrupt.length > 0 && failsIfCorrupt(command)) return refusedAsCorrupt(draft.corrupt);
   if (!acceptsWrites(draft.replication) && failsIfFollowing(command)) {
     return failed('follower', whyReadOnly(draft.replication));
@@ -73,14 +72,14 @@ export function executeEntry(draft: Draft, entry: CommittedEntry): Result | null
   return result;
 }
 
-/** What a store repeats that follows another one has no author: the other one does not tell. */
+/** Replayed revisions have no author, because the source does not report one. */
 function authorshipOf({ user, command }: Proposal, draft: Draft): Authorship | null {
   if (user !== undefined) return command.kind === 'Replay' ? null : { user, wallMs: draft.wallMs };
   const isNoted = command.kind === 'LeaseExpire' && draft.cluster.format >= AUTHORS_FORMAT;
   return isNoted ? { user: null, wallMs: draft.wallMs } : null;
 }
 
-/** Refuses a command whose rights were looked up at another revision of users and roles, whichever member looked. */
+/** Rejects a command that was authorized at a different auth revision, whichever member authorized it. */
 function refuseByAuth(auth: AuthState, { authRevision, command }: Proposal): Failed | null {
   if (!auth.isEnabled || authRevision === auth.revision) return null;
   if (authRevision === undefined && isOfMembers(command)) return null;
@@ -142,7 +141,7 @@ function run(draft: Draft, command: Command, index: number): Result | Promise<Re
       return { kind: 'Corrupt', members: changed };
     }
     case 'NoteTime': {
-      // The clock went on from the moment when it was read until the entry was appended.
+      // Add the time that passed between reading the clock and appending the entry.
       const wallMs = command.wallMs + Math.max(0, draft.timeMs - command.timeMs);
       draft.noted = { revision: draft.revision, timeMs: draft.timeMs, wallMs };
       draft.times.push(putRecordedTime(index, draft.noted));
@@ -188,8 +187,8 @@ async function ifItFits(
 }
 
 /**
- * Gives up history through a revision. Reads and watches see that once the batch is applied; each member deletes the
- * rows later, by itself (compaction.ts).
+ * Compacts history up to a revision. Reads and watches see the compaction once the batch is applied. Each member
+ * deletes the rows later, independently (compaction.ts).
  */
 function executeCompact(draft: Draft, revision: number): Result {
   if (revision > draft.revision) {

@@ -1,7 +1,7 @@
 /**
- * How long answers are remembered, and how many. Leader time is cut into periods; the answers of this one and of the
- * one before are kept, so each is kept for at least one period and less than two. A whole period is dropped by one
- * range delete, whatever their number. Nothing is dropped early: over the limit new keys are refused.
+ * Retention and limits of idempotent results. Leader time is divided into periods, and the results of the current and
+ * the previous period are kept. Each result therefore lives for at least one period and less than two. One range delete
+ * drops a whole period. Results are never evicted early: at the limit, new idempotency keys are rejected.
  */
 import type { ResultCount } from '../rows/meta.ts';
 import type { Failed } from '../types.ts';
@@ -10,14 +10,14 @@ export const RESULT_PERIOD_MS: number = 10 * 60 * 1000;
 
 export type ResultLimits = { readonly keys: number; readonly sizeBytes: number };
 
-/** Limits over both periods together: enough for twenty minutes of 8,000 keyed writes a second. */
+/** The limits for both periods combined, enough for 20 minutes of 8,000 keyed writes per second. */
 export const RESULT_LIMITS: ResultLimits = { keys: 10_000_000, sizeBytes: 2 * 2 ** 30 };
 
 export type ResultWindow = { readonly generation: number; readonly answers: readonly [ResultCount, ResultCount] };
 
 const NONE: ResultCount = { keys: 0, sizeBytes: 0 };
 
-/** The window once leader time has come to `timeMs`, which is not before the window's own. */
+/** Advances the window to leader time `timeMs`, which must not precede the window. */
 export function advanceWindow(window: ResultWindow, timeMs: number): ResultWindow {
   const generation = Math.floor(timeMs / RESULT_PERIOD_MS);
   const periods = generation - window.generation;
@@ -25,7 +25,7 @@ export function advanceWindow(window: ResultWindow, timeMs: number): ResultWindo
   return { generation, answers: [NONE, periods === 1 ? window.answers[0] : NONE] };
 }
 
-/** Generations that may hold answers, the present one first. */
+/** The generations that may hold results, the current one first. */
 export function liveGenerations(window: ResultWindow): number[] {
   const generations: number[] = [];
   if (window.answers[0].keys > 0) generations.push(window.generation);

@@ -1,4 +1,4 @@
-/** The remembered answers as a batch in the making leaves them. */
+/** The stored idempotent results, including the changes of the batch in progress. */
 
 import { decodeResult, encodeResult } from '../codec/result-codec.ts';
 import type { EngineOperation } from '../engine.ts';
@@ -21,10 +21,10 @@ const FINGERPRINT_BYTES = 32;
 
 export class IdempotentResults {
   readonly operations: EngineOperation[] = [];
-  /** Rows of the answers that were given in this batch, by the text of their key. */
+  /** The result rows added by this batch, indexed by row key as a string. */
   readonly added: Map<string, Buffer> = new Map();
   readonly #limits: ResultLimits;
-  /** Row values by idempotency key, as found in the engine or given in this batch. */
+  /** Row values by idempotency key, loaded from the engine or added by this batch. */
   readonly #known = new Map<string, { readonly generation: number; readonly row: Buffer }>();
   #window: ResultWindow;
 
@@ -49,7 +49,7 @@ export class IdempotentResults {
     this.operations.push({ kind: 'DeleteRange', ...storedResultsBefore(oldest) });
   }
 
-  /** Keys of the rows that may hold the answer; each row that is found is then given to `remember`. */
+  /** The keys of the rows that may hold the result. The caller passes each row that it finds to `remember`. */
   rowKeys(key: string): { readonly generation: number; readonly rowKey: Buffer }[] {
     return liveGenerations(this.#window).map((generation) => ({
       generation,
@@ -62,7 +62,8 @@ export class IdempotentResults {
   }
 
   /**
-   * The answer that this key was given before, or why the key cannot be used; null when the command is to be executed.
+   * Returns the stored result for the key, or a failure if the key cannot be used. Null means that the command should
+   * run.
    */
   find({ key, fingerprint }: Idempotency): Result | null {
     const known = this.#known.get(key);

@@ -1,18 +1,18 @@
 /**
- * Changes of the membership, pure. A change of at most one voter is made at once (thesis section 4.1); a larger one
- * goes through a joint configuration (section 4.3) in which `leaving` is the old half.
+ * Pure functions that change the membership. A change of at most one voter takes effect directly (Raft thesis, section
+ * 4.1). A larger change goes through a joint configuration (section 4.3), in which `leaving` is the old voter set.
  */
 import { failed, invariant } from '../errors.ts';
 import type { Failed, MemberRecord, Membership, MembershipChange } from '../types.ts';
 
-/** Voters and learners as the Raft core wants them: sorted, and no learner in either half of the voters. */
+/** Voters and learners in the form that the Raft core requires: sorted, with no learner in either voter set. */
 export type VoterSets = {
   readonly voters: readonly number[];
   readonly leaving: readonly number[] | null;
   readonly learners: readonly number[];
 };
 
-/** Whether a member votes. During a joint change both halves vote, so whoever is in one of them is no learner. */
+/** Whether a member votes. In a joint configuration, the members of both voter sets do. */
 export function isVoter({ voters, leaving }: Membership, id: number): boolean {
   return voters.includes(id) || (leaving?.includes(id) ?? false);
 }
@@ -23,9 +23,9 @@ export function configurationOf(membership: Membership): VoterSets {
 }
 
 /**
- * @param expectedConfigIndex what the proposer saw; the change is void when another one came first
- * @param index of the entry, which becomes the new configuration's
- * @returns with `id` the new member's of an AddLearner, else the member changed, 0 for many
+ * @param expectedConfigIndex the config index that the proposer saw; the change fails if another was applied first
+ * @param index the entry's index, which becomes the new config index
+ * @returns the new membership and the `id` of the added or changed member, or 0 if several members changed
  */
 export function applyMembershipChange(
   membership: Membership,
@@ -60,7 +60,7 @@ export function applyMembershipChange(
   }
 }
 
-/** Ends a joint change. Where there is none the membership stays the same: two leaders may have proposed this. */
+/** Leaves the joint configuration. Does nothing if there is none, because two leaders may both have proposed this. */
 export function leaveJoint(membership: Membership, index: number): Membership {
   if (membership.leaving === null) return membership;
   const gone = membership.leaving.filter((id) => !membership.voters.includes(id));

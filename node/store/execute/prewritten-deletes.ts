@@ -1,6 +1,7 @@
 /**
- * Keys that one entry deletes and that need not lie together, as those of a lease: too many for their events to be held. Their events
- * go to the engine in pieces while the entry is carried out (prewritten-rows.ts), and the keys themselves with its batch.
+ * Deletes keys that need not be contiguous, such as those of a lease, when their events are too many to hold in memory.
+ * The events are written to the engine in chunks while the entry executes (prewritten-rows.ts). The keys themselves are
+ * deleted with the entry's batch.
  */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
@@ -20,13 +21,13 @@ import { decodeCurrent, deleteEvent, encodeEvent, encodeIndex, type Version } fr
 import type { Authorship, Keys } from '../types.ts';
 
 export class PrewrittenDeletes {
-  /** Counts the keys by their blocks. */
+  /** The number of deleted keys per block. */
   readonly removal: RemovalCounts;
   readonly #reader: EngineReader;
   readonly #authorship: Authorship | null;
-  /** All keys in them are deleted. */
+  /** Ranges in which every key is deleted. */
   readonly #ranges: Keys[] = [];
-  /** Those that lie between others. */
+  /** Deleted keys that are interleaved with surviving keys. */
   readonly #keyTexts: string[] = [];
   #written: PrewrittenRows | null = null;
   #rows: EngineOperation[] = [];
@@ -37,15 +38,15 @@ export class PrewrittenDeletes {
     this.removal = new RemovalCounts(counts);
   }
 
-  /** A range that has all these keys; null where there are none. */
+  /** A range that covers all deleted keys, or null if there are none. */
   get span(): Keys | null {
     return this.#written && { key: this.#written.first, rangeEnd: keyAfter(this.#written.last) };
   }
 
-  /** Notes that these keys, which are in order, are deleted, and tells what the engine has of them. */
+  /** Marks these sorted keys as deleted and returns their stored versions. */
   async find(keys: readonly Buffer[]): Promise<(Version | null)[]> {
     const range = { key: keys[0]!, rangeEnd: keyAfter(keys.at(-1)!) };
-    // Keys that go together mostly lie together, and then one operation deletes their rows.
+    // Keys that are deleted together are usually contiguous, so one operation can delete their rows.
     const found = await this.#reader.scan(currentRange(range), { limit: keys.length + 1 });
     const isWholeRange =
       found.length === keys.length && found.every(({ key }, n) => keyOfCurrent(key).equals(keys[n]!));
@@ -55,7 +56,7 @@ export class PrewrittenDeletes {
     return rows.map((row, n) => row && decodeCurrent(keys[n]!, row));
   }
 
-  /** Makes the event of a key. `takeRows` then has it. */
+  /** Creates a key's delete event, which `takeRows` then returns. */
   add(version: Version, keyText: string, revision: number, sub: number): void {
     const { key, lease } = version;
     const event = deleteEvent(version, revision, sub);
@@ -68,7 +69,7 @@ export class PrewrittenDeletes {
     this.#written = spanning(this.#written, { revision, first: key, last: key });
   }
 
-  /** The rows that were made since the last call. They are to be written before the batch is. */
+  /** The rows created since the last call. They must be written before the batch. */
   takeRows(): EngineOperation[] {
     const rows = this.#rows;
     this.#rows = [];
@@ -76,7 +77,7 @@ export class PrewrittenDeletes {
     return rows;
   }
 
-  /** What belongs into the batch itself. */
+  /** The operations that belong in the batch itself. */
   operations(): EngineOperation[] {
     return [
       forgetPrewrittenRows,

@@ -1,6 +1,6 @@
 /**
- * What can be said of a command without the state: checked at the door before it is proposed, and again at apply,
- * where it must come out the same on every member.
+ * Stateless validation of commands. It runs before a command is proposed and again when it is applied, where every
+ * member must reach the same result.
  */
 
 import { failed } from '../errors.ts';
@@ -12,7 +12,7 @@ import { findDuplicateWrite } from './duplicate-writes.ts';
 export const MAX_LEASE_TTL_SECONDS = 9_000_000_000;
 const MAX_LEASE_ID = 2n ** 63n - 1n;
 
-/** Why the command may not be proposed; null when it may. */
+/** Returns the reason why the command is invalid, or null if it is valid. */
 export function validate(command: Command, maxTxnOperations: number = DEFAULT_TXN_OPERATIONS): Failed | null {
   switch (command.kind) {
     case 'Txn':

@@ -1,12 +1,12 @@
-/** What a command may write, whichever branches its transactions take. */
+/** The writes that a command may make, whichever branches its transactions take. */
 import { namesKeys } from '../commands.ts';
 import type { Command, DeleteRange, Put } from '../types.ts';
 
 type Write = Pick<Put, 'kind' | 'key'> | DeleteRange;
 
 /**
- * A command whose puts are missing here is applied while the range of its key is still being cleared, which then takes the new
- * key away, too. So each kind that names keys has to be here.
+ * Every command kind that names keys must be handled here. An omitted put could be applied under a pending range
+ * tombstone, which would then delete the new key too.
  */
 export function writesOf(command: Command): readonly Write[] {
   if (!namesKeys(command)) return [];

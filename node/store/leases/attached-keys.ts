@@ -1,21 +1,24 @@
 /**
- * Finds the keys of many leases in few trips to the engine. Attachments lie in order of lease, and a trip costs as much as some
- * fifty rows: so one scan passes over all that lies between the leases asked for, and jumps only where that is much.
+ * Finds the keys of many leases in few engine round trips. Attachment rows are sorted by lease, and a round trip costs
+ * as much as about 50 rows. A scan therefore reads through the rows between the requested leases, and seeks only across
+ * large gaps.
  */
 import type { EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 import { attachmentRange, keyOfAttachment, leaseOfKey } from '../rows/row-keys.ts';
 import type { LeaseId } from '../types.ts';
 
-/** How many leases one row of scans looks for. Several rows run side by side, for leases that lie far apart. */
+/**
+ * The number of leases per sweep (a sequence of scans). Several sweeps run concurrently, for leases that are far apart.
+ */
 const LEASES_PER_SWEEP = 64;
-/** Enough for a sweep whose leases have one key each, with as many rows of other leases between them. */
+/** Enough for a sweep whose leases have one key each, interleaved with as many rows of other leases. */
 const FIRST_PAGE_ROWS = 2 * LEASES_PER_SWEEP;
 const PAGE_ROWS = 1000;
 
 type Visit = (lease: LeaseId, key: Buffer) => void;
 
-/** Calls `visit` for all keys that are attached to these leases; those of each lease come in their order. */
+/** Calls `visit` for every key attached to these leases. The keys of each lease are visited in order. */
 export async function visitAttachedKeys(reader: EngineReader, ids: readonly LeaseId[], visit: Visit): Promise<void> {
   const ordered = [...ids].sort(byId);
   const sweeps: Promise<void>[] = [];

@@ -1,4 +1,4 @@
-/** A binary heap: finds the first of many items in logarithmic time. */
+/** A binary min-heap. */
 
 export class Heap<T> {
   readonly #items: T[] = [];

@@ -1,22 +1,17 @@
 /**
- * Tells when leases are due, as the leader counts it. A new clock is made at each election, from the seconds that the
- * last checkpoints left; everything else that it decides goes through the log. Times are of one monotonic clock, in
- * milliseconds.
+ * Tracks lease expiry on the leader. Each new leader creates a clock from the remaining TTLs in the last checkpoints,
+ * and all of the clock's decisions go through the log. Times are in milliseconds on one monotonic clock.
  */
 import { invariant } from '../errors.ts';
 import type { Lease, LeaseId } from '../types.ts';
 import { Heap } from './heap.ts';
 
-/**
- * A lease that lives longer than this is checkpointed this often, so that elections do not make it start anew (etcd
- * issue 9888).
- */
+/** A lease with a longer TTL is checkpointed at this interval, so that elections do not reset it (etcd issue 9888). */
 export const CHECKPOINT_INTERVAL_MS: number = 5 * 60 * 1000;
-/** The most leases that one entry tells the time of. */
 export const MAX_CHECKPOINTS_PER_ENTRY = 1000;
-/** The most leases that one entry ends, with all their keys: whoever reads or writes waits for the whole of it. */
+/** Limited because reads and writes wait until the entry has deleted all keys of its leases. */
 const MAX_EXPIRIES_PER_ENTRY = 100;
-/** How many leases that are over are put in order at a time. */
+/** The maximum number of expired leases that are sorted at a time. */
 const MAX_ORDERED_EXPIRIES = 1 << 14;
 
 type Running = {
@@ -24,15 +19,15 @@ type Running = {
   readonly epoch: number;
   readonly ttlSeconds: number;
   expiresAtMs: number;
-  /** Whether an entry that expires the lease is on its way through the log. */
+  /** Whether an entry that expires the lease is in flight. */
   isExpiring: boolean;
-  /** Whether the log holds, or may hold, fewer remaining seconds than the lease was granted. */
+  /** Whether the log records, or may record, a remaining TTL below the granted TTL. */
   isShortened: boolean;
-  /** How many checkpoints of the full time are on their way: none of a shorter time may follow them unnoticed. */
+  /** The number of full-TTL checkpoints in flight. A shorter checkpoint must not follow them unnoticed. */
   restoring: number;
 };
 
-/** A lease that is to end, as long as it was not granted anew under the same id. */
+/** A lease to expire, unless its ID has been granted again since. */
 export type Expiry = { readonly id: LeaseId; readonly epoch: number };
 
 export type LeaseCheckpoint = { readonly id: LeaseId; readonly remainingSeconds: number };
@@ -41,22 +36,25 @@ type Alarm = { readonly atMs: number; readonly lease: Running };
 
 export class LeaseClock {
   readonly #leases = new Map<LeaseId, Running>();
-  /** One alarm for each lease that is not expiring. A renewal moves none: an alarm that rings too early is put back. */
+  /**
+   * One alarm for each lease that is not expiring. Renewals do not move alarms: an alarm that fires early is
+   * rescheduled.
+   */
   readonly #expiries = new Heap<Alarm>(isEarlier);
   /**
-   * Leases whose alarm has rung, the highest id first. Leases that end together are expired in order of id, because their keys
-   * are found by that: neighbours cost one read. Until an entry takes it, a lease can still be renewed.
+   * Leases whose alarm has fired, highest ID first. They are expired in ID order, because their keys are indexed by
+   * lease ID and adjacent leases cost one read. A lease can still be renewed until an entry includes it.
    */
   #over: Running[] = [];
   readonly #checkpoints = new Heap<Alarm>(isEarlier);
 
-  /** To be called when this member has just become leader. */
+  /** Call when this member becomes the leader. */
   start(leases: Iterable<Lease>, nowMs: number): void {
     invariant(this.#leases.size === 0, 'a lease clock is started once');
     for (const lease of leases) this.add(lease, nowMs);
   }
 
-  /** Begins to count down a lease that was granted. */
+  /** Starts the countdown of a granted lease. */
   add(lease: Lease, nowMs: number): void {
     const { id, epoch, ttlSeconds, remainingSeconds } = lease;
     const isShortened = remainingSeconds < ttlSeconds;
@@ -75,8 +73,8 @@ export class LeaseClock {
   }
 
   /**
-   * Gives a lease its full time again. False when it is unknown or being expired: the holder must not be told that it
-   * still has it. Where `startRestore` then returns true, the answer to the holder has to wait.
+   * Resets a lease to its full TTL. Returns false if the lease is unknown or expiring, in which case the renewal must
+   * fail. If `startRestore` then returns true, the response must wait.
    */
   renew(id: LeaseId, nowMs: number): boolean {
     const lease = this.#leases.get(id);
@@ -86,9 +84,9 @@ export class LeaseClock {
   }
 
   /**
-   * True when a checkpoint of the full time must be committed before a renewal is answered: else the next leader
-   * would count from the shorter time in the log, and expire a lease whose holder was promised more. Each true is
-   * followed by `endRestore`.
+   * Returns true if a full-TTL checkpoint must be committed before the renewal is acknowledged. Otherwise the next
+   * leader would count from the shorter TTL in the log and expire the lease too early. After a true result, call
+   * `endRestore`.
    */
   startRestore(id: LeaseId): boolean {
     const lease = this.#leases.get(id);
@@ -97,7 +95,10 @@ export class LeaseClock {
     return true;
   }
 
-  /** @param isApplied false when the checkpoint was not taken or its fate is unknown: the renewal must not be answered */
+  /**
+   * @param isApplied false if the checkpoint failed or its outcome is unknown; the renewal must then not be
+   * acknowledged
+   */
   endRestore(id: LeaseId, isApplied: boolean): void {
     const lease = this.#leases.get(id);
     if (lease === undefined || lease.restoring === 0) return;
@@ -114,7 +115,7 @@ export class LeaseClock {
     return Math.max(0, (this.#leases.get(id)?.expiresAtMs ?? 0) - nowMs);
   }
 
-  /** Leases to expire by one entry; the rest at the next call. They count as expiring from now on. */
+  /** Returns the leases to expire in one entry and marks them as expiring. Later calls return the rest. */
   due(nowMs: number): Expiry[] {
     if (this.#over.length === 0) this.#over = this.#takeOver(nowMs);
     const due: Expiry[] = [];
@@ -132,7 +133,7 @@ export class LeaseClock {
     return due;
   }
 
-  /** Leases whose alarm has rung, the highest id first. */
+  /** Takes the leases whose alarm has fired, highest ID first. */
   #takeOver(nowMs: number): Running[] {
     const over: Running[] = [];
     while (over.length < MAX_ORDERED_EXPIRIES) {
@@ -144,7 +145,9 @@ export class LeaseClock {
     return over.sort((a, b) => (a.id < b.id ? 1 : -1));
   }
 
-  /** Makes these leases due again, because the entry that was to expire them changed nothing. Until the next one they can be renewed. */
+  /**
+   * Makes these leases due again, because their expiry entry had no effect. They can be renewed until the next entry.
+   */
   retryExpiry(leases: Iterable<Expiry>, nowMs: number): void {
     for (const { id } of leases) {
       const lease = this.#leases.get(id);
@@ -154,7 +157,7 @@ export class LeaseClock {
     }
   }
 
-  /** Long leases whose remaining time is to be put in the log, at most 1000; the rest at the next call. */
+  /** Returns up to 1000 checkpoints that are due for long leases. Later calls return the rest. */
   checkpointsDue(nowMs: number): readonly LeaseCheckpoint[] {
     const due: LeaseCheckpoint[] = [];
     while (due.length < MAX_CHECKPOINTS_PER_ENTRY) {
@@ -163,7 +166,7 @@ export class LeaseClock {
       this.#checkpoints.pop();
       const { lease } = alarm;
       if (!this.#isCurrent(lease)) continue;
-      // Also while the lease is expiring: its expiry may not be taken, and its holder then renews it.
+      // Reschedule even an expiring lease, because the expiry may fail and the holder may then renew it.
       this.#checkpoints.push({ atMs: nowMs + CHECKPOINT_INTERVAL_MS, lease });
       const checkpoint = lease.isExpiring ? null : checkpointOf(lease, nowMs);
       if (checkpoint !== null) due.push(checkpoint);
@@ -172,8 +175,8 @@ export class LeaseClock {
   }
 
   /**
-   * Checkpoints of every lease that has not its full time, in portions of at most 1000: another member is about to lead, and begins with the
-   * seconds that the log has.
+   * Yields checkpoints for all leases below their full TTL, in groups of at most 1000. Used before a leadership
+   * transfer, because the next leader starts from the TTLs in the log.
    */
   *lastCheckpoints(nowMs: number): Generator<readonly LeaseCheckpoint[]> {
     let portion: LeaseCheckpoint[] = [];
@@ -188,15 +191,15 @@ export class LeaseClock {
     if (portion.length > 0) yield portion;
   }
 
-  /** Whether the clock still counts this lease: it may have been removed, or granted anew under the same id. */
+  /** Whether the clock still tracks this lease. It may have been removed, or granted again under the same ID. */
   #isCurrent(lease: Running): boolean {
     return this.#leases.get(lease.id) === lease;
   }
 }
 
-/** The checkpoint of a lease; null where the log need not say less than the full time. */
+/** Returns the checkpoint for a lease, or null if the log need not record less than the full TTL. */
 function checkpointOf(lease: Running, nowMs: number): LeaseCheckpoint | null {
-  // A lease that is over and still waits for its entry would begin anew under the next leader if the log did not tell.
+  // Checkpoint an overdue lease too. Otherwise the next leader would restart its TTL.
   const remainingSeconds = Math.max(1, Math.ceil((lease.expiresAtMs - nowMs) / 1000));
   if (remainingSeconds >= lease.ttlSeconds || lease.restoring > 0) return null;
   lease.isShortened = true;

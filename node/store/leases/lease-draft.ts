@@ -1,4 +1,4 @@
-/** Leases and the keys attached to them, as a batch in the making leaves them. */
+/** Leases and their attached keys, including the changes of the batch in progress. */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { invariant } from '../errors.ts';
 import { attachmentKey, leaseKey } from '../rows/row-keys.ts';
@@ -33,14 +33,14 @@ export class LeaseDraft {
     this.#changed.set(lease.id, lease);
   }
 
-  /** Removes a lease, whose keys must have been deleted before. */
+  /** Removes a lease. Its keys must already be deleted. */
   remove(id: LeaseId): void {
     invariant(this.get(id) !== null, 'only an existing lease can be removed');
     this.#changed.set(id, null);
     this.count -= 1;
   }
 
-  /** Gives each lease its whole time again. */
+  /** Resets every lease to its full TTL. */
   renewAll(): void {
     for (const id of new Set([...this.#base.keys(), ...this.#changed.keys()])) {
       const lease = this.get(id);
@@ -58,7 +58,10 @@ export class LeaseDraft {
     this.#setAttachment(id, keyText, key, false);
   }
 
-  /** The keys of these leases as latin1 text, in order: there may be very many, and a buffer takes five times as much memory. */
+  /**
+   * The sorted keys of these leases as latin1 strings. There can be very many, and a buffer takes five times the
+   * memory.
+   */
   async keyTextsOf(ids: readonly LeaseId[]): Promise<string[]> {
     const keyTexts: string[] = [];
     await visitAttachedKeys(this.#reader, ids, (lease, key) => {
@@ -71,7 +74,7 @@ export class LeaseDraft {
     return keyTexts.sort();
   }
 
-  /** Leases that keys were attached to or taken from in this batch. */
+  /** The leases whose set of keys changed in this batch. */
   get withOtherKeys(): Iterable<LeaseId> {
     return this.#attachments.keys();
   }
@@ -89,7 +92,7 @@ export class LeaseDraft {
     }
   }
 
-  /** Carries the changes into the table of leases, once they are written. */
+  /** Applies the changes to the lease table once they are written. */
   commitTo(table: Map<LeaseId, Lease>): void {
     for (const [id, lease] of this.#changed) {
       if (lease === null) table.delete(id);

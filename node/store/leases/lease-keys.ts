@@ -1,24 +1,24 @@
 /**
- * Remembers which keys are attached to a lease. Where there are users, each keep-alive needs to know them, and they
- * seldom change: to read them from the engine each time would cost more than the renewal.
+ * Caches the keys attached to each lease. With authentication enabled, every keep-alive needs them. They rarely change,
+ * and reading them from the engine would cost more than the renewal itself.
  */
 import type { LeaseId } from '../types.ts';
 
 const MAX_REMEMBERED_BYTES = 16 << 20;
-/** A lease with more bytes of keys than this is read anew each time. */
+/** A lease whose keys exceed this size is not cached. */
 const MAX_LEASE_BYTES = 4096;
-/** About how much memory one lease takes beside the bytes of its keys, and how much one key does. */
+/** The approximate memory overhead of each lease and of each key. */
 const OVERHEAD_BYTES = 256;
 
 type Remembered = { readonly keys: Promise<readonly Buffer[]>; bytes: number };
 
 export class LeaseKeys {
   readonly #read: (id: LeaseId) => Promise<readonly Buffer[]>;
-  /** The remembered leases, oldest first. */
+  /** The cached leases, oldest first. */
   readonly #remembered = new Map<LeaseId, Remembered>();
   #bytes = 0;
 
-  /** @param read reads the keys that are attached at the time of the call, or a little later */
+  /** @param read reads the keys that are attached at the time of the call or slightly later */
   constructor(read: (id: LeaseId) => Promise<readonly Buffer[]>) {
     this.#read = read;
   }
@@ -26,7 +26,7 @@ export class LeaseKeys {
   of(id: LeaseId): Promise<readonly Buffer[]> {
     const known = this.#remembered.get(id);
     if (known !== undefined) return known.keys;
-    // The promise is remembered before the keys are there: a change that comes meanwhile finds it here and removes it.
+    // Cache the promise before it resolves, so that a concurrent change finds and invalidates it.
     const remembered: Remembered = { keys: this.#read(id), bytes: OVERHEAD_BYTES };
     this.#remembered.set(id, remembered);
     this.#bytes += remembered.bytes;
@@ -37,7 +37,7 @@ export class LeaseKeys {
     return remembered.keys;
   }
 
-  /** Forgets leases whose keys have changed. To be called in the moment in which readers see the change. */
+  /** Invalidates leases whose keys changed. Call when the change becomes visible to readers. */
   changed(ids: Iterable<LeaseId>): void {
     for (const id of ids) {
       const remembered = this.#remembered.get(id);

@@ -1,4 +1,6 @@
-/** All leases as an engine has them: read when a store opens, and given their whole time again where a new cluster begins. */
+/**
+ * The leases in the engine. They are loaded when a store opens, and reset to their full TTL when a new cluster starts.
+ */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { leaseKey, leaseOfKey, leaseTable } from '../rows/row-keys.ts';
 import { decodeLease, encodeLease } from '../rows/row-values.ts';
@@ -15,8 +17,8 @@ export async function loadLeases(reader: EngineReader): Promise<Map<LeaseId, Lea
 }
 
 /**
- * What gives each lease its whole time. The seconds that the last checkpoint left are those of another cluster: its members may
- * since have promised a holder more, and who comes back after a restore needs the time to say so.
+ * The operations that reset every lease to its full TTL. The checkpoints come from the old cluster, which may have
+ * renewed the leases since. Holders also need time to reconnect after a restore.
  */
 export async function renewAllLeases(reader: EngineReader): Promise<EngineOperation[]> {
   const leases = [...(await loadLeases(reader)).values()];

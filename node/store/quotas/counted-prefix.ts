@@ -1,4 +1,4 @@
-/** What one member counts below a prefix that has limits. Members do not agree on it: each counts what it has applied. */
+/** The usage of a prefix that has a quota. It is not replicated: each member counts what it has applied. */
 import type { DraftEvent } from '../execute/draft.ts';
 import { keysWithPrefix } from '../key-range.ts';
 import { isInSpan, type TextSpan, textSpan } from '../reads/text-span.ts';
@@ -7,27 +7,27 @@ import type { Keys, PrefixLimit } from '../types.ts';
 
 export type Usage = {
   readonly keys: number;
-  /** Of keys and values, without history. */
+  /** The size of keys and values, excluding history. */
   readonly bytes: number;
 };
 
 type Change = Usage & { readonly keyText: string; readonly revision: number };
 
-/** Keys that are being read, with those that have changed meanwhile. */
+/** A range of keys that is being read, and the changes made to it during the read. */
 export type Page = { readonly keys: Keys; readonly changes: Change[] };
 
 export class CountedPrefix {
   readonly range: Keys;
   readonly span: TextSpan;
-  /** How many keys were put since this member began to count. */
+  /** The number of puts since this member started counting. */
   puts = 0;
   #limit: PrefixLimit;
   #keys = 0;
   #bytes = 0;
-  /** The first key that is not counted yet; null: all are. */
+  /** The first key that is not counted yet, or null if all are counted. */
   #next: Buffer | null;
   #page: Page | null = null;
-  /** How many puts were left at a moment of leader time; below 0 after more than the limit allows. */
+  /** The remaining put allowance at a point in leader time. Negative after a burst above the limit. */
   #putsLeft: { readonly count: number; readonly atMs: number };
 
   constructor(limit: PrefixLimit, timeMs: number) {
@@ -42,7 +42,7 @@ export class CountedPrefix {
     return this.#limit;
   }
 
-  /** Takes another limit of the same prefix: what is counted stays. */
+  /** Changes the prefix's limits and keeps the counts. */
   setLimit(limit: PrefixLimit, timeMs: number): void {
     if (limit.writesPerSecond !== this.#limit.writesPerSecond)
       this.#putsLeft = { count: limit.writesPerSecond ?? 0, atMs: timeMs };
@@ -55,8 +55,8 @@ export class CountedPrefix {
   }
 
   /**
-   * How many more keys may be put at a moment of leader time. What one second allows may come at once, and what was put beyond that
-   * is waited for.
+   * The number of puts allowed at the given leader time. A burst may use one second's allowance, and any excess delays
+   * later puts.
    */
   putsLeft(timeMs: number): number {
     const { writesPerSecond } = this.#limit;
@@ -65,7 +65,7 @@ export class CountedPrefix {
     return Math.min(writesPerSecond, count + (Math.max(0, timeMs - atMs) * writesPerSecond) / 1000);
   }
 
-  /** Notes a change of one of its keys. To be called in the moment in which readers see it. */
+  /** Records a change to a key under the prefix. Call when the change becomes visible to readers. */
   changed({ event, keyText, previous }: DraftEvent, timeMs: number): void {
     const { kind, item } = event;
     if (kind === 'Put') {
@@ -79,7 +79,7 @@ export class CountedPrefix {
     else this.#page?.changes.push({ keyText, revision: item.modRevision, keys, bytes });
   }
 
-  /** Counts anew: keys have gone that nobody has a list of. */
+  /** Restarts the count after a large delete, whose keys are not listed. */
   forget(): void {
     this.#keys = 0;
     this.#bytes = 0;
@@ -87,7 +87,7 @@ export class CountedPrefix {
     this.#page = null;
   }
 
-  /** Begins to count the next keys; null where all are counted. */
+  /** Starts counting the next page. Returns null if all keys are counted. */
   beginPage(): Page | null {
     if (this.#next === null) return null;
     this.#page = { keys: { key: this.#next, rangeEnd: this.range.rangeEnd }, changes: [] };
@@ -95,11 +95,11 @@ export class CountedPrefix {
   }
 
   /**
-   * @param versions the first ones of the page's keys, as they were at `revision`
-   * @param next the first key after them; null where there is none
+   * @param versions the first keys of the page as of `revision`
+   * @param next the first key after them, or null if there is none
    */
   endPage(page: Page, revision: number, versions: readonly Version[], next: Buffer | null): void {
-    // The count has begun anew since.
+    // The count was restarted in the meantime.
     if (this.#page !== page) return;
     this.#page = null;
     this.#next = next;

@@ -1,6 +1,6 @@
 /**
- * The limits of prefixes. They are few and seldom changed, so they are one row, written anew as a whole at each change. No prefix
- * lies in another one: so a key has one limit at most, and whoever is refused knows by which.
+ * Per-prefix quotas. They are few and rarely change, so they are stored in one row that each change rewrites. Prefixes
+ * cannot be nested, so a key has at most one quota and a rejection is unambiguous.
  */
 import { isUtf8 } from 'node:buffer';
 import { ByteReader } from '../codec/byte-reader.ts';
@@ -11,14 +11,14 @@ import { failed } from '../errors.ts';
 import { metaKey } from '../rows/row-keys.ts';
 import type { Failed, PrefixLimit } from '../types.ts';
 
-/** Each is some series of metrics of every member. */
+/** Limited because each quota adds several metric series on every member. */
 const MAX_LIMITS = 1000;
 export const MAX_PREFIX_BYTES = 1024;
 
 const ROW = metaKey('limits');
 const NONE: readonly PrefixLimit[] = [];
 
-/** In order of their prefixes. */
+/** Returns the quotas sorted by prefix. */
 export async function readLimits(reader: EngineReader): Promise<readonly PrefixLimit[]> {
   const row = await reader.get(ROW);
   if (row === null) return NONE;
@@ -37,7 +37,7 @@ export function putLimits(limits: readonly PrefixLimit[]): EngineOperation {
   return { kind: 'Put', key: ROW, value: writer.finish() };
 }
 
-/** The limits with this one in the place of the one that its prefix has. */
+/** Adds a quota, replacing any existing quota of the same prefix. */
 export function withLimit(limits: readonly PrefixLimit[], limit: PrefixLimit): readonly PrefixLimit[] | Failed {
   const { prefix } = limit;
   const others = limits.filter((one) => !one.prefix.equals(prefix));
@@ -55,7 +55,7 @@ export function withLimit(limits: readonly PrefixLimit[], limit: PrefixLimit): r
   return [...others, limit].sort((a, b) => a.prefix.compare(b.prefix));
 }
 
-/** The prefix for people: as it was typed, or in base64 where it is no text. */
+/** Formats a prefix for display: as text if it is valid UTF-8, otherwise in base64. */
 export function textOfPrefix(prefix: Buffer): string {
   return isUtf8(prefix) ? prefix.toString() : `base64:${prefix.toString('base64')}`;
 }

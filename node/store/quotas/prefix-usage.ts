@@ -1,6 +1,6 @@
 /**
- * Counts keys and bytes below the prefixes that have limits. What is there at a start, or after a delete of more keys than are held in
- * memory, is read in small steps beside everything else; until that is done nobody knows the usage.
+ * Counts keys and bytes under the prefixes that have quotas. At startup and after a large delete, the existing keys are
+ * counted in small background steps. The usage is unknown until that count completes.
  */
 import type { Engine } from '../engine.ts';
 import type { Draft } from '../execute/draft.ts';
@@ -12,11 +12,11 @@ import type { WriteBuffer } from '../rows/write-buffer.ts';
 import type { PrefixLimit } from '../types.ts';
 import { CountedPrefix } from './counted-prefix.ts';
 
-/** A row has up to a kilobyte of its value. */
+/** A row includes up to 1 KiB of its value. */
 const STEP_BYTES = 1 << 20;
 
 export class PrefixUsage {
-  /** In order. */
+  /** Sorted by prefix. */
   #prefixes: readonly CountedPrefix[] = [];
 
   constructor(limits: readonly PrefixLimit[], timeMs: number) {
@@ -36,7 +36,7 @@ export class PrefixUsage {
     });
   }
 
-  /** The prefix with limits in which a key lies. */
+  /** The prefix with a quota that contains the key. */
   prefixOf(keyText: string): CountedPrefix | null {
     let [first, end] = [0, this.#prefixes.length];
     while (first < end) {
@@ -48,7 +48,7 @@ export class PrefixUsage {
     return nearest !== undefined && keyText.startsWith(nearest.span.from) ? nearest : null;
   }
 
-  /** Notes everything that is applied. To be called in the moment in which readers see it. */
+  /** Records an applied batch. Call when the batch becomes visible to readers. */
   changed({ events, tombstonedRanges }: Draft, timeMs: number): void {
     if (this.#prefixes.length === 0) return;
     for (const event of events) this.prefixOf(event.keyText)?.changed(event, timeMs);
@@ -57,14 +57,14 @@ export class PrefixUsage {
   }
 
   /**
-   * Reads up to `maxRows` keys that are not counted yet. True when there is more to do. Called one at a time, and only while the
-   * engine has no rows of keys that are gone.
+   * Counts up to `maxRows` more keys, and returns true if more remain. Calls must not overlap, and require that no
+   * range tombstone is pending.
    */
   async countStep(engine: Engine, writeBuffer: Pick<WriteBuffer, 'write'>, maxRows: number): Promise<boolean> {
     const prefix = this.#prefixes.find(({ usage }) => usage === null);
     const page = prefix?.beginPage() ?? null;
     if (prefix === undefined || page === null) return false;
-    // What was applied before this moment is read from the engine, and the page knows what came after it.
+    // Earlier changes are read from the engine, and the page records later ones.
     await writeBuffer.write();
     const snapshot = engine.snapshot();
     try {

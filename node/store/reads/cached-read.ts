@@ -1,6 +1,4 @@
-/**
- * Reads the newest state from memory, in the very moment in which it is asked for. Null: the engine has to be asked.
- */
+/** Serves reads of the newest state synchronously from the caches. A null result means that the engine must be read. */
 
 import { satisfies } from '../execute/compare.ts';
 import { coversAllKeys } from '../key-range.ts';
@@ -13,7 +11,7 @@ import { isOneByOne, PageBudget, pointResult } from './range-read.ts';
 import { MAX_WRITE_RESULT_BYTES } from './result-budget.ts';
 import { textSpan } from './text-span.ts';
 
-/** What memory holds, all of one moment. */
+/** The cached state, consistent as of one point in time. */
 export type Recent = {
   readonly versions: CurrentVersions;
   readonly counts: CountCache;
@@ -37,7 +35,7 @@ export function cachedRange(recent: Recent, range: Range): RangeResult | null {
   return isOneByOne(range) && !range.sort?.descending ? recentPage(recent, range) : null;
 }
 
-/** @returns null also where too much is asked for: only the engine's way of reading tells exactly how much that is */
+/** @returns null also if the result is too large, because only the engine read path computes its exact size */
 export function cachedTxn(recent: Recent, txn: Txn): TxnResult | null {
   return runTxn(recent, txn, { leftBytes: MAX_WRITE_RESULT_BYTES });
 }
@@ -69,7 +67,7 @@ function recentCount({ versions, counts, applied }: Recent, range: Keys): number
   return found === null ? counts.get(range, applied.revision) : found.end - found.start;
 }
 
-/** Bytes that may still be answered, shared by all reads of one transaction. */
+/** The remaining result size, shared by all reads of one transaction. */
 type Answer = { leftBytes: number };
 
 function runTxn(recent: Recent, txn: Txn, answer: Answer): TxnResult | null {

@@ -1,20 +1,23 @@
 /**
- * Remembers how many keys there are in ranges that were lately counted. A page tells how many keys follow it: counting
- * them anew for each page would make a long list quadratic, and one whose first page is read again and again as slow as
- * the whole. At one revision a count cannot change; for the newest revision, keys that come and go are counted along.
+ * Caches the key counts of recently counted ranges. Each page reports how many keys remain. Recounting them would make
+ * a paginated list quadratic, and reading the first page as slow as reading the whole range. The count at a given
+ * revision never changes. Counts for the newest revision are updated as keys are created and deleted.
  */
 import type { DraftEvent } from '../execute/draft.ts';
 import type { Keys } from '../types.ts';
 import { isInSpan, type TextSpan, textSpan } from './text-span.ts';
 
 const MAX_REMEMBERED = 1024;
-/** How many ranges are counted along; few, because each key that comes or goes is compared with all of them. */
+/**
+ * The number of counts that are kept up to date. It is small because each created or deleted key is compared with all
+ * of them.
+ */
 const MAX_CURRENT = 16;
-/** How many changes are kept, for counts of a revision that was the newest when they began. */
+/** The number of changes kept to update counts that started at an earlier revision. */
 const MAX_CHANGES = 2048;
-/** How many bytes the keys of these changes may take: each may be as large as a request. */
+/** Limits the total key size of those changes, because a key can be as large as a request. */
 const MAX_CHANGED_BYTES = 1 << 20;
-/** Ranges with longer bounds are counted anew each time. */
+/** Ranges with longer bounds are not cached. */
 const MAX_BOUNDS_BYTES = 4096;
 
 type Current = { readonly span: TextSpan; count: number };
@@ -22,20 +25,20 @@ type Change = { readonly keyText: string; readonly revision: number; readonly di
 
 export class CountCache {
   readonly #counts = new Map<string, number>();
-  /** Counts of the newest revision; those that were asked for lately come last. */
+  /** The counts at the newest revision, least recently used first. */
   readonly #current = new Map<string, Current>();
-  /** Keys that were created or deleted, the newest last. */
+  /** Created and deleted keys, oldest first. */
   #changes: Change[] = [];
   #changedBytes = 0;
-  /** Changes through this revision are no longer among `#changes`. */
+  /** Changes up to this revision have been dropped from `#changes`. */
   #forgottenRevision: number;
 
-  /** @param revision the store's revision: changes before it are unknown */
+  /** @param revision the store's current revision; earlier changes are unknown */
   constructor(revision: number) {
     this.#forgottenRevision = revision;
   }
 
-  /** @param revision one that is applied, or was not long ago */
+  /** @param revision the current revision or a recent one */
   get(keys: Keys, revision: number): number | null {
     const count = this.#counts.get(nameAt(keys, revision));
     if (count !== undefined) return count;
@@ -51,8 +54,8 @@ export class CountCache {
   }
 
   /**
-   * @param keys a range
-   * @param revision the newest revision at the moment of counting
+   * @param keys a range, not a single key
+   * @param revision the newest revision at the time of the count
    */
   setNewest(keys: Keys, revision: number, count: number): void {
     if (revision < this.#forgottenRevision || boundsBytes(keys) > MAX_BOUNDS_BYTES) return;
@@ -63,7 +66,7 @@ export class CountCache {
     forgetOldest(this.#current, MAX_CURRENT);
   }
 
-  /** Notes everything that is applied. To be called in the moment in which readers see it. */
+  /** Records applied events. Call when they become visible to readers. */
   changed(events: readonly DraftEvent[]): void {
     for (const { event, keyText, previous } of events) {
       if (event.kind === 'Put' && previous !== null) continue;

@@ -1,4 +1,4 @@
-/** What was done to a key, by whom and when: newest first and some at a time, as far as history goes back. */
+/** Reads the changes to a key with their authors and times: newest first, paginated, as far back as history goes. */
 import type { EngineReader } from '../engine.ts';
 import type { Applied } from '../rows/meta.ts';
 import { firstRecordedSince, newestRecordedTime } from '../rows/revision-times.ts';
@@ -14,10 +14,10 @@ import {
 import type { Authorship, KeyEvent } from '../types.ts';
 
 export type HistoryPage = {
-  /** Where an earlier page has ended; null begins with the newest change. */
+  /** Where the previous page ended, or null to start at the newest change. */
   readonly from: Position | null;
   readonly limit: number;
-  /** The page ends after the change with which its values reach this many bytes. */
+  /** The page ends after the change that brings the size of its values to this many bytes. */
   readonly maxBytes: number;
 };
 
@@ -25,21 +25,21 @@ export type KeyHistory = {
   /** The store's revision when the page was read. */
   readonly revision: number;
   readonly changes: readonly KeyChange[];
-  /** Where the next page begins; null where there is nothing before. */
+  /** Where the next page starts, or null if there are no earlier changes. */
   readonly next: Position | null;
 };
 
 export type KeyChange = KeyEvent & {
-  /** Null where nobody is known. */
+  /** Null if the author is unknown. */
   readonly user: Authorship['user'];
-  /** Whether it was the end of a lease that deleted the key. */
+  /** Whether the key was deleted because its lease ended. */
   readonly isLeaseEnd: boolean;
   readonly time: ChangeTime | null;
 };
 
 export type ChangeTime = {
   readonly wallMs: number;
-  /** Whether all that is known is that it was before that time, maybe long before. */
+  /** Whether the time is only an upper bound. The change may have happened much earlier. */
   readonly isLatest: boolean;
 };
 
@@ -58,9 +58,9 @@ export async function readHistory(
   while (at !== null && changes.length < limit && bytes < maxBytes) {
     const row = await reader.get(historyKey(at.revision, at.sub));
     const event = row && decodeEvent(at, row);
-    // The place may be made up, by somebody who has no right to the key that is there.
+    // The client may have forged the position to read a key for which it has no permission.
     if (event === null || !event.item.key.equals(key)) return { revision, changes, next: null };
-    // What is compacted has its rows for some time, on each member for another. Only the version that was there then stays.
+    // Each member deletes compacted rows at its own pace. Only the version that was current at the compaction is kept.
     const isCompacted = at.revision <= compactedRevision;
     if (isCompacted && event.kind === 'Delete') return { revision, changes, next: null };
     changes.push(await changeOf(reader, event, decodeAuthorship(row!), reached));
@@ -70,12 +70,12 @@ export async function readHistory(
   return { revision, changes, next: at };
 }
 
-/** How much memory an answer holds. */
+/** The memory that a result holds. */
 export function historyBytes({ changes }: KeyHistory): number {
   return changes.reduce((bytes, { item }) => bytes + item.key.length + item.value.length, 0);
 }
 
-/** The event with what is known of who made it, and when. */
+/** Adds the author and time, if known, to an event. */
 export async function changeOf(
   reader: EngineReader,
   { kind, item }: StoredEvent,
@@ -89,10 +89,13 @@ export async function changeOf(
   return { kind, item, user: authorship?.user ?? null, isLeaseEnd: authorship?.user === null, time };
 }
 
-/** While something is written, times are noted every few seconds: so a revision was written shortly before the next of them. */
+/**
+ * During writes, the time is recorded every few seconds, so a revision was written shortly before the next recorded
+ * time.
+ */
 async function timeOf(reader: EngineReader, revision: number, reached: Reached): Promise<ChangeTime | null> {
   const next = await firstRecordedSince(reader, revision);
-  // Of compacted history only the last time is left.
+  // Only the last recorded time survives compaction.
   if (next !== null) return { wallMs: next.wallMs, isLatest: revision <= reached.compactedRevision };
   const last = await newestRecordedTime(reader);
   return last && { wallMs: last.wallMs + reached.timeMs - last.timeMs, isLatest: false };
@@ -105,7 +108,10 @@ async function currentOf(reader: EngineReader, key: Buffer): Promise<Position | 
   return { revision: modRevision, sub };
 }
 
-/** The last delete of a key at or below a revision, where nothing has put it since: no later event leads there. */
+/**
+ * Finds the last delete, at or below a revision, of a key that has not been put since. No later event links to that
+ * delete.
+ */
 async function lastDelete(reader: EngineReader, key: Buffer, revision: number): Promise<Position | null> {
   const [row] = await reader.scan(indexRangeOfKey(key, revision), { limit: 1 });
   return row === undefined ? null : { revision: revisionOfIndex(row.key), sub: decodeIndex(row.value).sub };

@@ -1,6 +1,6 @@
 /**
- * Reads of one key at the newest revision: all that arrive while the engine is busy with earlier ones go to it in
- * one trip. The store's own row comes with them, so that the revision told is that of the moment that was read.
+ * Batches single-key reads at the newest revision. All reads that arrive while the engine is busy share one round trip.
+ * The metadata row is fetched with them, so that the reported revision matches the data.
  */
 import type { EngineReader } from '../engine.ts';
 import { type Applied, appliedRowKey, decodeApplied } from '../rows/meta.ts';
@@ -16,15 +16,18 @@ type Waiting = {
 };
 
 export type PointReadHooks = {
-  /** Reads one key by itself, for what one trip for many cannot answer. */
+  /** Reads one key separately, when the batched read cannot serve it. */
   readAlone(range: Range): Promise<RangeResult>;
-  /** Whether the row of a key was left by a delete: `modRevision` is the row's, `revision` the store's at that moment. */
+  /**
+   * Whether a range tombstone covers the row. `modRevision` is the row's revision, and `revision` is the store's at the
+   * time of the read.
+   */
   isGone(key: Buffer, modRevision: number, revision: number): boolean;
-  /** Told of each version that was found, as it was when exactly the entries through `index` were applied. */
+  /** Receives each version that was read, as of applied index `index`. */
   found(key: Buffer, version: Version | null, index: number): void;
 };
 
-/** How many trips go on at once: two, so that one that waits for the disk does not hold up those that do not. */
+/** Two round trips run concurrently, so that one that waits for the disk does not block the others. */
 const MAX_TRIPS = 2;
 const MAX_KEYS_PER_TRIP = 256;
 
@@ -45,7 +48,8 @@ export class PointReads {
       this.#waiting.push({ range, resolve, reject });
       if (this.#isScheduled || this.#trips >= MAX_TRIPS) return;
       this.#isScheduled = true;
-      // The trip starts in a microtask, since all reads that one confirmation round releases arrive in the same turn.
+      // Start in a microtask, because all reads released by one ReadIndex round arrive in the same event loop
+      // iteration.
       queueMicrotask(() => {
         this.#isScheduled = false;
         this.#start();
@@ -103,7 +107,7 @@ export class PointReads {
         this.#hooks.found(waiting.range.key, whole, applied.index);
         waiting.resolve(pointResult(waiting.range, whole, applied.revision));
       } else {
-        // The version was replaced and compacted between the two trips, so the key is read anew.
+        // The version was replaced and compacted between the two round trips, so read the key again.
         waiting.resolve(this.#hooks.readAlone(waiting.range));
       }
     });

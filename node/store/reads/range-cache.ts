@@ -1,10 +1,10 @@
 /**
- * Remembers stretches of the key space that were lately read as ranges, with the newest version of every key in them: a
- * range that is read again costs no trip to the engine. They hold exactly what is applied, because the store tells of
- * each change in the moment in which it lets readers see it.
+ * Caches recently read key ranges (stretches) with the newest version of every key in them, so that a repeated range
+ * read does not touch the engine. The cache always matches the applied state, because the store updates it when each
+ * change becomes visible to readers.
  *
- * Keys are latin1 texts, whose order is that of their bytes. Stretches that meet become one; the one that was not read
- * for longest is forgotten as a whole when there is no room.
+ * Keys are latin1 strings, which sort in byte order. Overlapping or adjacent stretches are merged. When the cache is
+ * full, the least recently read stretch is evicted.
  */
 import { MAX_KEPT_VALUE_BYTES, type Version } from '../rows/row-values.ts';
 import { isInSpan, type TextSpan } from './text-span.ts';
@@ -12,26 +12,26 @@ import { isInSpan, type TextSpan } from './text-span.ts';
 type Stretch = TextSpan & {
   readonly keys: string[];
   versions: Version[];
-  /** About how much memory it takes, with `unusedBytes`. */
+  /** The approximate memory use, including `unusedBytes`. */
   sizeBytes: number;
-  /** Bytes of versions that are gone, in memory that they shared with others: see `inOnePiece`. */
+  /** The bytes that removed versions still occupy in a shared buffer. See `inOnePiece`. */
   unusedBytes: number;
 };
 
-/** The changes since a read of the engine began. They are laid over what the read finds. */
+/** The changes made since an engine read started. They are applied on top of its result. */
 export type Filling = { readonly changes: (readonly [string, Version | null])[]; sizeBytes: number };
 
-/** The versions found: from position `start` up to, not including, `end`. Only good until the next change. */
+/** The matching versions are those at [start, end). Valid only until the next change. */
 export type Found = { readonly versions: readonly Version[]; readonly start: number; readonly end: number };
 
-/** About how much memory a version takes beside its key and value, and a stretch beside its bounds. */
+/** The approximate memory overhead of each version and of each stretch. */
 const OVERHEAD_BYTES = 400;
 
 export class RangeCache {
   readonly #maxBytes: number;
-  /** The stretches in order of key; none overlaps another. */
+  /** Sorted by key, without overlaps. */
   readonly #stretches: Stretch[] = [];
-  /** The same stretches by age: the one that was read last comes last. */
+  /** The same stretches, least recently read first. */
   readonly #byAge = new Set<Stretch>();
   readonly #fillings = new Set<Filling>();
   #sizeBytes = 0;
@@ -41,9 +41,9 @@ export class RangeCache {
   }
 
   /**
-   * The first `limit` keys of a range and no fewer, unless it has no more; null when they are not all known.
+   * Returns the first `limit` keys of a range, or all of them if it has fewer. Returns null unless they are all cached.
    *
-   * @param to null: the range has no end
+   * @param to null for an unbounded range
    * @param limit may be infinite
    */
   find(from: string, to: string | null, limit: number): Found | null {
@@ -60,7 +60,7 @@ export class RangeCache {
     return { versions, start, end: Math.min(end, start + limit) };
   }
 
-  /** The newest version of a key, null when there is none; undefined when the key is in no remembered stretch. */
+  /** Returns the newest version of a key, null if it does not exist, or undefined if no cached stretch covers it. */
   get(keyText: string): Version | null | undefined {
     const stretch = this.#stretches[this.#stretchAt(keyText)];
     if (stretch === undefined) return undefined;
@@ -68,10 +68,7 @@ export class RangeCache {
     return stretch.keys[at] === keyText ? stretch.versions[at]! : null;
   }
 
-  /**
-   * To be called in the moment in which a read begins whose result may be remembered; `endFilling` follows when it has
-   * ended.
-   */
+  /** Call when a cacheable read starts, and call `endFilling` when it ends. */
   beginFilling(): Filling {
     const filling: Filling = { changes: [], sizeBytes: 0 };
     this.#fillings.add(filling);
@@ -83,10 +80,10 @@ export class RangeCache {
   }
 
   /**
-   * Remembers what the engine has from `from` to `to`. It was read at a moment not before `filling` began, and all that
-   * was applied then has been told to `set`.
+   * Caches the engine's contents from `from` to `to`. They must have been read after `filling` began, and every change
+   * applied by then must have been passed to `set`.
    *
-   * @param versions in order of key
+   * @param versions sorted by key
    */
   fill(filling: Filling, from: string, to: string | null, versions: readonly Version[]): void {
     if ((to !== null && to <= from) || !this.#fillings.has(filling)) return;
@@ -97,8 +94,7 @@ export class RangeCache {
     for (const [keyText, version] of filling.changes) {
       if (isInSpan(stretch, keyText)) change(stretch, keyText, version);
     }
-    // The stretches that meet the new one lie side by side: the last one that begins no later than `to`, and some
-    // before it.
+    // The stretches that touch the new one are adjacent, ending with the last one that starts at or before `to`.
     for (let n = this.#firstAfter(to) - 1; n >= 0; n -= 1) {
       const other = this.#stretches[n]!;
       if (!meets(other, stretch)) break;
@@ -110,7 +106,7 @@ export class RangeCache {
     while (this.#sizeBytes > this.#maxBytes) this.#removeOldest();
   }
 
-  /** Notes a key's newest version, null when it is deleted. */
+  /** Records a key's newest version, or null for a delete. */
   set(keyText: string, version: Version | null): void {
     const at = this.#stretchAt(keyText);
     if (at === -1 && this.#fillings.size === 0) return;
@@ -124,7 +120,7 @@ export class RangeCache {
     while (this.#sizeBytes > this.#maxBytes) this.#removeOldest();
   }
 
-  /** Keeps a change for the reads that are under way. When too many changes gather, such a read is not remembered. */
+  /** Records a change for the reads in progress. A read that accumulates too many changes is not cached. */
   #noteChange(keyText: string, version: Version | null): void {
     const noted = [keyText, version] as const;
     const sizeBytes = version === null ? OVERHEAD_BYTES + keyText.length : sizeOf(version);
@@ -137,14 +133,14 @@ export class RangeCache {
     }
   }
 
-  /** The position of the stretch that a key belongs to; -1 when there is none. */
+  /** The index of the stretch that contains the key, or -1. */
   #stretchAt(keyText: string): number {
     const at = this.#firstAfter(keyText) - 1;
     const stretch = this.#stretches[at];
     return stretch !== undefined && isInSpan(stretch, keyText) ? at : -1;
   }
 
-  /** The position of the first stretch that begins after a key; null stands for a place after all keys. */
+  /** The index of the first stretch that starts after the key. Null sorts after all keys. */
   #firstAfter(keyText: string | null): number {
     let low = 0;
     let high = this.#stretches.length;
@@ -176,12 +172,12 @@ export class RangeCache {
   }
 }
 
-/** Whether two stretches overlap, or one ends where the other begins. */
+/** Whether two stretches overlap or are adjacent. */
 function meets(a: Stretch, b: Stretch): boolean {
   return (a.to === null || b.from <= a.to) && (b.to === null || a.from <= b.to);
 }
 
-/** One stretch made of two. Where both know something, they know the same. */
+/** Merges two stretches. They agree wherever they overlap. */
 function join(a: Stretch, b: Stretch): Stretch {
   const [first, second] = a.from <= b.from ? [a, b] : [b, a];
   const isSecondInside = first.to === null || (second.to !== null && second.to <= first.to);
@@ -215,14 +211,14 @@ function change(stretch: Stretch, keyText: string, version: Version | null): voi
     keys.splice(at, 0, keyText);
     versions.splice(at, 0, version);
   } else versions[at] = version;
-  // Else one small key that is left of a range would hold the memory of all that were read with it.
+  // Repack, or one small surviving key would pin the buffer of all keys that were read with it.
   if (2 * stretch.unusedBytes <= stretch.sizeBytes) return;
   stretch.versions = inOnePiece(versions);
   stretch.sizeBytes -= stretch.unusedBytes;
   stretch.unusedBytes = 0;
 }
 
-/** A copy of a version that came with an entry. The original is a view, and would keep a whole buffer in memory. */
+/** Copies a version that came from a log entry. The original is a view that would pin the entry's whole buffer. */
 function owned(version: Version): Version {
   const { key, value } = version;
   const kept = value !== null && value.length <= MAX_KEPT_VALUE_BYTES ? value : null;
@@ -233,8 +229,8 @@ function owned(version: Version): Version {
 }
 
 /**
- * Copies versions into one piece of memory. Rows come from the engine with two pieces each, which cost more than small
- * values themselves.
+ * Copies versions into one buffer. The engine returns two buffers per row, whose overhead exceeds the size of small
+ * values.
  */
 function inOnePiece(versions: readonly Version[]): Version[] {
   const bytes = Buffer.allocUnsafeSlow(
@@ -263,7 +259,7 @@ function firstAtOrAfter(keys: readonly string[], keyText: string): number {
   return low;
 }
 
-/** About how much memory a stretch takes. An empty one counts too: there may be any number of them. */
+/** The approximate memory use of a stretch. Empty stretches count too, because their number is unbounded. */
 function sizeOfAll({ from, to }: TextSpan, versions: readonly Version[]): number {
   let sizeBytes = OVERHEAD_BYTES + from.length + (to?.length ?? 0);
   for (const version of versions) sizeBytes += sizeOf(version);
@@ -274,7 +270,7 @@ function sizeOf({ key, value }: Version): number {
   return OVERHEAD_BYTES + 2 * key.length + (value?.length ?? 0);
 }
 
-/** How many bytes a version leaves unused when it goes: those that it has in one piece with others. */
+/** The bytes that a version occupies in a shared buffer, which are wasted once it is removed. */
 function sharedBytesOf({ key, value }: Version): number {
   const bytes = key.length + (value?.length ?? 0);
   return key.buffer.byteLength > bytes ? bytes : 0;

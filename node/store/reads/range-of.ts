@@ -1,7 +1,7 @@
-/** The plain read of some keys: whole, in order, without bounds. Other reads are this one with fields replaced. */
+/** Builds a plain range read: complete, sorted by key and unfiltered. Other reads override its fields. */
 import type { Keys, Range } from '../types.ts';
 
-/** A read of all keys of its range, in their order. */
+/** A read of all keys in a range, in key order. */
 export type PlainRange = Range & {
   readonly sort: null;
   readonly minModRevision: 0;
@@ -10,7 +10,7 @@ export type PlainRange = Range & {
   readonly maxCreateRevision: null;
 };
 
-/** @param revision 0 is the newest */
+/** @param revision 0 means the newest */
 export function rangeOf({ key, rangeEnd }: Keys, revision = 0): PlainRange {
   return {
     kind: 'Range',

@@ -1,4 +1,4 @@
-/** Reads a range from any source of versions, with etcd's order of steps: count, then bounds, sort, limit. */
+/** Reads a range from any row source, in the same order of steps as etcd: count, filter, sort, limit. */
 import { StoreError } from '../errors.ts';
 import { coversAllKeys, isOpenEnded, keyAfter, rangeAfter, rangeBefore } from '../key-range.ts';
 import type { Applied } from '../rows/meta.ts';
@@ -10,17 +10,17 @@ import type { Filling, RangeCache } from './range-cache.ts';
 
 const PAGE_ROWS = 1000;
 
-/** Where reads of a store leave what they found, so that the next one need not ask the engine. */
+/** The caches that reads populate, so that later reads can skip the engine. */
 export type ReadMemory = {
   readonly counts: CountCache;
   readonly ranges: RangeCache;
-  /** The record of changes since this read, which must have begun no later than the moment that is read. */
+  /** The changes made during this read. Recording must start no later than the point in time that is read. */
   readonly filling: Filling;
 };
 
 /**
- * @param revision the store's, for the result
- * @param memory none for a transaction that writes, whose reads see what has no revision yet
+ * @param revision the store's revision, reported in the result
+ * @param memory omitted for a write transaction, whose reads see changes that have no revision yet
  */
 export async function readRange(
   source: RowSource,
@@ -39,14 +39,14 @@ export async function readRange(
   return { kind: 'Range', revision, items, count, more };
 }
 
-/** How many bytes of keys and values a read would answer. Counting ends with the item that goes beyond `mostBytes`. */
+/** The size of the keys and values that a read would return. Counting stops at the item that exceeds `mostBytes`. */
 export async function rangeBytes(source: RowSource, range: Range, mostBytes: number): Promise<number> {
   if (range.countOnly) return 0;
   const { versions } = await select(source, { ...range, maxBytes: mostBytes + 1 }, 0, null);
   return versions.reduce((bytes, { key, valueBytes }) => bytes + key.length + (range.keysOnly ? 0 : valueBytes), 0);
 }
 
-/** The answer to a read of one key at the newest revision, whose value is at hand. */
+/** The result of a single-key read at the newest revision. The value must already be loaded. */
 export function pointResult(range: Range, version: Version | null, revision: number): RangeResult {
   const count = version === null ? 0 : 1;
   const isWanted = version !== null && !range.countOnly && isWithinBounds(range, version);
@@ -60,7 +60,7 @@ export function assertReadable(revision: number, applied: Pick<Applied, 'revisio
   if (refusal !== null) throw refusal;
 }
 
-/** Why a revision cannot be read; null when it can. The compacted revision itself still can. */
+/** Returns the reason why a revision cannot be read, or null if it can. The compacted revision itself is readable. */
 export function unreadable(
   revision: number,
   applied: Pick<Applied, 'revision' | 'compactedRevision'>,
@@ -86,7 +86,7 @@ function select(source: RowSource, range: Range, revision: number, memory: ReadM
   return selectPage(source, range, revision, memory);
 }
 
-/** Takes versions in order of key, so that reading can stop at the limit; the keys that follow are only counted. */
+/** Selects versions in key order, so that reading can stop at the limit. The remaining keys are only counted. */
 async function selectPage(
   source: RowSource,
   range: Range,
@@ -104,7 +104,7 @@ async function selectPage(
       if (budget.isFull) {
         const last = versions.at(-1)!.key;
         const rest = descending ? rangeBefore(range, last) : rangeAfter(range, last);
-        // The number of all keys is known without counting.
+        // The store's total key count is known without a scan.
         const known =
           memory?.counts.get(range, readRevision) ?? (coversAllKeys(range) ? await source.count(range) : null);
         const left = known === null ? await source.count(rest) : known - versions.length;
@@ -130,10 +130,10 @@ function isNewest(range: Range, revision: number): boolean {
 }
 
 /**
- * Remembers the versions from the range's first key on, with their small values.
+ * Caches the versions from the start of the range, with their small values.
  *
- * @param to null: there is no end
- * @returns the versions as they are remembered: the answer needs their values, too
+ * @param to null for an unbounded range
+ * @returns the cached versions, whose values the result also needs
  */
 async function remember(
   memory: ReadMemory,
@@ -175,7 +175,7 @@ async function selectAll(source: RowSource, range: Range): Promise<Selection> {
   return { versions: fitting, count, more: fitting.length < versions.length };
 }
 
-/** How many items and bytes a page has left. */
+/** The number of items and bytes that still fit in a page. */
 export class PageBudget {
   #items: number;
   #sizeBytes: number;
@@ -198,8 +198,8 @@ export class PageBudget {
 }
 
 /**
- * Whether a read can judge each version by itself, in order of key. Bounds and other orders need every version of the
- * range first.
+ * Whether a read can process versions one at a time in key order. Revision filters and other sort orders need all
+ * versions of the range first.
  */
 export function isOneByOne(range: Range): boolean {
   const hasBounds =
@@ -208,7 +208,7 @@ export function isOneByOne(range: Range): boolean {
     range.minCreateRevision !== 0 ||
     range.maxCreateRevision !== null;
   const isSorted = range.sort !== null && (range.sort.target !== 'Key' || range.sort.descending);
-  // Only the newest state can be read backwards: see `RevisionSource`.
+  // Only the newest state can be read in reverse. See `RevisionSource`.
   const isReversible = range.revision === 0 && range.sort?.target === 'Key';
   return !hasBounds && (!isSorted || isReversible);
 }
@@ -222,7 +222,7 @@ function isWithinBounds(range: Range, { modRevision, createRevision }: Version):
   );
 }
 
-/** Equal versions stay in order of key, so that every member answers the same. */
+/** Ties stay in key order, so that every member returns the same result. */
 const ORDERS: Record<SortTarget, (a: Version, b: Version) => number> = {
   Key: (a, b) => a.key.compare(b.key),
   Version: (a, b) => a.version - b.version,

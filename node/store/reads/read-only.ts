@@ -1,4 +1,4 @@
-/** Recognizes transactions that write nothing, whichever branches they take: they need no entry in the log. */
+/** Recognizes transactions that write nothing in any branch and therefore need no log entry. */
 import type { Txn, TxnOperation } from '../types.ts';
 
 export function isReadOnly({ success, failure }: Txn): boolean {

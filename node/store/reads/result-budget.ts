@@ -1,7 +1,7 @@
 /**
- * Limits how much the reads of a write may answer. A write is carried out on every member, and again by each that
- * restarts, and its answer is remembered with its idempotency key: were it as large as a range may be, one small
- * request could fill the memory of all members, again and again.
+ * Limits the size of the data that a write returns. Every member executes the write, executes it again after a restart,
+ * and stores its result under the idempotency key. Without a limit, one small request could repeatedly exhaust the
+ * memory of all members.
  */
 
 import { failed } from '../errors.ts';
@@ -13,15 +13,15 @@ import { rangeBytes } from './range-read.ts';
 import { resultBytes } from './result-bytes.ts';
 
 /**
- * The most bytes of keys and values in one answer. It is the same on every member, because it decides whether an entry
- * changes anything.
+ * The maximum size of the keys and values in one result. It must be the same on every member, because it decides
+ * whether an entry takes effect.
  */
 export const MAX_WRITE_RESULT_BYTES: number = 16 << 20;
 
-/** Counts what the operations of one command will answer, before any of them is carried out. */
+/** Computes the result size of a command's operations before any of them is executed. */
 export class ResultBudget {
   readonly #draft: Draft;
-  /** The puts among the operations so far: reads that follow will see them. */
+  /** The puts so far, which later reads in the command will see. */
   readonly #puts = new KeyIndex<Put>();
   #left = MAX_WRITE_RESULT_BYTES;
 
@@ -29,7 +29,7 @@ export class ResultBudget {
     this.#draft = draft;
   }
 
-  /** Adds an operation. Refuses the one with which the answer becomes too large. */
+  /** Adds an operation, and rejects it if the result becomes too large. */
   async refuse(operation: Put | DeleteRange | Range): Promise<Failed | null> {
     if (operation.kind === 'Put') {
       if (operation.returnPrevious) this.#takeKey(operation.key);
@@ -47,12 +47,12 @@ export class ResultBudget {
     return this.#refuseIfOver();
   }
 
-  /** How many more bytes may be answered. */
+  /** The remaining budget in bytes. */
   get left(): number {
     return this.#left;
   }
 
-  /** Adds a result that was read already, and refuses it if the answer becomes too large. */
+  /** Adds the result of a completed read, and rejects it if the total becomes too large. */
   refuseResult(result: RangeResult): Failed | null {
     this.#left -= resultBytes(result);
     return this.#refuseIfOver();

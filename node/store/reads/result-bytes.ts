@@ -1,7 +1,6 @@
-/** Tells how large a result is. */
 import type { KeyValue, Result } from '../types.ts';
 
-/** How many bytes of keys and values a result holds. */
+/** The size of the keys and values in a result. */
 export function resultBytes(result: Result): number {
   switch (result.kind) {
     case 'Range':

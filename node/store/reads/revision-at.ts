@@ -1,27 +1,27 @@
-/** Finds the revision that the store had when the leader's wall clock showed a certain time. */
+/** Finds the store's revision at a given time on the leader's wall clock. */
 import type { RecordedTime } from '../rows/revision-times.ts';
 
 export type RevisionAt =
   | {
       readonly isKnown: true;
-      /** The newest noted revision that is not later than the time. */
+      /** The newest revision recorded at or before the time. */
       readonly revision: number;
-      /** When that revision was noted, by the wall clock. */
+      /** The wall-clock time at which that revision was recorded. */
       readonly wallMs: number;
-      /** The same for the first time that the clock showed this: it is another revision where the clock was set back. */
+      /** The revision when the clock first showed this time. It differs from `revision` if the clock was set back. */
       readonly firstRevision: number;
     }
   | {
       readonly isKnown: false;
       readonly compactedRevision: number;
-      /** The first time that is known of a revision which can still be read; null where there is none. */
+      /** The oldest recorded time whose revision is still readable, or null if there is none. */
       readonly oldestWallMs: number | null;
     };
 
-/** A wall clock that is corrected smoothly falls behind leader time a little: that is no step back. */
+/** A wall clock that is being slewed falls slightly behind leader time, which does not count as a step back. */
 const SMALLEST_STEP_MS = 1000;
 
-/** @param times in the order of the log */
+/** @param times in log order */
 export async function findRevisionAt(
   times: AsyncIterable<RecordedTime>,
   wallMs: number,
@@ -43,7 +43,7 @@ export async function findRevisionAt(
   return { isKnown: true, revision: last.revision, wallMs: last.wallMs, firstRevision: first.revision };
 }
 
-/** Each time with what the clock had come to when the next was noted. */
+/** Pairs each recorded time with the time that the clock had reached when the next one was recorded. */
 async function* spansOf(times: AsyncIterable<RecordedTime>): AsyncGenerator<{ time: RecordedTime; untilMs: number }> {
   let previous: RecordedTime | null = null;
   for await (const time of times) {
@@ -53,7 +53,7 @@ async function* spansOf(times: AsyncIterable<RecordedTime>): AsyncGenerator<{ ti
   if (previous !== null) yield { time: previous, untilMs: Number.POSITIVE_INFINITY };
 }
 
-/** That is beyond the next time where the clock was set back. */
+/** The result is later than the next recorded time if the clock was set back. */
 function shownUntilMs(time: RecordedTime, next: RecordedTime): number {
   const reachedMs = time.wallMs + next.timeMs - time.timeMs;
   return reachedMs - next.wallMs > SMALLEST_STEP_MS ? reachedMs : next.wallMs;

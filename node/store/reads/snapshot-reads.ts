@@ -1,6 +1,6 @@
 /**
- * Reads the state as it is at one moment, while `apply` may go on. What belongs to a snapshot of the engine is taken together with
- * it: the counts of its keys, and the ranges whose keys are gone though it has their rows.
+ * Reads a point-in-time state concurrently with `apply`. The key counts and pending range tombstones are captured
+ * together with the engine snapshot.
  */
 import type { Engine, KeyRange } from '../engine.ts';
 import type { Stored } from '../execute/draft.ts';
@@ -35,7 +35,7 @@ export class SnapshotReads {
   }
 
   /**
-   * @param revision the one whose versions `source` has; 0 is the newest
+   * @param revision the revision that `source` reads; 0 means the newest
    * @throws StoreError with `compacted` or `future_revision`
    */
   async read<T>(
@@ -65,7 +65,7 @@ export class SnapshotReads {
     }
   }
 
-  /** Calls `visit` with the keys of these rows of attachments, some at a time. What `visit` throws ends it. */
+  /** Calls `visit` with the keys of these attachment rows, in chunks. An exception from `visit` stops the iteration. */
   visitAttachedKeys(rows: KeyRange, visit: (keys: readonly Buffer[]) => void): Promise<void> {
     return this.read(0, async (_source, applied, { reader, tombstonedAt }) => {
       const tombstoned = tombstonedAt(applied.revision);

@@ -1,14 +1,14 @@
-/** A range of keys as latin1 texts, whose order is that of the keys' bytes: maps find keys by such texts. */
+/** A key range as latin1 strings, which sort in byte order and can be used as map keys. */
 import { isOpenEnded } from '../key-range.ts';
 import type { Keys } from '../types.ts';
 
 export type TextSpan = {
   readonly from: string;
-  /** The first text after the range; null when the range has no end. */
+  /** The exclusive end, or null for an unbounded range. */
   readonly to: string | null;
 };
 
-/** @param keys a range */
+/** @param keys a range, not a single key */
 export function textSpan(keys: Keys): TextSpan {
   const to = isOpenEnded(keys) ? null : keys.rangeEnd!.toString('latin1');
   return { from: keys.key.toString('latin1'), to };

@@ -1,7 +1,7 @@
 /**
- * Tells of keys and of remembered answers that there are certainly none: so the first put of a key costs no trip to the
- * engine. Nobody can take anything out of a Bloom filter. When half of what it has is deleted, another one is made from the
- * rows that are left, in small steps while the old one serves; so it is after a start.
+ * A Bloom filter that identifies keys and idempotent results that certainly do not exist, so that the first put of a
+ * key needs no engine read. A Bloom filter does not support removal. Once half of its rows are deleted, it is rebuilt
+ * from the remaining rows in small steps while the old filter keeps serving. It is built the same way at startup.
  */
 import type { Engine, KeyRange } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
@@ -10,14 +10,14 @@ import type { Applied } from './meta.ts';
 import { currentTable, keyOfCurrent, storedResultTable } from './row-keys.ts';
 import type { WriteBuffer } from './write-buffer.ts';
 
-/** 32 KiB: a small store stays small. */
+/** 32 KiB, so that a small store uses little memory. */
 const MIN_CAPACITY = 1 << 14;
-/** Some 32 MiB. A store with more rows than that has the engine asked each time. */
+/** About 32 MiB. A store with more rows always reads the engine. */
 const MAX_ROWS = 1 << 23;
 
 type RowCounts = Pick<Applied, 'keyCount' | 'answers'>;
 
-/** Rows that are still to be looked at, and the text that a row is known by. */
+/** A range of rows that remains to be scanned, and the function that maps a row to its filter key. */
 type Part = { readonly range: KeyRange; readonly textOf: (rowKey: Buffer) => string };
 
 const ALL: readonly Part[] = [
@@ -25,14 +25,14 @@ const ALL: readonly Part[] = [
   { range: storedResultTable(), textOf: (rowKey) => rowKey.toString('latin1') },
 ];
 
-/** A filter in the making: it has all rows but those that are left, and all that came since it was begun. */
+/** A filter under construction. It contains all rows outside `left`, and all rows added since it was started. */
 type Filling = { readonly filter: BloomFilter; readonly left: readonly Part[] };
 
 export class AbsentRows {
   readonly #engine: Engine;
   readonly #writeBuffer: Pick<WriteBuffer, 'write'>;
   readonly #minCapacity: number;
-  /** Has all rows there are; null while there is no such filter. */
+  /** Contains every existing row. Null while no complete filter exists. */
   #filter: BloomFilter | null;
   #filling: Filling | null = null;
 
@@ -48,18 +48,18 @@ export class AbsentRows {
     this.#filter = rowCount(counts) === 0 ? new BloomFilter(minCapacity) : null;
   }
 
-  /** @param text the latin1 text of a key, or of an answer's row key */
+  /** @param text a user key or the row key of an idempotent result, as a latin1 string */
   includes(text: string): boolean {
     return this.#filter !== null && !this.#filter.mayHave(text);
   }
 
-  /** To be told of each row in the moment in which readers see it. */
+  /** Call for each new row when it becomes visible to readers. */
   added(text: string): void {
     this.#filter?.add(text);
     this.#filling?.filter.add(text);
   }
 
-  /** Looks at up to `maxRows` rows, where another filter is needed. True when there is more to do. Called one at a time. */
+  /** Scans up to `maxRows` rows if a new filter is needed, and returns true if more remain. Calls must not overlap. */
   async fillStep(counts: RowCounts, maxRows: number): Promise<boolean> {
     if (this.#filling === null) {
       const rows = rowCount(counts);
@@ -70,7 +70,7 @@ export class AbsentRows {
       if (this.#filter !== null && this.#filter.count <= Math.max(this.#minCapacity, 2 * rows)) return false;
       const capacity = Math.max(this.#minCapacity, 2 ** Math.ceil(Math.log2(rows)));
       this.#filling = { filter: new BloomFilter(capacity), left: ALL };
-      // What was applied before this moment is read from the engine.
+      // Earlier changes are read from the engine, so write them first.
       await this.#writeBuffer.write();
     }
     const { filter, left } = this.#filling;

@@ -1,32 +1,32 @@
 /**
- * How many keys there are in blocks of consecutive keys, all at one moment. Most of a large range are whole blocks, so only
- * keys of the two blocks at its ends have to be counted one by one.
+ * A point-in-time view of the key counts of blocks of consecutive keys. A large range consists mostly of whole blocks,
+ * so only the keys in the two blocks at its ends must be counted individually.
  */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
 import { isEmpty, isOpenEnded } from '../key-range.ts';
 import type { Keys } from '../types.ts';
 
-/** The keys from `from` on, up to where the next block begins. */
+/** The keys from `from` up to the start of the next block. */
 export type KeyBlock = {
-  /** Latin1 text that parts keys, and need not be one. The first block's is empty. */
+  /** A latin1 separator, which need not be an existing key. It is empty for the first block. */
   readonly from: string;
   readonly count: number;
-  /** No key of the block comes after this one; null where that is not known. */
+  /** An inclusive upper bound on the block's keys, or null if unknown. */
   readonly last: string | null;
 };
 
 export class BlockCounts {
   readonly blocks: readonly KeyBlock[];
 
-  /** @param blocks in order, at least one */
+  /** @param blocks sorted and not empty */
   constructor(blocks: readonly KeyBlock[]) {
     this.blocks = blocks;
   }
 
   /**
-   * @param keys a range
-   * @returns how many keys its whole blocks have, and the parts of it that are still to be counted
+   * @param keys a range, not a single key
+   * @returns the number of keys in the range's whole blocks, and the parts of the range that remain to be counted
    */
   within(keys: Keys): { readonly count: number; readonly parts: readonly Keys[] } {
     if (isEmpty(keys)) return { count: 0, parts: [] };
@@ -43,14 +43,14 @@ export class BlockCounts {
     return { count, parts };
   }
 
-  /** The same counts, for ranges that lie in this one: all but its whole blocks are left out. */
+  /** Keeps only the whole blocks inside a range. The result is valid for subranges of that range. */
   wholeBlocksIn(keys: Keys): BlockCounts {
     const { start, end } = wholeBlocks(this.blocks, keys);
-    // The last one tells where the one before it ends.
+    // The extra block marks the end of the last whole block.
     return new BlockCounts([{ from: '', count: 0, last: null }, ...this.blocks.slice(start, end + 1)]);
   }
 
-  /** No range has more keys than this says: it counts blocks that lie partly in the range as a whole. */
+  /** An upper bound on the number of keys in a range. Partially covered blocks are counted in full. */
   most(keys: Keys): number {
     const { blocks } = this;
     const { start, end } = wholeBlocks(blocks, keys);
@@ -62,8 +62,8 @@ export class BlockCounts {
 }
 
 /**
- * The blocks that lie in a range as a whole: from position `start` up to, not including, `end`. Where `start` is the larger one,
- * the range lies within a block.
+ * The blocks that lie entirely inside a range, at indexes [start, end). If `start` exceeds `end`, the range lies inside
+ * a single block.
  */
 export function wholeBlocks(
   blocks: readonly Pick<KeyBlock, 'from'>[],
@@ -73,7 +73,7 @@ export function wholeBlocks(
   return { start, end: isOpenEnded(keys) ? blocks.length : blockAt(blocks, keys.rangeEnd!.toString('latin1')) };
 }
 
-/** The position of the block that a key belongs to. */
+/** The index of the block that contains the key. */
 export function blockAt(blocks: readonly Pick<KeyBlock, 'from'>[], keyText: string): number {
   let low = 0;
   let high = blocks.length;
@@ -85,7 +85,7 @@ export function blockAt(blocks: readonly Pick<KeyBlock, 'from'>[], keyText: stri
   return low;
 }
 
-/** The position of the first block that does not begin before a text; the number of blocks where there is none. */
+/** The index of the first block that starts at or after `text`, or the number of blocks if there is none. */
 export function firstBlockFrom(blocks: readonly Pick<KeyBlock, 'from'>[], text: string): number {
   const at = blockAt(blocks, text);
   return blocks[at]!.from < text ? at + 1 : at;
@@ -95,7 +95,7 @@ function startOf(block: KeyBlock | undefined): Buffer | null {
   return block === undefined ? null : Buffer.from(block.from, 'latin1');
 }
 
-/** Each block with its count and one more, 0 where it is gone. */
+/** Encodes each block with its count plus one, or with 0 if the block was removed. */
 export function encodeBlocks(blocks: ReadonlyMap<string, number | null>): Buffer {
   const writer = new ByteWriter(32 + 32 * blocks.size);
   writer.varint(blocks.size);

@@ -1,11 +1,11 @@
-/** Cuts blocks of keys that are too large, in small steps beside everything else: it reads their keys. */
+/** Splits oversized key blocks. It has to read their keys, so it works in small background steps. */
 import type { Engine } from '../engine.ts';
 import type { KeyBlocks } from './key-blocks.ts';
 import { appliedRowKey, decodeApplied } from './meta.ts';
 import { currentKeyOf, currentTable, keyOfCurrent } from './row-keys.ts';
 import type { WriteBuffer } from './write-buffer.ts';
 
-/** A key may be as large as a request. */
+/** A key can be as large as a request. */
 const STEP_BYTES = 1 << 20;
 
 const EMPTY = Buffer.alloc(0);
@@ -21,11 +21,13 @@ export class BlockSplitter {
     this.#blocks = blocks;
   }
 
-  /** Reads up to `maxRows` keys, where a block is too large. True when there is more to do. Called one at a time. */
+  /**
+   * Reads up to `maxRows` keys of an oversized block, and returns true if more work remains. Calls must not overlap.
+   */
   async step(maxRows: number): Promise<boolean> {
     const split = this.#blocks.beginSplit();
     if (split === null) return false;
-    // What was applied before this moment is read from the engine, and the cut knows what came after it.
+    // Earlier changes are read from the engine, and the split records later ones.
     await this.#writeBuffer.write();
     const snapshot = this.#engine.snapshot();
     try {
@@ -34,7 +36,7 @@ export class BlockSplitter {
         from: currentKeyOf(split.from),
         to: split.to === null ? currentTable().to : currentKeyOf(split.to),
       };
-      // One key more shows where the last piece ends.
+      // One extra key shows where the last piece ends.
       const pieces = Math.floor((maxRows - 1) / split.size);
       const limit = pieces === 0 ? maxRows : pieces * split.size + 1;
       const rows = await snapshot.scan(range, { limit, maxBytes: STEP_BYTES, keysOnly: true });

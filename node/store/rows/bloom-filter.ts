@@ -1,6 +1,6 @@
 /**
- * A Bloom filter over texts: it is certain of those that were never added, and wrong about one in a few hundred others.
- * When it is full it gets another level, twice as large, so nobody has to bring the texts again.
+ * A scalable Bloom filter over strings, with about one false positive in a few hundred. When it is full, it adds a
+ * level of twice the size, so existing strings need not be added again.
  */
 import { hashText } from './text-hash.ts';
 
@@ -9,23 +9,23 @@ const PROBES = 6;
 const SEED = 0x811c9dc5;
 
 export class BloomFilter {
-  /** The bits of each level. The last is the largest and the one that is added to; a text is in one of them. */
+  /** The bits of each level. A string is in one level, and new strings go to the last and largest. */
   readonly #levels: Uint32Array[] = [];
-  /** How many more texts the last level is made for. */
+  /** The remaining capacity of the last level. */
   #room = 0;
   #count = 0;
 
-  /** @param capacity how many texts the first level is made for: a power of two, up to 2^27 */
+  /** @param capacity the capacity of the first level: a power of two, up to 2^27 */
   constructor(capacity: number) {
     this.#addLevel(capacity);
   }
 
-  /** About how many different texts were added. */
+  /** The approximate number of distinct strings added. */
   get count(): number {
     return this.#count;
   }
 
-  /** False: this text was never added. */
+  /** False means that the string was never added. */
   mayHave(text: string): boolean {
     const first = hashText(text, SEED);
     return this.#find(first, stepOf(first));
@@ -61,7 +61,7 @@ export class BloomFilter {
   }
 }
 
-/** How far the bits of a text are from each other: another hash, of the first one, which is quicker than one of the text. */
+/** The distance between a string's probe bits. Rehashing the first hash is faster than hashing the string again. */
 function stepOf(first: number): number {
   const mixed = Math.imul(first ^ (first >>> 16), 0x45d9f3b);
   return (mixed ^ (mixed >>> 15)) | 1;

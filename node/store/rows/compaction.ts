@@ -1,10 +1,10 @@
 /**
- * Clears away history that no read at the compacted revision or later needs. Every event tells where the version is
- * that it replaced, so one pass over the events between two compactions finds all of it, without looking anything up.
+ * Deletes the history that no read at or after the compacted revision needs. Every event points to the version that it
+ * replaced, so one scan of the events between two compactions finds all obsolete rows without further lookups.
  *
- * What stays: the version that is current at the compacted revision of every key, everything later, and all events
- * of the compacted revision itself, deletes too, for watches that start there (etcd issues 18089, 19179). Deletes
- * at that revision go with the next compaction, which is why a pass begins where the last one ended.
+ * Compaction keeps each key's current version at the compacted revision, all later events, and all events of the
+ * compacted revision itself. That includes its deletes, for watches that start there (etcd issues 18089, 19179). The
+ * next compaction removes those deletes, which is why each scan starts at the previous target revision.
  */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
@@ -15,8 +15,8 @@ import { historyKey, indexKey, metaKey, positionOfHistory } from './row-keys.ts'
 import { decodeEvent, type Position } from './row-values.ts';
 
 /**
- * How far this member has come with compaction, in a row of its own. The target stays the same through a pass, restarts
- * included.
+ * This member's compaction progress, stored in its own row. The target does not change during a scan, even across
+ * restarts.
  */
 export type CompactionProgress = { readonly target: number; readonly next: Position; readonly isDone: boolean };
 
@@ -31,12 +31,12 @@ export class Compaction {
   #progress: CompactionProgress;
   #erasedEvents = 0;
   /**
-   * How many events are likely to fill a page. The engine fetches dozens of rows at once, and drops those for which the page
-   * has no room: asked for more, it would read each large value many times.
+   * The expected number of events per page. The engine fetches dozens of rows at once and drops those that exceed the
+   * page's byte limit, so requesting more would read each large value many times.
    */
   #pageRows = Number.POSITIVE_INFINITY;
 
-  /** @param reader sees everything that is applied, also what the engine does not have yet */
+  /** @param reader sees all applied changes, including those not yet written to the engine */
   constructor(engine: Engine, reader: EngineReader, writes: Mutex, progress: CompactionProgress) {
     this.#engine = engine;
     this.#reader = reader;
@@ -44,15 +44,15 @@ export class Compaction {
     this.#progress = progress;
   }
 
-  /** How many events were erased by this object. */
+  /** The number of events that this instance has erased. */
   get erasedEvents(): number {
     return this.#erasedEvents;
   }
 
   /**
-   * Looks at up to `maxRows` events. True when there is more to do. Called one at a time.
+   * Processes up to `maxRows` events, and returns true if more remain. Calls must not overlap.
    *
-   * @param largeValueRevision no event after this revision has a value of more than some KiB
+   * @param largeValueRevision no event after this revision has a value larger than a few KiB
    */
   async step(compactedRevision: number, maxRows: number, largeValueRevision: number): Promise<boolean> {
     let progress = this.#progress;
@@ -97,7 +97,7 @@ function encodeProgress({ target, next, isDone }: CompactionProgress): Buffer {
   return writer.finish();
 }
 
-/** How many rows of the size of these fill a page. */
+/** The number of similarly sized rows that fill a page. */
 function rowsInPage(rows: readonly Row[]): number {
   let bytes = 0;
   for (const { key, value } of rows) bytes += key.length + value.length;
@@ -106,7 +106,7 @@ function rowsInPage(rows: readonly Row[]): number {
 
 type Erased = { readonly key: Buffer; readonly at: Position };
 
-/** The events that are needed no more, as those in `rows` tell. */
+/** The events that become obsolete because of the events in `rows`. */
 function erasedBy(rows: readonly Row[], target: number): Erased[] {
   const erased: Erased[] = [];
   for (const row of rows) {

@@ -1,6 +1,6 @@
 /**
- * Members that are marked because their keys differ from those of a quorum: replicated, so that all refuse writes from the
- * same entry on. 0 stands for a difference of which no quorum says whose it is.
+ * The members that are marked corrupt because their keys differ from a quorum's. The marks are replicated, so that all
+ * members reject writes from the same entry on. ID 0 marks a mismatch that no quorum can attribute to a member.
  */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
@@ -30,7 +30,7 @@ export function putCorrupt(members: readonly number[]): EngineOperation {
   return { kind: 'Put', key: ROW, value: writer.finish() };
 }
 
-/** The marks after the command, and whose marks it changed. Only members can be marked. */
+/** Returns the marks after the command and the members whose mark changed. Only current members can be marked. */
 export function marked(
   present: readonly number[],
   { members, isCorrupt }: MarkCorrupt,
@@ -41,7 +41,7 @@ export function marked(
   return { corrupt, changed };
 }
 
-/** Marks without those of members that have left. The same object when there is none of these. */
+/** Drops the marks of removed members. Returns the same array if nothing changes. */
 export function amongMembers(marks: readonly number[], { members }: Membership): readonly number[] {
   const left = marks.filter((id) => id === 0 || members.some((member) => member.id === id));
   return left.length === marks.length ? marks : left;

@@ -1,4 +1,4 @@
-/** The newest versions as far as memory tells: of single keys, of whole ranges, and which keys there are certainly not. */
+/** Combines the caches of newest versions: single keys, whole ranges, and keys known to be absent. */
 import { RangeCache } from '../reads/range-cache.ts';
 import type { AbsentRows } from './absent-rows.ts';
 import type { Version } from './row-values.ts';
@@ -9,14 +9,17 @@ export class CurrentVersions {
   readonly #keys: VersionCache;
   readonly #absent: AbsentRows;
 
-  /** @param maxRangeBytes memory for ranges, in addition to that for single keys */
+  /** @param maxRangeBytes the memory for ranges, in addition to the memory for single keys */
   constructor(limits: CacheLimits, maxRangeBytes: number, absent: AbsentRows) {
     this.#absent = absent;
     this.#keys = new VersionCache(limits);
     this.ranges = new RangeCache(maxRangeBytes);
   }
 
-  /** The newest version of a key, perhaps without its value. Null: there is no such key. Undefined: ask the engine. */
+  /**
+   * Returns the newest version of a key, possibly without its value. Null: the key does not exist. Undefined: not
+   * cached.
+   */
   get(keyText: string, key: Buffer): Version | null | undefined {
     let version = this.#keys.get(keyText, key);
     if (version === undefined) version = this.ranges.get(keyText);
@@ -26,7 +29,8 @@ export class CurrentVersions {
   set(keyText: string, version: Version | null): void {
     this.#keys.set(keyText, version);
     this.ranges.set(keyText, version);
-    // Whatever its version: a key that was created and overwritten in one batch comes here once.
+    // Add the key whatever its version, because a key that is created and overwritten in one batch is reported only
+    // once.
     if (version !== null) this.#absent.added(keyText);
   }
 }

@@ -1,19 +1,19 @@
-/** Reads events of the past in slices, and the values that they replaced. */
+/** Reads past events in slices, and the values that they replaced. */
 import type { EngineReader } from '../engine.ts';
 import type { Keys, KeyValue } from '../types.ts';
 import { eventsOfKeys } from './key-events.ts';
 import { historyKey, positionOfHistory } from './row-keys.ts';
 import { decodeEvent, type Position, type StoredEvent } from './row-values.ts';
 
-/** A slice is decoded in one piece, for which everybody else waits. */
+/** A slice is decoded synchronously, which blocks the event loop. */
 const SLICE_ROWS = 1000;
 const SLICE_BYTES = 1 << 20;
 
-/** Which events history does not have yet: those of large deletes come later, see range-tombstones.ts. */
+/** Reports which events are still missing from history. Large deletes add theirs later (range-tombstones.ts). */
 export type Completeness = {
-  /** Whether it lacks events of these keys, at this revision or a later one. */
+  /** Whether events of these keys are missing at or after this revision. */
   lacks(keys: Keys, revision: number): boolean;
-  /** Resolves when it has more. */
+  /** Resolves when missing events have been added. */
   readonly nextEnd: Promise<void>;
 };
 
@@ -29,9 +29,9 @@ export class History {
   }
 
   /**
-   * All events from `first` through revision `last`, in order, a slice after the other.
+   * Yields all events from `first` through revision `last`, in order and in slices.
    *
-   * @param hasSmallValues whether no value among them is larger than some KiB: reading is several times as quick then
+   * @param hasSmallValues whether no value is larger than a few KiB, which makes reading several times faster
    */
   async *slices(first: Position, last: number, hasSmallValues = false): AsyncGenerator<StoredEvent[], void, undefined> {
     const range = { from: historyKey(first.revision, first.sub), to: historyKey(last + 1, 0) };
@@ -39,12 +39,12 @@ export class History {
     for await (const rows of pages) yield rows.map(({ key, value }) => decodeEvent(positionOfHistory(key), value));
   }
 
-  /** The events of some keys since a revision: see `eventsOfKeys`. */
+  /** The events of some keys since a revision. See `eventsOfKeys`. */
   eventsOf(keys: Keys, revision: number): Promise<StoredEvent[] | null> {
     return eventsOfKeys(this.#reader, keys, revision);
   }
 
-  /** The versions that were put at these positions, null for each that is compacted. */
+  /** The versions put at these positions, with null for each compacted version. */
   async items(positions: readonly Position[]): Promise<(KeyValue | null)[]> {
     const rows = await this.#reader.getMany(positions.map(({ revision, sub }) => historyKey(revision, sub)));
     return rows.map((row, n) => (row === null ? null : decodeEvent(positions[n]!, row).item));

@@ -1,36 +1,39 @@
 /**
- * Keeps count of the keys that come and go, by blocks of some hundred consecutive keys, for the whole store: a few megabytes
- * for ten million keys. The counts are right at any time, whatever the blocks are. A store of which nothing is known begins
- * with a single block, and blocks that are too large are cut when somebody has read their keys (block-splitter.ts).
+ * Maintains key counts for the whole store in blocks of a few hundred consecutive keys, which takes a few megabytes for
+ * ten million keys. The counts are always exact, whatever the block boundaries. A store without saved counts starts
+ * with a single block, and oversized blocks are split after their keys have been read (block-splitter.ts).
  */
 import type { DraftEvent } from '../execute/draft.ts';
 import type { Keys } from '../types.ts';
 import { BlockCounts, blockAt, firstBlockFrom, type KeyBlock, wholeBlocks } from './block-counts.ts';
 import type { RemovalCounts } from './removal-counts.ts';
 
-/** How many keys blocks have. */
+/** Block sizes, in keys. */
 export type BlockSizes = {
-  /** After a cut, so that most of their growth is still before them: each cut costs a look at all keys. */
+  /** The size after a split. It leaves space to grow, because each split reads all keys of the block. */
   readonly split: number;
   /**
-   * A block to whose end keys are added is left at this size, and another one begun: so nobody has to read it. What is much too
-   * large is cut into blocks of this size.
+   * When appended keys fill a block to this size, a new block is started, which needs no read. Greatly oversized blocks
+   * are also split to this size.
    */
   readonly full: number;
-  /** Larger blocks are cut. */
+  /** Larger blocks are split. */
   readonly max: number;
 };
 
 const SIZES: BlockSizes = { split: 128, full: 512, max: 2048 };
-/** Longer texts are not kept, as keys may be as large as requests. Keys that have this much in common stay in one block. */
+/**
+ * Limits the length of separators, because a key can be as large as a request. Keys with a longer common prefix stay in
+ * one block.
+ */
 const MAX_TEXT_BYTES = 1024;
 
-/** A block whose keys are being read, with those that come and go meanwhile. */
+/** A block whose keys are being read, and the keys created or deleted during the read. */
 export type Split = {
   readonly from: string;
-  /** Where the next block begins; null where there is none. */
+  /** The start of the next block, or null if there is none. */
   readonly to: string | null;
-  /** How many keys the pieces get. */
+  /** The number of keys per piece. */
   readonly size: number;
   readonly changes: { readonly keyText: string; readonly revision: number; readonly difference: 1 | -1 }[];
 };
@@ -39,15 +42,15 @@ export class KeyBlocks {
   readonly #sizes: BlockSizes;
   #blocks: KeyBlock[];
   #keyCount: number;
-  /** What others hold of the present blocks, which are therefore copied before they change; null when nobody does. */
+  /** The shared view of the current blocks, or null if there is none. While it exists, blocks are copied on write. */
   #counts: BlockCounts | null = null;
-  /** The beginnings of blocks that have come, changed or gone and were not taken yet. */
+  /** The start keys of the blocks that were added, changed or removed since the last `takeChanged`. */
   #changed = new Set<string>();
-  /** The beginnings of blocks that are to be cut. */
+  /** The start keys of the blocks that must be split. */
   readonly #tooLarge = new Set<string>();
   #split: Split | null = null;
 
-  /** @param blocks in order, at least one */
+  /** @param blocks sorted and not empty */
   constructor(blocks: readonly KeyBlock[], sizes: BlockSizes = SIZES) {
     this.#sizes = sizes;
     this.#blocks = [...blocks];
@@ -55,13 +58,13 @@ export class KeyBlocks {
     this.#noteTooLarge(blocks);
   }
 
-  /** The counts of this moment: what changes later does not show in them. */
+  /** A snapshot of the current counts, unaffected by later changes. */
   get counts(): BlockCounts {
     this.#counts ??= new BlockCounts(this.#blocks);
     return this.#counts;
   }
 
-  /** Notes everything that is applied. To be called in the moment in which readers see it. */
+  /** Records applied events. Call when they become visible to readers. */
   change(events: readonly DraftEvent[]): void {
     for (const { event, keyText, previous } of events) {
       if (event.kind === 'Delete') this.#add(keyText, event.item.modRevision, -1);
@@ -70,11 +73,13 @@ export class KeyBlocks {
   }
 
   /**
-   * Takes away all keys of a range. To be called in the moment in which readers see it, after `change` was told of what had come
-   * before. All ranges and removals of a batch must be counted by the same `counts`: one of them may join the pieces of a block that
-   * was cut since, and another that took a piece for a whole block would leave its keys counted.
+   * Subtracts all keys of a range. Call when the delete becomes visible to readers, after passing earlier events to
+   * `change`.
    *
-   * @param ends those of the range's keys that `counts.within` did not count
+   * All ranges and removals of a batch must be counted with the same `counts`. One of them may merge the pieces of a
+   * block that was split since, and another that treated a piece as a whole block would then leave its keys counted.
+   *
+   * @param ends the keys of the range that `counts.within` did not count
    */
   clear(keys: Keys, ends: RemovalCounts): void {
     this.#subtract(ends);
@@ -86,7 +91,7 @@ export class KeyBlocks {
     this.#split = null;
   }
 
-  /** Takes away keys that need not lie together, in the same moment as `clear`. */
+  /** Subtracts keys that need not be contiguous. Call at the same time as `clear`. */
   remove(removal: RemovalCounts): void {
     this.#subtract(removal);
     this.#split = null;
@@ -98,7 +103,7 @@ export class KeyBlocks {
     for (const { from, to, count } of parts) {
       const at = blockAt(blocks, from);
       const end = to === null ? blocks.length : firstBlockFrom(blocks, to);
-      // A block that was cut meanwhile becomes one again: nobody knows from which of its pieces the keys have gone.
+      // Merge a block that was split in the meantime, because it is unknown which pieces held the deleted keys.
       const whole = end - at > 1 ? blocks.slice(at, end).reduce(joined) : blocks[at]!;
       if (end - at > 1) this.#replace(at, end - at, [whole]);
       this.#set(at, whole.count - count, whole.last);
@@ -106,12 +111,12 @@ export class KeyBlocks {
     }
   }
 
-  /** Whether `takeChanged` has something to tell. */
+  /** Whether `takeChanged` would return any block. */
   get hasChanged(): boolean {
     return this.#changed.size > 0;
   }
 
-  /** The blocks that have changed since the last call, by their beginnings, with their counts; null: there is none any more. */
+  /** The counts of the blocks that changed since the last call, by start key. Null marks a removed block. */
   takeChanged(): ReadonlyMap<string, number | null> {
     const changed = new Map<string, number | null>();
     for (const from of this.#changed) {
@@ -122,7 +127,7 @@ export class KeyBlocks {
     return changed;
   }
 
-  /** Begins to cut a block that is too large; null when there is none. One cut at a time. */
+  /** Starts splitting an oversized block, or returns null if there is none. Only one split runs at a time. */
   beginSplit(): Split | null {
     for (const from of this.#tooLarge) {
       const at = blockAt(this.#blocks, from);
@@ -139,11 +144,11 @@ export class KeyBlocks {
   }
 
   /**
-   * @param keys the first ones of the block, as they were at `revision`
-   * @param lastKey the last one
+   * @param keys the first keys of the block as of `revision`
+   * @param lastKey the last key of the block
    */
   endSplit(split: Split, revision: number, keys: readonly Buffer[], lastKey: Buffer): void {
-    // The block may have got other bounds since, or lost keys that nobody has named. Then it is cut another time.
+    // The block's bounds changed or a large delete removed keys in the meantime, so it will be split later.
     if (this.#split !== split) return;
     this.#split = null;
     this.#tooLarge.delete(split.from);
@@ -154,7 +159,7 @@ export class KeyBlocks {
       pieces[blockAt(pieces, keyText)]!.count += difference;
       if (last < keyText) last = keyText;
     }
-    // The last piece has all keys that were not read, too.
+    // The last piece also includes all keys that were not read.
     const { from } = pieces.pop()!;
     if (pieces.length === 0) return;
     const at = blockAt(this.#blocks, split.from);
@@ -179,14 +184,15 @@ export class KeyBlocks {
 
   #set(at: number, count: number, last: string | null): void {
     const { from } = this.#blocks[at]!;
-    // A member whose rows were damaged may lose keys that were never counted. It has to live on, to be told of it.
+    // A member with corrupt rows may delete keys that were never counted. It must keep running so that the corruption
+    // is detected.
     this.#writable()[at] = { from, count: Math.max(0, count), last };
     this.#changed.add(from);
-    // Where keys cannot be parted it is tried again only when many have come.
+    // If the keys cannot be split, retry only after many more have been added.
     if (count > this.#sizes.max && count % this.#sizes.split === 0) this.#tooLarge.add(from);
   }
 
-  /** Puts other blocks in the place of some, with the same keys. */
+  /** Replaces some blocks with others that cover the same keys. */
   #replace(at: number, length: number, blocks: readonly KeyBlock[]): void {
     const replaced = this.#writable().splice(at, length, ...blocks);
     for (const { from } of replaced) {
@@ -203,8 +209,9 @@ export class KeyBlocks {
   }
 
   /**
-   * Joins small neighbours once there are twice as many blocks as would be left: then each join was paid for by many deletes. To be
-   * called between two batches: `clear` relies on blocks that were whole in its range when the keys at its ends were counted.
+   * Merges small adjacent blocks once that would halve their number, which amortizes the cost over many deletes. Call
+   * only between batches: `clear` requires the whole blocks of its range to be those for which the end keys were
+   * counted.
    */
   joinIfMany(): void {
     const most = 2 * this.#sizes.split;
@@ -240,7 +247,7 @@ function joined(one: KeyBlock, next: KeyBlock): KeyBlock {
   return { from: one.from, count: one.count + next.count, last: next.last };
 }
 
-/** Cuts behind each `size` keys; before the last key where there are not as many. */
+/** Splits after every `size` keys, or before the last key if there are fewer. */
 function piecesOf(from: string, keys: readonly Buffer[], size: number): { readonly from: string; count: number }[] {
   const pieces = [{ from, count: 0 }];
   const step = Math.min(size, keys.length - 1);
@@ -252,7 +259,7 @@ function piecesOf(from: string, keys: readonly Buffer[], size: number): { readon
   return pieces;
 }
 
-/** The shortest text that comes after one key and not after the next; null where that is too long. */
+/** The shortest string that is greater than `key` and not greater than `next`, or null if it would be too long. */
 function partingText(key: Buffer, next: Buffer): string | null {
   let common = 0;
   while (common < key.length && key[common] === next[common]) {

@@ -1,6 +1,6 @@
 /**
- * Finds the events of a few keys since a revision by these keys, in a few reads, however much else was written. All deletes are in
- * the index, and the events of each version that was there name the ones before (indexed-events.ts).
+ * Finds the events of a few keys since a revision with a few reads by key, regardless of other writes. All deletes are
+ * indexed, and each event points to the previous version of its key (indexed-events.ts).
  */
 import type { EngineReader, Row } from '../engine.ts';
 import type { Keys } from '../types.ts';
@@ -15,17 +15,17 @@ import {
 } from './row-keys.ts';
 import { decodeCurrent, decodeEvent, decodeIndex, type Position, type StoredEvent } from './row-values.ts';
 
-/** The most rows that are looked at, of keys and of the index. */
+/** The maximum number of current rows and of index rows to read. */
 const MAX_ROWS = 200;
-/** The most events that are found: each may have a value of the largest size. */
+/** Kept small, because each event can have a value of the maximum size. */
 const MAX_EVENTS = 4;
 
 /**
- * @param revision the first one whose events are wanted
- * @returns the events in order, with all that were applied before the call; null where there is more to look at than a few rows
+ * @param revision the first revision to return events for
+ * @returns the events in order, including all applied before the call; null if that would take more than a few rows
  */
 export async function eventsOfKeys(reader: EngineReader, keys: Keys, revision: number): Promise<StoredEvent[] | null> {
-  // A key that is deleted between the two reads has its event in the second one.
+  // If a key is deleted between the two reads, the second read finds its event.
   const current = await currentRows(reader, keys);
   if (current.length > MAX_ROWS) return null;
   const newest = current.map(({ key, value }) => decodeCurrent(keyOfCurrent(key), value));
@@ -48,14 +48,14 @@ async function currentRows(reader: EngineReader, { key, rangeEnd }: Keys): Promi
   return row === null ? [] : [{ key: currentKey(key), value: row }];
 }
 
-/** The events at these places and all that they lead back to; null where they are many, or compacted. */
+/** The events at these positions and their predecessors. Null if there are too many or some are compacted. */
 async function eventsBefore(
   reader: EngineReader,
   ends: readonly Position[],
   revision: number,
 ): Promise<StoredEvent[] | null> {
   const events: StoredEvent[] = [];
-  // A key that was deleted between the two reads leads back to the version that the first one has found.
+  // The delete of a key between the two reads points to the version that the first read already found.
   const isNew = (at: Position): boolean =>
     at.revision >= revision && !ends.some((end) => end.revision === at.revision && end.sub === at.sub);
   for (let open = ends.filter((at) => at.revision >= revision); open.length > 0; ) {

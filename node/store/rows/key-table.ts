@@ -1,6 +1,6 @@
 /**
- * Numbers keys in the order in which they come, in memory that V8's collector does not look into: a map of as many texts would
- * cost it a pause for each collection. The table has a fixed size and is cleared as a whole.
+ * Assigns sequential numbers to keys, using memory that V8's garbage collector does not scan. A `Map` with this many
+ * strings would add a pause to each collection. The table has a fixed size and can only be cleared as a whole.
  */
 import { hashText } from './text-hash.ts';
 
@@ -8,10 +8,10 @@ const SEED = 0x811c9dc5;
 
 export class KeyTable {
   readonly #maxKeys: number;
-  /** The bytes of all keys, one after the other. */
+  /** The concatenated bytes of all keys. */
   readonly #bytes: Buffer;
   readonly #ends: Uint32Array;
-  /** By hash, with the next free place for whoever collides: a key's number plus one, 0 where there is none. */
+  /** A hash table with linear probing. Each slot holds a key's number plus one, or 0 if it is empty. */
   readonly #slots: Uint32Array;
   #count = 0;
 
@@ -23,12 +23,12 @@ export class KeyTable {
     this.#slots = new Uint32Array(2 * maxKeys);
   }
 
-  /** The key's number; -1 where it has none. */
+  /** The key's number, or -1 if it is not in the table. */
   find(keyText: string): number {
     return this.#slots[this.#slotOf(keyText)]! - 1;
   }
 
-  /** Gives a number to a key that has none; -1 when the table is full. */
+  /** Adds a new key and returns its number, or -1 if the table is full. */
   add(keyText: string): number {
     const number = this.#count;
     const start = this.#startOf(number);
@@ -52,7 +52,7 @@ export class KeyTable {
     this.#count = 0;
   }
 
-  /** The slot that has this key, or the one where it belongs. */
+  /** The slot that holds this key, or the empty slot where it belongs. */
   #slotOf(keyText: string): number {
     const mask = this.#slots.length - 1;
     let slot = hashText(keyText, SEED) & mask;

@@ -1,4 +1,4 @@
-/** Versions as another source has them, without the keys of some ranges. */
+/** Wraps a row source to hide the keys of some ranges. */
 import type { EngineReader } from '../engine.ts';
 import type { KeyRanges } from '../key-ranges.ts';
 import type { Keys } from '../types.ts';

@@ -1,6 +1,6 @@
 /**
- * The store's own rows: how far it has applied and what its counters are (written with every batch, in the same
- * atomic write as the data), and who the cluster is.
+ * The store's metadata rows: the cluster's identity, and the applied index and counters, which are written atomically
+ * with the data of every batch.
  */
 import type { AuthState } from '../auth/state.ts';
 import { readAuth } from '../auth/state-codec.ts';
@@ -17,7 +17,7 @@ import { readCorrupt } from './corrupt-members.ts';
 import { newestRecordedTime, type RecordedTime } from './revision-times.ts';
 import { metaKey } from './row-keys.ts';
 
-/** How many answers of one period of leader time are remembered, and their size. */
+/** The number and size of the idempotent results stored in one period of leader time. */
 export type ResultCount = { readonly keys: number; readonly sizeBytes: number };
 
 export type Applied = {
@@ -28,7 +28,7 @@ export type Applied = {
   readonly timeMs: number;
   readonly keyCount: number;
   readonly leaseCount: number;
-  /** Number of the period of leader time that `answers[0]` counts; `answers[1]` is the one before. */
+  /** The period of leader time that `answers[0]` counts. `answers[1]` counts the previous period. */
   readonly generation: number;
   readonly answers: readonly [ResultCount, ResultCount];
 };
@@ -39,19 +39,19 @@ export type Meta = {
   readonly applied: Applied;
   readonly cluster: Cluster;
   readonly auth: AuthState;
-  /** Ids of the members that are marked as corrupt (see `MarkCorrupt`), in order. */
+  /** The sorted IDs of the members that are marked corrupt (see `MarkCorrupt`). */
   readonly corrupt: readonly number[];
   readonly replication: Replication;
-  /** The last time that was noted. */
+  /** The last recorded wall-clock time. */
   readonly noted: RecordedTime | null;
-  /** In order of their prefixes. */
+  /** Sorted by prefix. */
   readonly limits: readonly PrefixLimit[];
 };
 
 const VERSION = 1;
 /**
- * Of the row while a large delete is under way. Earlier releases, which refuse it, would take what ranges that are cleared have
- * left for keys (range-tombstones.ts), and would not undo what was written ahead (prewritten-rows.ts).
+ * The row's version while a large delete is in progress. Earlier releases refuse this version. They would mistake
+ * tombstoned rows for live keys (range-tombstones.ts) and would not roll back prewritten rows (prewritten-rows.ts).
  */
 const VERSION_WHILE_DELETING = 2;
 const APPLIED = metaKey('applied');
@@ -73,7 +73,7 @@ export async function readMeta(engine: EngineReader): Promise<Meta> {
   };
 }
 
-/** Whether a large delete was under way when these rows were written. */
+/** Whether a large delete was in progress when the metadata was written. */
 export async function isAmidDelete(engine: EngineReader): Promise<boolean> {
   return (await engine.get(APPLIED))?.[0] === VERSION_WHILE_DELETING;
 }

@@ -1,14 +1,14 @@
-/** Lays rows that are only in memory over pages of rows from the engine. */
+/** Overlays in-memory rows on pages of engine rows. */
 
 export type Overlaid<T> = {
   readonly key: Buffer;
-  /** Null: deleted. */
+  /** Null for a deleted row. */
   readonly row: T | null;
 };
 
 /**
- * @param pages in order of key, descending ones in falling order
- * @param changed in rising order of key; each wins over the row of the same key
+ * @param pages sorted by key, in the direction of the scan
+ * @param changed in ascending key order; each overrides the row with the same key
  */
 export async function* overlay<R extends { readonly key: Buffer }, C extends { readonly key: Buffer }>(
   pages: AsyncIterable<R[]>,

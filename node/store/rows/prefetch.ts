@@ -1,4 +1,6 @@
-/** Finds which rows a batch needs of the engine, and fetches them in one trip before the batch is carried out. */
+/**
+ * Determines which rows a batch needs, and fetches them from the engine in one round trip before the batch executes.
+ */
 
 import { namesKeys } from '../commands.ts';
 import type { EngineReader } from '../engine.ts';
@@ -8,19 +10,24 @@ import type { Command, CommittedEntry, TxnOperation } from '../types.ts';
 import { currentKey } from './row-keys.ts';
 import type { Version } from './row-values.ts';
 
-/** The rows of users' keys that are needed: of all of them the newest versions, of some the values, too. */
+/** The user keys whose newest version is needed, and those whose value is needed too. */
 type KeyRows = { readonly keys: Map<string, Buffer>; readonly values: Buffer[] };
 
-/** Where to find rows. A draft's own reader is not used, because it would first have all that is applied written. */
+/**
+ * Where to look up rows. The draft's own reader is not used, because it would first write all applied changes to the
+ * engine.
+ */
 export type RowSources = {
-  /** The newest version of a key, null where there is none; undefined when only the engine can tell. */
+  /** The newest version of a key: null if it does not exist, undefined if the engine must be read. */
   version(keyText: string, key: Buffer): Version | null | undefined;
-  /** The row of a remembered answer, null where there is none; undefined when only the engine can tell. */
+  /** The row of an idempotent result: null if it does not exist, undefined if the engine must be read. */
   answer(rowKeyText: string): Buffer | null | undefined;
   readonly engine: EngineReader;
 };
 
-/** Loads into `draft` all keys that the entries name one by one, their values where needed, and remembered answers. */
+/**
+ * Loads into `draft` all single keys that the entries name, the values that they need, and their idempotent results.
+ */
 export async function prefetch(draft: Draft, entries: readonly CommittedEntry[], sources: RowSources): Promise<void> {
   const rows: KeyRows = { keys: new Map(), values: [] };
   const answers: ResultRow[] = [];
@@ -45,7 +52,7 @@ export async function prefetch(draft: Draft, entries: readonly CommittedEntry[],
   if (rows.values.length > 0) await draft.loadValues(rows.values);
 }
 
-/** Loads the same for a single command that is no entry. */
+/** Like `prefetch`, for a single command that does not go through the log. */
 export async function prefetchCommand(draft: Draft, command: Command): Promise<void> {
   const rows: KeyRows = { keys: new Map(), values: [] };
   addRowsOf(rows, command);

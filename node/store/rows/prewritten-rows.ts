@@ -1,12 +1,12 @@
 /**
- * Rows that are written before the entry they belong to is applied. An entry may delete millions of keys: their events
- * would not fit into memory, so they go to the engine in pieces while the entry is carried out. Nobody reads them yet,
- * because they are of a revision that the store has not reached.
+ * Rows that are written before their entry is applied. An entry can delete millions of keys, whose events would not fit
+ * in memory, so they are written to the engine in chunks while the entry executes. Readers do not see them, because the
+ * store has not reached their revision.
  *
- * A crash in between leaves them there, and attachments to leases are already gone. So the first piece brings a row that
- * tells which keys may be concerned, the batch that makes everything visible takes it away, and a store that finds it on
- * opening undoes the pieces. The log then has the entry carried out from its beginning. Earlier releases know nothing of that, and
- * would leave keys whose lease has ended: so they refuse the state meanwhile (meta.ts).
+ * A crash in between leaves these rows behind, with the keys' lease attachments already deleted. The first chunk
+ * therefore writes a marker row with the affected key range, and the final batch deletes it. A store that finds the
+ * marker on opening rolls back the chunks, and the entry is applied again from the log. Earlier releases cannot roll
+ * back and would leave keys whose lease has ended, so the metadata version makes them refuse this state (meta.ts).
  */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
@@ -18,7 +18,7 @@ import { readRangeTombstones } from './range-tombstones.ts';
 import { attachmentKey, historyKey, indexKey, metaKey } from './row-keys.ts';
 import { CurrentSource } from './row-source.ts';
 
-/** The keys from `first` through `last` may have rows of `revision`, which the store has not reached. */
+/** The keys from `first` through `last` may have rows at `revision`, which the store has not reached. */
 export type PrewrittenRows = { readonly revision: number; readonly first: Buffer; readonly last: Buffer };
 
 const ROW = metaKey('ahead');
@@ -34,7 +34,7 @@ export function putPrewrittenRows({ revision, first, last }: PrewrittenRows): En
   return { kind: 'Put', key: ROW, value: writer.finish() };
 }
 
-/** Both together, with the keys between them. */
+/** The smallest range that covers both. */
 export function spanning(earlier: PrewrittenRows | null, later: PrewrittenRows): PrewrittenRows {
   if (earlier === null) return later;
   return {
@@ -44,14 +44,14 @@ export function spanning(earlier: PrewrittenRows | null, later: PrewrittenRows):
   };
 }
 
-/** Brings the engine back to what it held before the pieces. To be called before anything reads from it. */
+/** Rolls back any prewritten rows. Call before anything else reads the engine. */
 export async function undoPrewrittenRows(engine: Engine): Promise<void> {
   const row = await engine.get(ROW);
   if (row === null) return;
   const reader = new ByteReader(row);
   const revision = reader.varint();
   const keys = { key: reader.bytes(), rangeEnd: keyAfter(reader.rest()) };
-  // Keys of these ranges had gone before, and attachments of them may have.
+  // The keys in these ranges were deleted earlier, and their attachments may have been too.
   const tombstoned = new KeyRanges((await readRangeTombstones(engine)).map((tombstone) => tombstone.keys));
   const current = new CurrentSource(engine, 0, [], null, tombstoned);
   for await (const page of current.pages(keys, { descending: false, pageRows: PAGE_ROWS })) {

@@ -1,11 +1,12 @@
 /**
- * Ranges that were deleted with more keys than a batch holds in memory. For whoever reads, their keys have gone with the entry that
- * deleted them. Each key still needs its events in history, though, and for millions that takes a minute: so the rows of a range
- * stay where they are, and are turned into history in small steps while everything else goes on.
+ * Range tombstones mark deleted ranges that have more keys than a batch can hold in memory. For readers, the keys
+ * disappear when the entry is applied. Each key still needs a delete event in history, which takes a minute for
+ * millions of keys. The rows therefore stay in place and are converted to events in small background steps.
  *
- * A row for each such range comes with the batch of its entry and goes with its last step, so a restart continues where this
- * ended. Before a key of the range is put again, the events around it are made out of turn, and two ranges are left: `splitAround`.
- * The events of a delete are numbered in order of key, so how many keys come before tells their places in history.
+ * Each tombstone has a row that is written with its entry's batch and deleted by its last step, so the work resumes
+ * after a restart. Before a key in the range is put again, `splitAround` creates the events around that key out of
+ * order, leaving two tombstones. Delete events are numbered in key order, so a key's position in history follows from
+ * the number of keys before it.
  */
 import { readAuthorship, writeAuthorship } from '../codec/authorship-codec.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
@@ -34,38 +35,41 @@ import { decodeCurrent, deleteEvent, encodeEvent, encodeIndex, type Position, ty
 import type { WriteBuffer } from './write-buffer.ts';
 
 export type RangeTombstone = {
-  /** The range that was deleted, or what is left of it. */
+  /** The deleted range, or its remaining part. */
   readonly keys: Keys;
-  /** The place of its first event. */
+  /** The position of the range's first event. */
   readonly first: Position;
-  /** The keys from here on have no events yet. */
+  /** The first key that has no event yet. */
   readonly next: Buffer;
-  /** The place of their first event within the revision. */
+  /** The position of that key's event within the revision. */
   readonly nextSub: number;
-  /** How many keys there were before the delete. */
+  /** The key counts before the delete. */
   readonly counts: TombstoneCounts;
   readonly authorship: Authorship | null;
 };
 
-/** The counts of all that is left of one range, in a row of their own: they are large, and never change. */
+/**
+ * The counts shared by all remaining parts of one range. They have their own row, because they are large and never
+ * change.
+ */
 type TombstoneCounts = { readonly first: Position; readonly counts: BlockCounts };
 
 const PAGE_ROWS = 1000;
 const STEP_BYTES = 1 << 20;
-/** How many revisions with clearings are remembered for reads that had begun before them. */
+/** The number of revisions with range tombstones that are retained for reads that started before them. */
 const MAX_REMEMBERED = 64;
 
-/** Ranges that were deleted at a revision. */
+/** The ranges deleted at a revision. */
 type Tombstoned = { readonly revision: number; readonly keys: KeyRanges };
 
 export class RangeTombstones {
   readonly #engine: Engine;
   readonly #writeBuffer: WriteBuffer;
   readonly #steps = new Mutex();
-  /** In the order of their events. */
+  /** Sorted by the position of their events. */
   #open: readonly RangeTombstone[];
   #openKeys: KeyRanges;
-  /** Without the counts of their keys, which may be megabytes. */
+  /** Omits the key counts, which can take megabytes. */
   #remembered: readonly Tombstoned[];
   #ended = Promise.withResolvers<void>();
 
@@ -86,22 +90,22 @@ export class RangeTombstones {
     return this.#open.length === 0;
   }
 
-  /** All events through this revision are in history. */
+  /** History has all events up to and including this revision. */
   get completeRevision(): number {
     const [oldest] = this.#open;
     return oldest === undefined ? Number.MAX_SAFE_INTEGER : oldest.first.revision - 1;
   }
 
-  /** Whether history lacks events of these keys, at this revision or a later one. */
+  /** Whether history lacks events of these keys at or after this revision. */
   lacks(keys: Keys, revision: number): boolean {
     if (revision <= this.completeRevision + 1) return this.#openKeys.overlaps(keys);
     return keysOf(this.#open.filter(({ first }) => first.revision >= revision)).overlaps(keys);
   }
 
   /**
-   * To be called in the moment in which a snapshot of the engine is taken.
+   * Call when an engine snapshot is taken.
    *
-   * @returns finds the ranges whose rows are still in it, though their keys are gone at a revision
+   * @returns a function that gives the ranges that are deleted as of a revision but still have rows in the snapshot
    */
   inSnapshot(): (revision: number) => KeyRanges {
     const open = this.#open;
@@ -112,16 +116,16 @@ export class RangeTombstones {
     };
   }
 
-  /** Whether the row of this key may still be there, though the key is gone. */
+  /** Whether the key is deleted but may still have a row. */
   includes(key: Buffer): boolean {
     return this.#openKeys.includes(key);
   }
 
   /**
-   * Whether a row that was read is that of a key which is gone.
+   * Whether a row that was read belongs to a deleted key.
    *
-   * @param modRevision of the row
-   * @param revision the store's at the moment of the read
+   * @param modRevision the row's modification revision
+   * @param revision the store's revision at the time of the read
    */
   isGone(key: Buffer, modRevision: number, revision: number): boolean {
     return this.#remembered.some(
@@ -131,10 +135,10 @@ export class RangeTombstones {
   }
 
   /**
-   * To be called in the moment in which readers see that these ranges are deleted, before that is written.
+   * Call when the deletes become visible to readers, before they are written.
    *
-   * @param begun all of one revision
-   * @returns what belongs into the batch that deletes them
+   * @param begun tombstones of a single revision
+   * @returns the operations to add to the batch that deletes the ranges
    */
   begin(begun: readonly RangeTombstone[]): EngineOperation[] {
     const revision = begun[0]?.first.revision;
@@ -148,12 +152,12 @@ export class RangeTombstones {
     return begun.flatMap((tombstone) => [putRangeTombstone(tombstone), putCounts(tombstone.counts)]);
   }
 
-  /** Makes up to `maxKeys` events. True when there is more to do. */
+  /** Creates up to `maxKeys` events, and returns true if more remain. */
   step(maxKeys: number): Promise<boolean> {
     return this.#steps.run(async () => {
       const [tombstone] = this.#open;
       if (tombstone === undefined) return false;
-      // The row of the clearing must be there before its first step is.
+      // The tombstone's row must be written before its first step.
       await this.#writeBuffer.write();
       const { keys, next, nextSub } = tombstone;
       const range = currentRange({ key: next, rangeEnd: keys.rangeEnd });
@@ -171,14 +175,14 @@ export class RangeTombstones {
   }
 
   /**
-   * Removes all rows of a deleted key except its events, so that it can be put again.
+   * Converts a deleted key's rows to its delete event, so that the key can be put again.
    *
-   * @param leastKeys how many keys this is done for at least, since others are often put soon after
+   * @param leastKeys the minimum number of keys to convert, because nearby keys are often put soon afterwards
    */
   splitAround(key: Buffer, leastKeys: number): Promise<void> {
     return this.#steps.run(async () => {
       await this.#writeBuffer.write();
-      // A range may have been deleted, filled again in a part, and deleted once more.
+      // Several tombstones can cover a key if its range was deleted, partly refilled and deleted again.
       while (this.includes(key)) {
         const at = this.#open.findIndex(({ keys }) => includes(keys, key));
         await this.#split(at, key, leastKeys);
@@ -186,11 +190,11 @@ export class RangeTombstones {
     });
   }
 
-  /** Takes the keys from `key` on out of a clearing. */
+  /** Removes some keys, starting at `key`, from a tombstone. */
   async #split(at: number, key: Buffer, leastKeys: number): Promise<void> {
     const tombstone = this.#open[at]!;
     const { keys, first, next, nextSub, counts } = tombstone;
-    // Rows that an earlier clearing has left are none of this one.
+    // Rows covered by an earlier tombstone do not belong to this one.
     const rows = new CurrentSource(this.#engine, 0, [], counts.counts, keysOf(this.#open.slice(0, at)));
     if (key.compare(next) < 0) {
       const left = await leftOf(tombstone, rows, next, nextSub);
@@ -200,7 +204,7 @@ export class RangeTombstones {
     }
     const keysBefore = key.equals(next) ? 0 : await rows.count({ key: next, rangeEnd: key });
     const sub = nextSub + keysBefore;
-    // With each cut it becomes more, so that there are never more ranges than about the square root of the keys.
+    // Each split converts more keys, which limits the number of tombstones to about the square root of the key count.
     const pageRows = Math.max(leastKeys, this.#open.length);
     const versions = await firstPage(rows, { key, rangeEnd: keys.rangeEnd }, pageRows);
     const before = sub > first.sub ? [{ ...tombstone, keys: { key: keys.key, rangeEnd: key } }] : [];
@@ -211,17 +215,17 @@ export class RangeTombstones {
     await this.#replace(tombstone, [...before, ...(after ?? [])], operations);
   }
 
-  /** Resolves when the rows of all these ranges are gone. */
+  /** Resolves when all tombstoned rows have been converted. */
   async settle(): Promise<void> {
     while (await this.step(PAGE_ROWS));
   }
 
-  /** Resolves when `completeRevision` has grown. */
+  /** Resolves when `completeRevision` advances. */
   get nextEnd(): Promise<void> {
     return this.#ended.promise;
   }
 
-  /** Writes what was done for a clearing, and goes on with what is left of it. */
+  /** Writes a tombstone's progress and replaces the tombstone with its remaining parts. */
   async #replace(
     tombstone: RangeTombstone,
     left: readonly RangeTombstone[],
@@ -249,8 +253,8 @@ export class RangeTombstones {
 }
 
 /**
- * @param first the place of the first event
- * @param all counts of the keys that there were before
+ * @param first the position of the first event
+ * @param all the key counts before the delete
  */
 export function rangeTombstoneOf(
   keys: Keys,
@@ -266,7 +270,10 @@ function keysOf(tombstones: readonly RangeTombstone[]): KeyRanges {
   return new KeyRanges(tombstones.map(({ keys }) => keys));
 }
 
-/** The keys from `next` on as a clearing of their own. None where there are no rows: it would take the place of the one after it. */
+/**
+ * A tombstone for the keys from `next` on. There is none if no rows remain, because it would have the same position as
+ * the next tombstone.
+ */
 async function leftOf(
   tombstone: RangeTombstone,
   rows: RowSource,
@@ -283,7 +290,7 @@ async function firstPage(rows: RowSource, keys: Keys, pageRows: number): Promise
   return [];
 }
 
-/** What becomes of keys that are deleted: their events, the first with this number. */
+/** The operations that convert deleted keys to events, numbered from `sub`. */
 function eventsOf({ first, authorship }: RangeTombstone, versions: readonly Version[], sub: number): EngineOperation[] {
   const { revision } = first;
   const operations: EngineOperation[] = [];
@@ -299,7 +306,7 @@ function eventsOf({ first, authorship }: RangeTombstone, versions: readonly Vers
   return operations;
 }
 
-/** Beside the number of an event, which has 32 bits. */
+/** A flag above the 32 bits of the event number. */
 const HAS_AUTHOR = 2 ** 32;
 
 function putRangeTombstone({ keys, first, next, nextSub, authorship }: RangeTombstone): EngineOperation {

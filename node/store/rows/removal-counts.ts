@@ -1,6 +1,6 @@
 import { type BlockCounts, blockAt } from './block-counts.ts';
 
-/** Counts keys that are about to go by their blocks, in memory that does not grow with them. */
+/** Counts keys that are about to be deleted per block, without holding the keys in memory. */
 export class RemovalCounts {
   readonly parts: { readonly from: string; readonly to: string | null; count: number }[] = [];
   readonly #counts: BlockCounts;
@@ -9,7 +9,7 @@ export class RemovalCounts {
     this.#counts = counts;
   }
 
-  /** @param keyTexts keys that are there, as latin1 text, in order */
+  /** @param keyTexts existing keys as latin1 strings, sorted */
   add(keyTexts: Iterable<string>): void {
     const { blocks } = this.#counts;
     let part = this.parts.at(-1);

@@ -1,10 +1,10 @@
 /**
  * Reads the versions that were current at a past revision.
  *
- * Most keys have not changed since: their newest version is the one that is wanted. For the others, the way to it begins in the
- * index, at the first event after the revision. The index has only some events (`isIndexed`), so that event may have
- * replaced a version that is too new as well; the event of each version names the one before. Where the index has
- * no event after the revision, the way begins at the newest version.
+ * Most keys have not changed since, so their newest version is the result. For other keys, the search starts at the
+ * first indexed event after the revision. The index is sparse (`isIndexed`), so the version that this event replaced
+ * may also be too new. The search then follows each event's pointer to the previous version. If the index has no event
+ * after the revision, the search starts at the newest version.
  */
 import type { EngineReader, Row } from '../engine.ts';
 import { invariant } from '../errors.ts';
@@ -32,11 +32,11 @@ import {
   type Version,
 } from './row-values.ts';
 
-/** A key that was there at the revision: either its version is known, or the way through history to it begins `at`. */
+/** A key that existed at the revision. Either its version is known, or the search through history starts at `at`. */
 type Trail = { readonly key: Buffer; readonly at: Position; readonly version: Version | null };
 
 const PAGE_ROWS = 1000;
-/** How many rows of history are read at once: each may bring a value of the largest size. */
+/** Limits the history rows read at once, because each can have a value of the maximum size. */
 const HISTORY_READS = 64;
 
 export class RevisionSource implements RowSource {
@@ -45,7 +45,7 @@ export class RevisionSource implements RowSource {
   readonly #events: readonly StoredEvent[];
   readonly #indexPageRows: number;
 
-  /** @param events those that are not in the engine yet, in order of revision */
+  /** @param events the events that are not in the engine yet, in revision order */
   constructor(
     reader: EngineReader,
     revision: number,
@@ -76,7 +76,7 @@ export class RevisionSource implements RowSource {
     }
   }
 
-  /** Goes all ways to their ends, side by side. */
+  /** Follows all trails to their versions, in parallel. */
   async #follow(trails: readonly Trail[]): Promise<Version[]> {
     const versions = trails.map(({ version }) => version);
     let open = trails.flatMap(({ at, version }, n) => (version === null ? [{ n, at }] : []));
@@ -131,7 +131,7 @@ export class RevisionSource implements RowSource {
     }
   }
 
-  /** The way from the newest version of a key of which the index has no event after the revision. */
+  /** The trail from the newest version, for a key with no indexed event after the revision. */
   #trailFrom(newest: Version): Trail | null {
     const { key, modRevision, sub, createRevision } = newest;
     if (createRevision > this.#revision) return null;
@@ -139,7 +139,7 @@ export class RevisionSource implements RowSource {
     return { key, at: { revision: modRevision, sub }, version: isKnown ? newest : null };
   }
 
-  /** The parts of a range one after the other, each with the keys of which the index has an event after the revision. */
+  /** Yields consecutive parts of a range, each with its keys that have an indexed event after the revision. */
   async *#indexed(keys: Keys): AsyncGenerator<{ readonly part: Keys; readonly indexed: Overlaid<Trail>[] }> {
     let rest = keys;
     for (;;) {
@@ -151,7 +151,7 @@ export class RevisionSource implements RowSource {
         yield { part: rest, indexed };
         return;
       }
-      // The last key may have more rows than this page, so it is looked up by itself.
+      // The last key's rows may continue beyond this page, so look it up separately.
       const last = keyOfIndex(rows.at(-1)!.key);
       if (indexed.at(-1)?.key.equals(last)) indexed.pop();
       const row = await this.#indexedTrail(last);
@@ -175,7 +175,7 @@ export class RevisionSource implements RowSource {
     return trails;
   }
 
-  /** The same for one key; undefined where the index has no event of it after the revision. */
+  /** The trail of one key, or undefined if the key has no indexed event after the revision. */
   async #indexedTrail(key: Buffer): Promise<Trail | null | undefined> {
     const [later] = await this.reader.scan(indexRangeOfKeyAfter(key, this.#revision), { limit: 1, reverse: true });
     if (later === undefined) return undefined;
@@ -189,22 +189,22 @@ export class RevisionSource implements RowSource {
   }
 
   /**
-   * @param later the first event after the revision that the index has
-   * @param earlier the one before it in the index, null where it has none
+   * @param later the first indexed event after the revision
+   * @param earlier the preceding indexed event, or null if there is none
    */
   #trailBefore(key: Buffer, later: Row, earlier: Row | null): Trail | null {
     const { replaced } = decodeIndex(later.value);
     if (replaced !== null) {
       return replaced.createRevision > this.#revision ? null : { key, at: replaced.at, version: null };
     }
-    // Such a row was written while the index had all events of the key.
+    // This row was written when the index still had every event of the key.
     if (earlier === null) return null;
     const { isDelete, sub } = decodeIndex(earlier.value);
     return isDelete ? null : { key, at: { revision: revisionOfIndex(earlier.key), sub }, version: null };
   }
 }
 
-/** Cuts a page where following the ways would read too many values at once. */
+/** Splits a page so that following its trails does not read too many values at once. */
 function* stepsOf(trails: readonly Trail[]): Iterable<readonly Trail[]> {
   let start = 0;
   let open = 0;

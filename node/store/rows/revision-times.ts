@@ -1,6 +1,6 @@
 /**
- * What the leaders' wall clocks showed, and at which revision: a row for each `NoteTime`, in the order of the log. Leader
- * time is kept with it, so that whoever has a snapshot also knows the time of day of the entries after it.
+ * Maps revisions to the leader's wall-clock time, with one row per `NoteTime` in log order. Each row also stores leader
+ * time, so that the wall-clock time of the entries after a snapshot can be derived from the snapshot.
  */
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
@@ -12,7 +12,7 @@ export type RecordedTime = { readonly revision: number; readonly timeMs: number;
 
 const PAGE_ROWS = 1000;
 
-/** @param index of the entry: several may note the time at one revision */
+/** @param index the entry's index, because several entries can record a time at the same revision */
 export function putRecordedTime(index: number, { revision, timeMs, wallMs }: RecordedTime): EngineOperation {
   const writer = new ByteWriter(16);
   writer.varint(timeMs);
@@ -35,14 +35,16 @@ export async function newestRecordedTime(reader: EngineReader): Promise<Recorded
   return rows.map(recordedTimeOf)[0] ?? null;
 }
 
-/** The first time that was noted when the store had reached a revision; null where none was since. */
+/** The first time recorded at or after a revision, or null if there is none. */
 export async function firstRecordedSince(reader: EngineReader, revision: number): Promise<RecordedTime | null> {
   const { to } = timesThrough(Number.MAX_SAFE_INTEGER - 1);
   const rows = await reader.scan({ from: timeKey(revision, 0), to }, { limit: 1, hasSmallValues: true });
   return rows.map(recordedTimeOf)[0] ?? null;
 }
 
-/** Removes the times through a compacted revision but for the newest, which still holds when nothing was written since. */
+/**
+ * Deletes the times up to a compacted revision, except the newest, which still applies if nothing was written since.
+ */
 export async function forgetTimes(reader: EngineReader, revision: number): Promise<EngineOperation[]> {
   const range = timesThrough(revision);
   const [newest] = await reader.scan(range, { limit: 1, reverse: true });

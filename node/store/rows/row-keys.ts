@@ -1,21 +1,21 @@
 /**
- * Keys of the rows in the engine. The first byte says which table:
+ * The keys of the engine's rows. The first byte identifies the table:
  *
- *   a  lease attachments   a lease(8) key                     -> nothing
- *   b  ranges to clear     b revision(8) sub(4)               -> counts of their keys: see range-tombstones.ts
- *   c  counts of keys      c number(8)                        -> see stored-blocks.ts; each member has its own
- *   d  remembered answers  d generation(8) idempotency key    -> fingerprint, answer
+ *   a  lease attachments   a lease(8) key                     -> empty
+ *   b  tombstone counts    b revision(8) sub(4)               -> key counts; see range-tombstones.ts
+ *   c  key counts          c number(8)                        -> local to each member; see stored-blocks.ts
+ *   d  idempotent results  d generation(8) idempotency key    -> fingerprint, result
  *   h  history             h revision(8) sub(4)               -> the whole event
- *   i  index               i escaped key 00 01 ~revision(8)   -> which version the event replaced; not of every event
+ *   i  index               i escaped key 00 01 ~revision(8)   -> the version that the event replaced; sparse
  *   k  current             k key                              -> the newest version, small values inline
  *   l  leases              l lease(8)                         -> lease
- *   m  the store's own     m name                             -> see meta.ts
- *   r  ranges to clear     r revision(8) sub(4)               -> see range-tombstones.ts
- *   s  staged deletes      s revision(8) key                  -> nothing; see execute-follow.ts
- *   t  times of day        t revision(8) entry's index(8)     -> see revision-times.ts
+ *   m  metadata            m name                             -> see meta.ts
+ *   r  range tombstones    r revision(8) sub(4)               -> see range-tombstones.ts
+ *   s  staged deletes      s revision(8) key                  -> empty; see execute-follow.ts
+ *   t  wall-clock times    t revision(8) entry index(8)       -> see revision-times.ts
  *
- * A current read is one get, a range one scan, a watch's catch-up one scan of history. How the past is read is in
- * revision-source.ts.
+ * Reading a current key is one get, reading a range is one scan, and a watch catches up with one scan of history. See
+ * revision-source.ts for historical reads.
  */
 import type { KeyRange } from '../engine.ts';
 import type { Keys, LeaseId } from '../types.ts';
@@ -33,7 +33,7 @@ const RANGE_TOMBSTONE = 0x72;
 const STAGED = 0x73;
 const TIME = 0x74;
 
-/** From here on no row is much larger than its key and a KiB: values of any size are in history and in answers. */
+/** Rows from this key on have values of at most about 1 KiB. Only history and idempotent results hold larger values. */
 export const SMALL_ROWS_FROM: Buffer = Buffer.from([INDEX]);
 
 const REVISION_BYTES = 8;
@@ -43,7 +43,7 @@ export function currentKey(key: Uint8Array): Buffer {
   return prefixed(CURRENT, key);
 }
 
-/** @param keyText the user's key as latin1 text */
+/** @param keyText the user key as a latin1 string */
 export function currentKeyOf(keyText: string): Buffer {
   const row = Buffer.allocUnsafe(1 + keyText.length);
   row[0] = CURRENT;
@@ -51,7 +51,7 @@ export function currentKeyOf(keyText: string): Buffer {
   return row;
 }
 
-/** The user's key of a current row. */
+/** The user key of a current row. */
 export function keyOfCurrent(rowKey: Buffer): Buffer {
   return rowKey.subarray(1);
 }
@@ -86,17 +86,17 @@ export function revisionOfIndex(rowKey: Buffer): number {
   return (0xffff_ffff - rowKey.readUInt32BE(at)) * 2 ** 32 + (0xffff_ffff - rowKey.readUInt32BE(at + 4));
 }
 
-/** An index row's key without its revision: equal for all rows of one key. */
+/** An index row's key without the revision, which is the same for all rows of one user key. */
 export function indexPrefix(rowKey: Buffer): Buffer {
   return rowKey.subarray(0, rowKey.length - REVISION_BYTES);
 }
 
-/** The user's key of an index row. */
+/** The user key of an index row. */
 export function keyOfIndex(rowKey: Buffer): Buffer {
   return unescapeZeros(rowKey.subarray(1, rowKey.length - REVISION_BYTES - TERMINATOR.length));
 }
 
-/** @param first the place of the first event of the range */
+/** Takes the position of the range's first event. */
 export function rangeTombstoneKey({ revision, sub }: { readonly revision: number; readonly sub: number }): Buffer {
   const row = historyKey(revision, sub);
   row[0] = RANGE_TOMBSTONE;
@@ -113,7 +113,7 @@ export function tombstoneCountsTable(): KeyRange {
   return wholeTable(TOMBSTONE_COUNTS);
 }
 
-/** Also of the row with the counts of the same range. */
+/** Also accepts the key of the tombstone's counts row. */
 export function positionOfRangeTombstone(rowKey: Buffer): { revision: number; sub: number } {
   return positionOfHistory(rowKey);
 }
@@ -145,7 +145,7 @@ export function leaseOfAttachment(rowKey: Buffer): LeaseId {
   return rowKey.readBigUInt64BE(1);
 }
 
-/** The user's key of an attachment row. */
+/** The user key of an attachment row. */
 export function keyOfAttachment(rowKey: Buffer): Buffer {
   return rowKey.subarray(9);
 }
@@ -218,12 +218,12 @@ export function revisionOfTime(rowKey: Buffer): number {
   return readRevision(rowKey, 1);
 }
 
-/** Times that were noted at revisions through this one. */
+/** The rows of the times recorded up to and including this revision. */
 export function timesThrough(revision: number): KeyRange {
   return { from: Buffer.from([TIME]), to: timeKey(revision + 1, 0) };
 }
 
-/** Rows of all keys that `keys` names, which must be a range. */
+/** The current rows of `keys`, which must be a range. */
 export function currentRange(keys: Keys): KeyRange {
   const to = openEnd(keys);
   return { from: currentKey(keys.key), to: to === null ? tableEnd(CURRENT) : currentKey(to) };
@@ -260,7 +260,7 @@ export function storedResultTable(): KeyRange {
   return wholeTable(ANSWER);
 }
 
-/** Remembered answers of generations before `generation`. */
+/** The idempotent results of the generations before `generation`. */
 export function storedResultsBefore(generation: number): KeyRange {
   return { from: Buffer.from([ANSWER]), to: storedResultKey(generation, '') };
 }
@@ -277,7 +277,7 @@ export function leaseTable(): KeyRange {
   return wholeTable(LEASE);
 }
 
-/** The end of a range; null when it has none. */
+/** The end of a range, or null if it is unbounded. */
 function openEnd(keys: Keys): Buffer | null {
   const { rangeEnd } = keys;
   return rangeEnd === null || (rangeEnd.length === 1 && rangeEnd[0] === 0) ? null : rangeEnd;
@@ -311,7 +311,10 @@ function readRevision(row: Buffer, at: number): number {
   return row.readUInt32BE(at) * 2 ** 32 + row.readUInt32BE(at + 4);
 }
 
-/** Writes each zero byte as 00 ff, so that 00 01 ends a key and keys keep their order whatever follows them. */
+/**
+ * Escapes each zero byte as 00 ff, so that 00 01 terminates a key and the order of keys does not depend on their
+ * suffix.
+ */
 function escapeZeros(key: Buffer): Buffer {
   if (!key.includes(0)) return key;
   let zeros = 0;

@@ -1,4 +1,4 @@
-/** The versions that a range read takes its rows from, and the newest ones as such a source. */
+/** The interface from which range reads get versions, and its implementation for the newest revision. */
 import type { EngineReader, Row } from '../engine.ts';
 import { invariant } from '../errors.ts';
 import { coversAllKeys, includes, keyAfter } from '../key-range.ts';
@@ -11,7 +11,9 @@ import { decodeCurrent, decodeEvent, MAX_KEPT_VALUE_BYTES, type Version } from '
 
 export interface RowSource {
   readonly reader: EngineReader;
-  /** Versions that exist, in order of key, a page at a time; their values may still have to be fetched from history. */
+  /**
+   * Yields the existing versions in key order, page by page. Their values may still have to be fetched from history.
+   */
   pages(keys: Keys, order: { readonly descending: boolean; readonly pageRows: number }): AsyncIterable<Version[]>;
   count(keys: Keys): Promise<number>;
 }
@@ -19,10 +21,10 @@ export interface RowSource {
 const NO_KEYS = new KeyRanges([]);
 const PAGE_BYTES = 1 << 20;
 const COUNT_PAGE_ROWS = 10_000;
-/** All values of a long list at once would hold up everything else for a second, heartbeats too. */
+/** Loading all values of a long list at once would block the event loop for a second, including heartbeats. */
 const VALUES_PER_TRIP = 500;
 
-/** The newest versions, with the changes of a batch in the making laid over them. */
+/** The newest versions, overlaid with the changes of the batch in progress. */
 export class CurrentSource implements RowSource {
   readonly reader: EngineReader;
   readonly #keyCount: number;
@@ -31,10 +33,10 @@ export class CurrentSource implements RowSource {
   readonly #gone: KeyRanges;
 
   /**
-   * @param keyCount how many keys the whole store has, with the changes
-   * @param changed in order of key
-   * @param blocks counts of the keys; null: all keys of a range are counted one by one
-   * @param gone ranges whose keys are not there any more, though `reader` has their rows
+   * @param keyCount the store's total number of keys, including the changes
+   * @param changed sorted by key
+   * @param blocks the key counts, or null to count the keys of a range individually
+   * @param gone ranges whose keys are deleted although `reader` still has their rows
    */
   constructor(
     reader: EngineReader,
@@ -78,7 +80,7 @@ export class CurrentSource implements RowSource {
   }
 }
 
-/** The values of `versions`, read from history where the current row does not hold them. */
+/** The values of `versions`. Values that are not inline in the current row are read from history. */
 export async function loadValues(reader: EngineReader, versions: readonly Version[]): Promise<Buffer[]> {
   const absent = versions.filter(({ value }) => value === null);
   if (absent.length === 0) return versions.map(({ value }) => value!);
@@ -99,7 +101,7 @@ async function valuesInHistory(reader: EngineReader, versions: readonly Version[
   });
 }
 
-/** The same versions, with those small values that only history has. */
+/** Fills in the small values that are stored only in history. */
 export async function withSmallValues(reader: EngineReader, versions: readonly Version[]): Promise<readonly Version[]> {
   const isAbsent = ({ value, valueBytes }: Version): boolean => value === null && valueBytes <= MAX_KEPT_VALUE_BYTES;
   const absent = versions.filter(isAbsent);
@@ -120,7 +122,7 @@ async function* scanPages(reader: EngineReader, keys: Keys, options: PageOptions
   }
   const { from, to } = currentRange(keys);
   const how = { reverse: descending, keysOnly, hasSmallValues: true };
-  // Most reads end with the first page. An iterator that goes on would fetch rows beyond it.
+  // Most reads need only the first page, and an iterator would prefetch rows beyond it.
   const first = await reader.scan({ from, to }, { ...how, limit: pageRows, maxBytes: PAGE_BYTES });
   if (first.length === 0) return;
   yield first;
@@ -134,7 +136,7 @@ function bytesOf(rows: readonly Row[]): number {
   return rows.reduce((bytes, { key, value }) => bytes + key.length + value.length, 0);
 }
 
-/** Those of `sorted` whose keys are among `keys`. */
+/** The items of `sorted` whose keys are in `keys`. */
 export function within<T extends { readonly key: Buffer }>(sorted: readonly T[], keys: Keys): readonly T[] {
   return sorted.length === 0 ? sorted : sorted.filter(({ key }) => includes(keys, key));
 }

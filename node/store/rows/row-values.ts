@@ -1,4 +1,4 @@
-/** Contents of the rows: the newest version of a key, an event of history, an index row, a lease. */
+/** Encodes row values: current versions, history events, index rows and leases. */
 import { readAuthorship, writeAuthorship } from '../codec/authorship-codec.ts';
 import { ByteReader } from '../codec/byte-reader.ts';
 import { ByteWriter } from '../codec/byte-writer.ts';
@@ -6,15 +6,16 @@ import { invariant } from '../errors.ts';
 import type { Authorship, KeyEvent, KeyValue, Lease, LeaseId } from '../types.ts';
 
 /**
- * Larger values are kept in the history row alone. A scan of current rows must not drag megabytes along, and keys that come
- * in any order have RocksDB write their neighbours anew again and again, while history only grows at its end.
+ * Larger values are stored only in the history row. This keeps scans of current rows small. It also reduces write
+ * amplification: keys written in random order make RocksDB rewrite their neighbors repeatedly, while history is
+ * append-only.
  */
 const MAX_INLINE_VALUE_BYTES = 512;
 
-/** Memory keeps no larger values for later reads, and reads of the past do not drag them along. */
+/** Larger values are not cached, and historical reads do not load them in passing. */
 export const MAX_KEPT_VALUE_BYTES = 1024;
 
-/** The place of an event in history: `sub` counts the events of one revision. */
+/** The position of an event in history. `sub` numbers the events within a revision. */
 export type Position = { readonly revision: number; readonly sub: number };
 
 /** One version of a key. `value` is null while it is only in history, at (`modRevision`, `sub`). */
@@ -29,7 +30,7 @@ export type Version = {
   readonly lease: LeaseId;
 };
 
-/** The change that one command made to one key. `previous` is the place of the version that it replaced. */
+/** The change that one command made to one key. `previous` is the position of the version that it replaced. */
 export type StoredEvent = {
   readonly kind: 'Put' | 'Delete';
   readonly item: KeyValue;
@@ -37,11 +38,14 @@ export type StoredEvent = {
   readonly previous: Position | null;
 };
 
-/** What the index tells of an event. */
+/** The index entry of an event. */
 export type IndexRow = {
   readonly isDelete: boolean;
   readonly sub: number;
-  /** The version that it replaced or deleted. Null where it created the key, and in rows of the first release. */
+  /**
+   * The version that the event replaced or deleted. Null if the event created the key, and in rows written by the first
+   * release.
+   */
   readonly replaced: { readonly createRevision: number; readonly at: Position } | null;
 };
 
@@ -49,7 +53,7 @@ const HAS_LEASE = 1;
 const IS_INLINE = 2;
 const IS_DELETE = 4;
 const HAS_PREVIOUS = 8;
-/** The field of the key then is a record of key, user and time: see `encodeEvent`. */
+/** If set, the key field holds a record of key, user and time. See `encodeEvent`. */
 const HAS_AUTHOR = 16;
 
 const EMPTY = Buffer.alloc(0);
@@ -84,8 +88,8 @@ export function decodeCurrent(key: Buffer, row: Buffer): Version {
 }
 
 /**
- * The author is kept with the key, in one field. Programs of releases that know no authors check backups: they compare the values that
- * are in history, and find them where they look for them.
+ * The author is stored inside the key field, so that the value stays in place. Tools from releases without authors can
+ * then still verify backups, which compares the values in history.
  */
 export function encodeEvent(event: StoredEvent, authorship: Authorship | null = null): Buffer {
   const { item, previous } = event;
@@ -116,7 +120,7 @@ function signedKey(key: Buffer, authorship: Authorship): Buffer {
   return writer.finish();
 }
 
-/** Who has made the event of a row; null where that is not known. */
+/** The author of the event in a history row, or null if unknown. */
 export function decodeAuthorship(row: Buffer): Authorship | null {
   const reader = new ByteReader(row);
   if ((reader.u8() & HAS_AUTHOR) === 0) return null;
@@ -142,7 +146,7 @@ export function decodeEvent(position: Position, row: Buffer): StoredEvent {
   };
 }
 
-/** @param replaced the version that the event replaced or deleted, null where it created the key */
+/** @param replaced the version that the event replaced or deleted, or null if it created the key */
 export function encodeIndex(event: Pick<StoredEvent, 'kind' | 'sub'>, replaced: Version | null): Buffer {
   const writer = new ByteWriter(32);
   writer.u8((event.kind === 'Delete' ? IS_DELETE : 0) | (replaced === null ? 0 : HAS_PREVIOUS));
@@ -179,7 +183,7 @@ export function decodeLease(id: LeaseId, row: Buffer): Lease {
   return { id, ttlSeconds: reader.varint(), remainingSeconds: reader.varint(), epoch: reader.varint() };
 }
 
-/** @param value null leaves the value empty, for a read that wants keys only */
+/** @param value null leaves the value empty, for a keys-only read */
 export function toKeyValue(version: Version, value: Buffer | null): KeyValue {
   return {
     key: version.key,
@@ -209,7 +213,7 @@ export function deleteEvent(previous: Version, revision: number, sub: number): S
   return { ...deletionOf(key, revision), sub, previous: { revision: modRevision, sub: previous.sub } };
 }
 
-/** What a watch is told of a delete. */
+/** The watch event for a delete. */
 export function deletionOf(key: Buffer, revision: number): KeyEvent {
   return {
     kind: 'Delete',

@@ -1,8 +1,10 @@
 /**
- * A digest of all keys as they were at a revision: equal on members that hold the same, however far each has compacted.
+ * Computes a digest of all keys at a revision. Members with the same data get the same digest, however far each has
+ * compacted.
  *
- * It is the sum of the digests of the single keys, so they may come in any order: from the rows that reads are answered from,
- * and for keys that were changed since, from the events that replaced what was there. One pass over each, in small steps.
+ * The digest is the sum of the per-key digests, so keys can be added in any order. Unchanged keys come from the current
+ * rows that serve reads. Keys that changed since are found through the events that replaced them. Each table is scanned
+ * once, in small steps.
  */
 import { hash } from 'node:crypto';
 import { ByteWriter } from '../codec/byte-writer.ts';
@@ -14,22 +16,22 @@ import { CurrentSource, loadValues } from './row-source.ts';
 import type { Position, Version } from './row-values.ts';
 
 const ALL_KEYS: Keys = { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) };
-/** The keys of a page are hashed in one piece, for which everybody else waits. */
+/** A page is hashed synchronously, which blocks the event loop. */
 const PAGE_ROWS = 256;
-/** How many bytes of values are fetched at once; the last value may go beyond it. */
+/** The size of the values fetched at once. The last value may exceed it. */
 const STEP_BYTES = 1 << 20;
 /**
- * How many values are fetched from history at once. Their size is unknown before they are there, and each may be of the
- * largest.
+ * Limits the values fetched from history at once. Their sizes are not known in advance, and each can have the maximum
+ * size.
  */
 const HISTORY_READS = 16;
 
 /**
  * The sum of the keys' SHA-256 digests, in hexadecimal.
  *
- * @param reader a view that does not move
- * @param revision the revision to hash, not above `newest`
- * @param newest the store's revision in this view. History may hold events of the next one, which is in the making.
+ * @param reader a point-in-time view
+ * @param revision the revision to hash, at most `newest`
+ * @param newest the store's revision in this view; history may already hold events of the next revision
  */
 export async function hashKeys(reader: EngineReader, revision: number, newest: number): Promise<string> {
   const digest = new KeysDigest();
@@ -52,7 +54,7 @@ export async function hashKeys(reader: EngineReader, revision: number, newest: n
   return digest.sum;
 }
 
-/** Positions of the versions that were current at `revision` and were replaced by `newest`. */
+/** The positions of the versions that were current at `revision` and had been replaced by revision `newest`. */
 async function* replacedBetween(history: History, revision: number, newest: number): AsyncGenerator<Position[]> {
   for await (const events of history.slices({ revision: revision + 1, sub: 0 }, newest)) {
     // When a key has several events since then, only the first replaces the version that was current.
@@ -75,11 +77,11 @@ function* stepsOf(versions: readonly Version[]): Iterable<Version[]> {
   if (step.length > 0) yield step;
 }
 
-/** The sum, as keys are added in any order. */
+/** Sums the digests of keys, which can be added in any order. */
 export class KeysDigest {
   readonly #sum = new Uint32Array(8);
 
-  /** In hexadecimal. */
+  /** The sum in hexadecimal. */
   get sum(): string {
     return [...this.#sum].map((part) => part.toString(16).padStart(8, '0')).join('');
   }

@@ -1,13 +1,13 @@
 /**
- * Keeps the counts of `KeyBlocks` in the engine, so that a restart begins with them.
+ * Persists the counts of `KeyBlocks` in the engine, so that they survive a restart.
  *
- * They are a list: each write of the store appends one row with the blocks that have changed, and with some more, so that
- * earlier rows can go once all blocks were written again. Random new keys change some hundred blocks at a time, and a row for
- * each would cost as much as the keys.
+ * The rows form a log. Each store write appends one row with the changed blocks and some unchanged ones, so that old
+ * rows can be deleted once every block has been rewritten. One row per block would cost as much as the keys themselves,
+ * because random inserts change hundreds of blocks per write.
  *
- * Row 0 is a copy of the store's own row of the same write. Releases that know nothing of these rows leave them as they are, and so
- * do restored backups: then the two differ, and the store begins with a single block. So no format guards these rows, and
- * members need not have the same ones.
+ * Row 0 is a copy of the applied-index row of the same write. Older releases and restored backups do not update it. If
+ * the two rows differ, the store discards the counts and starts with a single block. These rows therefore need no data
+ * format and can differ between members.
  */
 import type { EngineOperation, EngineReader } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
@@ -16,24 +16,24 @@ import { type BlockSizes, KeyBlocks } from './key-blocks.ts';
 import { type Applied, putApplied } from './meta.ts';
 import { blocksKey, blocksTable, numberOfBlocks } from './row-keys.ts';
 
-/** How many blocks are written again with each row, at least. */
+/** The minimum number of blocks that are rewritten with each row. */
 const AGAIN_PER_ROW = 64;
 const PAGE_ROWS = 1000;
 const PAGE_BYTES = 1 << 20;
 
-/** The counts that belong to the rows which the engine has after one write. */
+/** The counts that match the engine's rows after one write. */
 type Written = { readonly index: number; readonly counts: BlockCounts };
 
-/** What is known of the rows: those from `first` up to `next` are there. */
+/** The stored rows are numbered [first, next). */
 type List = { readonly first: number; readonly next: number };
 
 export class StoredBlocks {
   readonly blocks: KeyBlocks;
-  /** Null while the engine has no rows that belong to its keys. */
+  /** Null while the engine has no valid count rows. */
   #list: List | null;
-  /** All blocks that begin before `next` are in row `since` or in later ones. */
+  /** Every block that starts before `next` is stored in row `since` or a later row. */
   #again: { readonly since: number; readonly next: string };
-  /** The last write that has ended, and the one that may be under way. */
+  /** The last completed write and the write that may be in progress. */
   #written: readonly Written[];
 
   private constructor(blocks: KeyBlocks, list: List | null, index: number) {
@@ -51,7 +51,7 @@ export class StoredBlocks {
     return new StoredBlocks(new KeyBlocks([{ from: '', count: keyCount, last }], sizes), null, index);
   }
 
-  /** What goes with the next write of the store, which has everything that `blocks` were told of. */
+  /** The operations to add to the store's next write, which must include every change recorded in `blocks`. */
   operations(applied: Applied): EngineOperation[] {
     this.#written = [this.#written.at(-1)!, { index: applied.index, counts: this.blocks.counts }];
     const operations: EngineOperation[] = [];
@@ -63,9 +63,9 @@ export class StoredBlocks {
   }
 
   /**
-   * To be called in the moment in which a snapshot of the engine is taken.
+   * Call when an engine snapshot is taken.
    *
-   * @returns finds the counts for it by what the snapshot has applied; null where they are not known
+   * @returns a function that gives the counts for the snapshot's applied index, or null if they are unknown
    */
   inSnapshot(): (applied: Applied) => BlockCounts | null {
     const written = this.#written;
@@ -93,7 +93,7 @@ export class StoredBlocks {
   }
 }
 
-/** Null where there are no rows, or others than belong to the keys. */
+/** Returns null if the count rows are missing or stale. */
 async function readStored(
   reader: EngineReader,
   applied: Applied,

@@ -1,4 +1,4 @@
-/** 32 bits of a latin1 text. FNV-1a, with murmur3's last steps, so that the low bits depend on all characters. */
+/** A 32-bit hash of a latin1 string: FNV-1a with murmur3's finalizer, so that the low bits depend on all characters. */
 export function hashText(text: string, seed: number): number {
   let hash = seed;
   for (let n = 0; n < text.length; n += 1) hash = Math.imul(hash ^ text.charCodeAt(n), 0x01000193);

@@ -1,8 +1,8 @@
-/** The last values that it was given, as long as there is room; each is known by its place in the row of all bytes. */
+/** A ring buffer of recent values, addressed by byte offset. */
 
 /**
- * Many values share one piece of memory, which is used again for later ones: pieces that come and go would make V8 collect
- * its old generation again and again.
+ * Values share slabs, which are reused. Allocating and dropping buffers would trigger frequent old-generation
+ * collections in V8.
  */
 const SLAB_BYTES = 64 * 1024;
 
@@ -15,7 +15,7 @@ export class ValueRingBuffer {
     this.#slabs = Array.from({ length: maxBytes / SLAB_BYTES });
   }
 
-  /** Copies a value of at most 64 KiB, and says where it is. */
+  /** Copies a value of at most 64 KiB into the buffer and returns its offset. */
   add(value: Buffer): number {
     const left = SLAB_BYTES - (this.#end % SLAB_BYTES);
     if (value.length > left) this.#end += left;
@@ -27,7 +27,7 @@ export class ValueRingBuffer {
     return start;
   }
 
-  /** A copy of the value; null when later values have taken its place. */
+  /** Returns a copy of the value, or null if it has been overwritten. */
   get(start: number, bytes: number): Buffer | null {
     const newestSlab = Math.floor(this.#end / SLAB_BYTES);
     if (Math.floor(start / SLAB_BYTES) <= newestSlab - this.#slabs.length) return null;

@@ -1,27 +1,27 @@
 /**
- * The newest versions of keys that were lately written or read, so that neither a put of such a key nor a read costs a trip to the
- * engine. The cache holds exactly what is applied: the store writes to it in the moment in which it lets readers see a batch.
+ * Caches the newest versions of recently written or read keys, so that puts and reads of them skip the engine. The
+ * cache always matches the applied state, because the store updates it when each batch becomes visible to readers.
  *
- * A put needs no more of the version that it replaces than some numbers. So they are kept for many keys, and the values of the
- * last few. There are two generations: a key that is asked for moves to the young one; when that is full it becomes the old one,
- * and what was still in the old one is forgotten. That is nearly as good as least recently used, without its cost on each hit.
+ * A put needs only the metadata of the version that it replaces. The cache therefore keeps metadata for many keys and
+ * values only for the most recent ones. It has two generations, and an accessed key moves to the young one. When the
+ * young generation is full, it replaces the old one. This approximates LRU eviction without its cost per hit.
  */
 import { KeyTable } from './key-table.ts';
 import { MAX_KEPT_VALUE_BYTES, type Version } from './row-values.ts';
 import { ValueRingBuffer } from './value-ring-buffer.ts';
 
 export type CacheLimits = {
-  /** How many keys a generation has at most: a power of two. */
+  /** The maximum number of keys per generation: a power of two. */
   readonly keysPerGeneration: number;
   /** Memory for values: a multiple of 64 KiB. */
   readonly valueBytes: number;
 };
 
-/** Room for a key as it usually is; with longer ones a generation has fewer. */
+/** The space reserved for a typical key. With longer keys, a generation holds fewer. */
 const BYTES_PER_KEY = 32;
-/** A generation begins with room for so many keys, and grows while it is the only one: a small store stays small. */
+/** The initial capacity. The first generation grows on demand, so that a small store uses little memory. */
 const FIRST_KEYS = 1 << 8;
-/** Longer keys are left to the engine: a few would take the room of a whole generation. */
+/** Longer keys are not cached, because a few would fill a whole generation. */
 const MAX_KEY_BYTES = 4096;
 
 export class VersionCache {
@@ -38,13 +38,16 @@ export class VersionCache {
     this.#old = new Generation(firstKeys);
   }
 
-  /** The newest version of a key, perhaps without its value. Null: there is no such key. Undefined: ask the engine. */
+  /**
+   * Returns the newest version of a key, possibly without its value. Null: the key does not exist. Undefined: not
+   * cached.
+   */
   get(keyText: string, key: Buffer): Version | null | undefined {
     let number = this.#young.keys.find(keyText);
     if (number === -1) {
       const old = this.#old.keys.find(keyText);
       if (old === -1) return undefined;
-      // The columns outlive `clear`, so the version is still there where the generations change places for this key.
+      // `clear` leaves the columns intact, so the version is still readable if adding this key swaps the generations.
       const from = this.#old;
       number = this.#numberOf(keyText);
       this.#young.copy(number, from, old);
@@ -56,12 +59,12 @@ export class VersionCache {
     const number = this.#numberOf(keyText);
     if (number === -1) return;
     const value = version?.value ?? null;
-    // Larger values are left to history alone, as in the rows: they would push out many small ones.
+    // Larger values are not cached, because they would evict many small ones.
     const isKept = value !== null && value.length <= MAX_KEPT_VALUE_BYTES;
     this.#young.set(number, version, isKept ? this.#values.add(value) : NOWHERE);
   }
 
-  /** The key's number in the young generation, where it gets one; -1 when it is too long. */
+  /** The key's number in the young generation, assigned if necessary. -1 if the key is too long. */
   #numberOf(keyText: string): number {
     if (keyText.length > MAX_KEY_BYTES) return -1;
     const known = this.#young.keys.find(keyText);
@@ -84,17 +87,17 @@ export class VersionCache {
   }
 }
 
-/** Where a value is that is not kept. */
+/** The offset of a value that is not cached. */
 const NOWHERE = -1;
 
-/** Versions by the number of their key, a column for each field: objects would take five times as much. */
+/** Versions indexed by key number, with one typed array per field. Objects would take five times the memory. */
 class Generation {
   readonly maxKeys: number;
   readonly keys: KeyTable;
   readonly #createRevision: Float64Array;
   readonly #modRevision: Float64Array;
   readonly #sub: Uint32Array;
-  /** 0: the key is deleted. */
+  /** 0 means that the key is deleted. */
   readonly #version: Float64Array;
   readonly #lease: BigUint64Array;
   readonly #valueBytes: Uint32Array;
@@ -112,7 +115,7 @@ class Generation {
     this.#valueAt = new Float64Array(maxKeys);
   }
 
-  /** The same keys under the same numbers, with room for as many more. */
+  /** Returns a copy with the same key numbers and twice the capacity. */
   enlarged(): Generation {
     const larger = new Generation(2 * this.maxKeys);
     for (const keyText of this.keys.texts()) larger.keys.add(keyText);

@@ -1,7 +1,7 @@
 /**
- * Holds what is applied and not yet in the engine. The log has it, on a quorum, so neither answers nor watchers wait
- * for the engine: rows gather here and are written together, a few times a second or when a read needs them. A row that
- * is replaced meanwhile is never written.
+ * Buffers changes that are applied but not yet written to the engine. They are durable in the log on a quorum, so
+ * responses and watchers need not wait for the engine. Rows are written together a few times per second, or when a read
+ * needs them. A row that is overwritten in the meantime is never written.
  */
 import type { Engine, EngineOperation, EngineReader, KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
 import type { Mutex } from '../mutex.ts';
@@ -9,21 +9,21 @@ import { type Applied, putApplied } from './meta.ts';
 import { currentKeyOf } from './row-keys.ts';
 import { encodeCurrent, type Version } from './row-values.ts';
 
-/** The most bytes of operations that gather; about as many again may be on their way to the engine. */
+/** The maximum size of the buffered operations. A write of about the same size may also be in flight. */
 const MAX_GATHERED_BYTES = 1 << 20;
-/** How much memory an operation takes beside its key and value. */
+/** The memory overhead of an operation, in addition to its key and value. */
 const OPERATION_OVERHEAD_BYTES = 64;
 
-/** The newest version of a key, null where it is deleted. The key is latin1 text, by which maps find it. */
+/** The newest version of a key, or null if it is deleted. `keyText` is the key as a latin1 string. */
 export type NewestVersion = { readonly keyText: string; readonly version: Version | null };
 
 /** The changes of one batch. */
 export type Changes = {
-  /** All writes but those of current rows, which are made from `versions` when they are written. */
+  /** All writes except current rows, which are built from `versions` at write time. */
   readonly operations: readonly EngineOperation[];
-  /** Of each changed key. */
+  /** The newest version of each changed key. */
   readonly versions: readonly NewestVersion[];
-  /** Those of `operations` that are remembered answers: they may be asked for before they are written. */
+  /** The idempotent results among `operations`, which may be looked up before they are written. */
   readonly answers: Iterable<readonly [rowKeyText: string, row: Buffer]>;
   readonly applied: Applied;
 };
@@ -37,30 +37,30 @@ type Gathered = {
 };
 
 export class WriteBuffer {
-  /** Reads rows, and sees everything that was applied before the call. */
+  /** A reader that sees every change applied before each call. */
   readonly reader: EngineReader;
-  /** Whether the engine has rows of keys that are gone, or is about to: see range-tombstones.ts. */
+  /** Whether the engine has, or is about to have, tombstoned rows. See range-tombstones.ts. */
   hasRangeTombstones = false;
-  /** Whether the engine has rows of the next batch: see prewritten-rows.ts. */
+  /** Whether the engine has prewritten rows of the next batch. See prewritten-rows.ts. */
   #isAhead = false;
   readonly #engine: Engine;
   readonly #writes: Mutex;
   readonly #alongWith: (applied: Applied) => readonly EngineOperation[];
-  /** What the engine has. */
+  /** The applied state that has been written to the engine. */
   #written: Applied;
   #gathered: Gathered = nothing();
   #onItsWay: Gathered = NOTHING;
   /**
-   * The last write that has begun; settled while none is under way. A failure stays, because nothing may be written
-   * after it.
+   * The most recently started write, settled if none is in progress. A failure is permanent, because nothing may be
+   * written after it.
    */
   #write: Promise<void> = Promise.resolve();
-  /** The write that begins once `#write` has ended. */
+  /** The write that starts once `#write` completes. */
   #nextWrite: Promise<void> | null = null;
 
   /**
-   * @param written what the engine has
-   * @param alongWith makes further operations for each write, at the moment whose changes it has
+   * @param written the applied state in the engine
+   * @param alongWith returns extra operations for each write; called at the moment when the write's changes are taken
    */
   constructor(
     engine: Engine,
@@ -97,35 +97,38 @@ export class WriteBuffer {
     gathered.applied = applied;
   }
 
-  /** The newest version of a key, null when it is deleted; undefined: the engine has the newest. */
+  /** The buffered version of a key: null if it is deleted, undefined if the engine has the newest version. */
   find(keyText: string): Version | null | undefined {
     const version = this.#gathered.versions.get(keyText);
     return version === undefined ? this.#onItsWay.versions.get(keyText) : version;
   }
 
-  /** The row of a remembered answer; undefined when only the engine can tell. */
+  /** The buffered row of an idempotent result, or undefined if the engine must be read. */
   findStoredResult(rowKeyText: string): Buffer | undefined {
     return this.#gathered.answers.get(rowKeyText) ?? this.#onItsWay.answers.get(rowKeyText);
   }
 
-  /** Resolves when there is room for more: at once, unless the engine is slower than the log. Rejects as the engine does. */
+  /**
+   * Applies backpressure: resolves immediately unless the engine has fallen behind the log. Rejects if an engine write
+   * fails.
+   */
   async makeRoom(): Promise<void> {
     if (this.#gathered.bytes < MAX_GATHERED_BYTES) return;
     const before = this.#write;
-    this.write()?.catch(() => {}); // a failure is told to whoever asks next
+    this.write()?.catch(() => {}); // the next caller gets the error
     await before;
   }
 
   /**
-   * Writes rows that belong to no batch.
+   * Writes rows that do not belong to a batch.
    *
-   * @param make is told, in the moment of the write, what the engine has
+   * @param make called at write time with the applied state in the engine
    */
   writeBeside(make: (written: Applied) => readonly EngineOperation[]): Promise<void> {
     return this.#writes.run(() => this.#engine.write(make(this.#written)));
   }
 
-  /** Writes rows of the next batch, before which nothing else may be left to write. */
+  /** Prewrites rows of the next batch. The buffer must be empty. */
   prewrite(operations: readonly EngineOperation[]): Promise<void> {
     return this.writeBeside((written) => {
       this.#isAhead = true;
@@ -133,14 +136,17 @@ export class WriteBuffer {
     });
   }
 
-  /** The store's own row, which earlier releases refuse while there are rows that they would misread. */
+  /**
+   * The applied-index row. Its version makes earlier releases refuse the store while it has rows that they would
+   * misread.
+   */
   putApplied(applied: Applied): EngineOperation {
     return putApplied(applied, this.hasRangeTombstones || this.#isAhead);
   }
 
   /**
-   * Resolves when everything that was added before the call is in the engine; null when it already is. Rejects as the
-   * engine does.
+   * Resolves when everything added before the call is in the engine, and rejects if the engine write fails. Returns
+   * null if there is nothing to wait for.
    */
   write(): Promise<void> | null {
     if (this.isEmpty) return null;

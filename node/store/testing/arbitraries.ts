@@ -1,4 +1,4 @@
-/** Random commands over few keys, so that the commands meet. */
+/** Random commands over a small set of keys, so that they interact. */
 import fc from '../../../test/fast-check.ts';
 import { type AuthChange, NO_AUTH } from '../auth/state.ts';
 import { deletionOf } from '../rows/row-values.ts';
@@ -20,7 +20,7 @@ function record<T>(fields: { [K in keyof T]: fc.Arbitrary<T[K]> }): fc.Arbitrary
   return fc.record(fields, { noNullPrototype: true }) as fc.Arbitrary<T>;
 }
 
-/** Some keys are prefixes of others, some hold zero bytes or the highest byte. */
+/** Includes keys that are prefixes of others, and keys with 0x00 or 0xff bytes. */
 const KEYS = ['a', 'ab', 'a\0', 'a\0b', 'b', 'ba', 'c', '\xff', '\xffx', '\0'].map((key) => Buffer.from(key, 'latin1'));
 
 export const keys: fc.Arbitrary<Buffer> = fc.constantFrom(...KEYS);
@@ -35,7 +35,7 @@ const prefixes: fc.Arbitrary<Keys> = keys.map((key) => {
 
 const points: fc.Arbitrary<Keys> = keys.map((key) => ({ key, rangeEnd: null }));
 
-/** Ranges, some of them backward, which hold nothing. */
+/** Includes inverted ranges, which are empty. */
 const ranges: fc.Arbitrary<Keys> = fc.oneof(
   record({ key: keys, rangeEnd: keys }),
   prefixes,
@@ -45,7 +45,7 @@ const ranges: fc.Arbitrary<Keys> = fc.oneof(
 
 export const anyKeys: fc.Arbitrary<Keys> = fc.oneof(points, ranges);
 
-/** Keys to delete, mostly one: a transaction that deletes much can put little. */
+/** Mostly single keys, because a transaction cannot put a key that it also deletes. */
 const keysToDelete: fc.Arbitrary<Keys> = fc.oneof({ weight: 4, arbitrary: points }, ranges);
 
 const values: fc.Arbitrary<Buffer> = fc.oneof(
@@ -78,7 +78,7 @@ const lowerBounds: fc.Arbitrary<number> = fc.oneof(
 );
 const upperBounds: fc.Arbitrary<number | null> = lowerBounds.map((bound) => (bound === 0 ? null : bound));
 
-/** @param revisions the revisions to read at; 0 is the newest */
+/** @param revisions the revisions to read at; 0 means the newest */
 export function rangesAt(revisions: fc.Arbitrary<number>): fc.Arbitrary<Range> {
   return record({
     keys: anyKeys,

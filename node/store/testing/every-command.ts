@@ -1,4 +1,4 @@
-/** A command of each kind, with each change that it may carry. The compiler wants a new one here, too. */
+/** One command of each kind, with every change that it can carry. The compiler requires new kinds to be added here. */
 import { type AuthChange, NO_AUTH } from '../auth/state.ts';
 import { deletionOf } from '../rows/row-values.ts';
 import type { Command, CommandOf, MembershipChange } from '../types.ts';

@@ -1,14 +1,14 @@
-/** An engine in memory, for tests of the store: a sorted list of rows, with snapshots as copies of the list. */
+/** An in-memory engine for store tests: a sorted list of rows, whose snapshots are copies of the list. */
 import type { Engine, EngineOperation, EngineSnapshot, KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
 import { pagesByScans } from './pages-by-scans.ts';
 
 export class MemoryEngine implements Engine {
-  /** The rows in order. Each write replaces the list and never changes it, because snapshots share it. */
+  /** The sorted rows. Each write replaces the list instead of modifying it, because snapshots share it. */
   #rows: readonly Row[] = [];
   #isWriting = false;
   #isClosed = false;
   openSnapshots = 0;
-  /** Called before a write takes effect, so that a test can look at what happens meanwhile. */
+  /** Called before a write takes effect, so that a test can observe the state during the write. */
   beforeWrite: () => Promise<void> = async () => {};
 
   get rows(): readonly Row[] {
@@ -81,7 +81,7 @@ export class MemoryEngine implements Engine {
     this.#isClosed = true;
   }
 
-  /** The rows, as long as the engine is open: the real one cannot be read either once it is closed. */
+  /** Throws once the engine is closed, as the real engine does. */
   #openRows(): readonly Row[] {
     if (this.#isClosed) throw new Error('the engine is closed');
     return this.#rows;

@@ -1,6 +1,6 @@
 /**
- * The store once more, as naively as can be: a copy of all keys for every revision, filters and sorts over arrays.
- * Tests compare the real one with it.
+ * A naive reference implementation of the store, which tests compare with the real one. It copies all keys for every
+ * revision, and filters and sorts arrays.
  */
 import type {
   Command,
@@ -31,7 +31,7 @@ export class Model {
   /** The state at each revision; revisions that a recovery skipped are absent. */
   readonly states: Map<number, State> = new Map([[1, new Map()]]);
   readonly events: Map<number, WatchedEvent[]> = new Map();
-  /** What has made each revision. */
+  /** The proposal that produced each revision. */
   readonly proposals: Map<number, Proposal> = new Map();
   readonly leases: Map<bigint, Lease> = new Map();
   readonly answers: Map<string, { readonly fingerprint: Buffer; readonly result: Result }> = new Map();
@@ -73,7 +73,7 @@ export class Model {
   }
 
   /**
-   * All batches of a watch that is made at this moment and ends at the present revision; null when its start is
+   * All batches of a watch that is created now and ends at the current revision. Null if its start revision is
    * compacted.
    */
   watch(options: WatchOptions): WatchBatch[] | null {
@@ -95,7 +95,7 @@ export class Model {
     return batches;
   }
 
-  /** All that was done to a key, newest first, as far as it is not compacted. */
+  /** All uncompacted changes to a key, newest first. */
   historyOf(key: Buffer): { readonly event: WatchedEvent; readonly proposal: Proposal }[] {
     const all = [...this.events].reverse().flatMap(([revision, events]) => {
       const event = events.find(({ item }) => item.key.equals(key));
@@ -345,7 +345,7 @@ function orderBy(target: NonNullable<Range['sort']>['target'], a: KeyValue, b: K
   }
 }
 
-/** Whether a transaction can write a key twice: tries every way through the branches, and every pair of writes. */
+/** Whether a transaction can write a key twice. Checks every pair of writes on every path through the branches. */
 function hasDuplicates(txn: Txn): boolean {
   return waysThrough(txn).some((way) =>
     way.some((write, n) =>

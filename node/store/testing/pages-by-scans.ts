@@ -1,8 +1,8 @@
-/** `EngineReader.pages` for the engines of tests. */
+/** Implements `EngineReader.pages` for test engines. */
 import type { KeyRange, PageOptions, Row, ScanOptions } from '../engine.ts';
 import { keyAfter } from '../key-range.ts';
 
-/** @param scan reads rows that do not move, like `EngineReader.scan` */
+/** @param scan like `EngineReader.scan`, over a point-in-time view */
 export async function* pagesByScans(
   scan: (range: KeyRange, options: ScanOptions) => Promise<Row[]>,
   { from, to }: KeyRange,

@@ -1,4 +1,4 @@
-/** What a store has done, as the commands by which another one repeats it. */
+/** Converts a store's history to the `Replay` commands that reproduce it on a standby. */
 import { positionOfHistory } from '../rows/row-keys.ts';
 import { decodeEvent, type StoredEvent } from '../rows/row-values.ts';
 import type { Store } from '../store.ts';
@@ -7,7 +7,7 @@ import type { MemoryEngine } from './memory-engine.ts';
 
 const TTL_SECONDS = 60;
 
-/** All events that are left of a store's history, oldest first. */
+/** All events that remain in a store's history, oldest first. */
 export async function historyOf(store: Store, engine: MemoryEngine): Promise<StoredEvent[]> {
   await store.settle();
   await store.writeBack();
@@ -16,7 +16,7 @@ export async function historyOf(store: Store, engine: MemoryEngine): Promise<Sto
     .map(({ key, value }) => decodeEvent(positionOfHistory(key), value));
 }
 
-/** @param source the id under which it is followed */
+/** @param source the cluster ID of the source */
 export async function replaysOf(source: string, store: Store, engine: MemoryEngine): Promise<Replay[]> {
   const byRevision = Map.groupBy(await historyOf(store, engine), ({ item }) => item.modRevision);
   let previous = 1;
@@ -33,7 +33,7 @@ export async function replaysOf(source: string, store: Store, engine: MemoryEngi
     previous = revision;
     return replay;
   });
-  // Leases have no revisions. So what has become of them is told at the end.
+  // Leases have no revisions, so their final state is sent last.
   const living = [...store.leases()];
   const named = new Set(replays.flatMap(({ leases }) => leases.map(({ id }) => id)));
   const endedLeases: LeaseId[] = [...named].filter((id) => store.lease(id) === null);

@@ -1,4 +1,4 @@
-/** A founded store over an engine in memory, and entries for it. */
+/** A bootstrapped store on an in-memory engine, and functions that build entries for it. */
 import type { Row } from '../engine.ts';
 import { FORMAT } from '../formats.ts';
 import { bootstrapRows } from '../initial-state.ts';
@@ -21,13 +21,13 @@ export async function bootstrappedEngine(format: number = FORMAT): Promise<Memor
   return engine;
 }
 
-/** Keys are counted by so small blocks that tests with a few keys have several. */
+/** The blocks are so small that even tests with a few keys use several. */
 export const STORE_OPTIONS: StoreOptions = {
   maxQueuedBytesPerWatch: 1 << 20,
   blockSizes: { split: 2, full: 3, max: 4 },
 };
 
-/** Gives commands the next indexes and applies them. */
+/** Assigns consecutive indexes to commands and applies them. */
 export class StoreUnderTest {
   engine: MemoryEngine;
   store: Store;
@@ -42,13 +42,13 @@ export class StoreUnderTest {
     return new StoreUnderTest(engine, await Store.open(engine, options));
   }
 
-  /** Opens the store anew, as after a clean restart: only the engine's rows are left. */
+  /** Reopens the store as after a clean restart, keeping only the engine's rows. */
   async reopen(options: StoreOptions = STORE_OPTIONS): Promise<void> {
     await this.store.writeBack();
     this.store = await Store.open(this.engine, options);
   }
 
-  /** Goes on with what a crash has left. */
+  /** Restarts from the engine state that a crash left. */
   async restartFrom(engine: MemoryEngine, options: StoreOptions = STORE_OPTIONS): Promise<void> {
     this.engine = engine;
     this.store = await Store.open(engine, options);
@@ -77,19 +77,19 @@ export class StoreUnderTest {
   }
 }
 
-/** An engine with the rows of this moment, as a crash may leave them. */
+/** Copies the engine's current rows, as a crash may leave them. */
 export async function copyOf(engine: MemoryEngine): Promise<MemoryEngine> {
   const copy = new MemoryEngine();
   await copy.write(engine.rows.map(({ key, value }) => ({ kind: 'Put', key, value })));
   return copy;
 }
 
-/** All rows but the counts of keys, which each member gathers by itself. */
+/** All rows except the key counts, which are local to each member. */
 export function rowsInCommon(engine: MemoryEngine): Row[] {
   return engine.rows.filter(({ key }) => key[0] !== 0x63);
 }
 
-/** Applies all entries, in as many batches as the store makes of them. */
+/** Applies all entries, in as many batches as the store needs. */
 export async function applyAll(store: Store, entries: readonly CommittedEntry[]): Promise<(Result | null)[]> {
   const results: (Result | null)[] = [];
   while (results.length < entries.length) results.push(...(await store.apply(entries.slice(results.length))));
@@ -122,7 +122,7 @@ export function span(key: string, end: string | null): { key: Buffer; rangeEnd: 
   return { key: Buffer.from(key), rangeEnd: end === null ? null : Buffer.from(end) };
 }
 
-/** Takes batches until the mark of a revision not below `through`, or until there are `count`. */
+/** Pulls batches until a progress mark reaches revision `through`, or until there are `count` batches. */
 export async function pull(watch: Watch, limit: { through?: number; count?: number }): Promise<WatchBatch[]> {
   const iterator = watch[Symbol.asyncIterator]();
   return pullFrom(iterator, limit);

@@ -1,26 +1,27 @@
 /**
- * Finds the events of some keys in a list that grows at its end. One watch looks through the list. Thousands that come back together
- * would each do that, so the list is sorted by key once looking through it has cost about as much as sorting does.
+ * Finds the events of some keys in an append-only list. A single watch scans the list. Thousands of watches that
+ * reconnect together would each repeat that scan, so the list is sorted by key once scanning has cost about as much as
+ * a sort.
  */
 import type { DraftEvent } from '../execute/draft.ts';
 import { type Bounds, isWithin } from './watch-index.ts';
 
-/** To sort some thousand events takes about as many comparisons as to look through them so many times. */
+/** Sorting a few thousand events takes about as many comparisons as this many scans. */
 const SCANS_PER_SORT = 16;
 
 export class EventsByKey {
   readonly #events: readonly DraftEvent[];
-  /** The places of the list's first events, in order of key. */
+  /** The indexes of a prefix of the list, sorted by key. */
   #sorted: readonly number[] = [];
-  /** How many events were looked at since the last sorting because they came after it. */
+  /** The number of unsorted events that were scanned since the last sort. */
   #scanned = 0;
 
-  /** @param events the list, to which its owner goes on adding */
+  /** @param events the list, to which the caller keeps appending */
   constructor(events: readonly DraftEvent[]) {
     this.#events = events;
   }
 
-  /** The events of these keys from place `first` on, in the order of the list. */
+  /** The events of these keys from index `first` on, in list order. */
   within(bounds: Bounds, first: number): DraftEvent[] {
     const events = this.#events;
     this.#scanned += events.length - Math.max(first, this.#sorted.length);
@@ -28,7 +29,7 @@ export class EventsByKey {
     const sorted = this.#sorted;
     const from = this.#rankOf(bounds.from);
     const to = bounds.to === null ? sorted.length : this.#rankOf(bounds.to);
-    // A wide range has more events than there are after a late place.
+    // Scanning is cheaper if the range has more events than remain after `first`.
     if (first >= sorted.length || to - from >= sorted.length - first) return this.#scan(bounds, first);
     const places = sorted.slice(from, to).filter((place) => place >= first);
     const found = places.sort((a, b) => a - b).map((place) => events[place]!);

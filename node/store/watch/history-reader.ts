@@ -1,32 +1,32 @@
 /**
- * Reads history for watches that are behind: once for all of them, from the place of the one that is furthest back, so that the work
- * is what was written, and not that times the watches. Who comes later joins where the reader has not been yet, or waits for the next
- * pass. Each slice is a read of the engine, during which others have their turn.
+ * Reads history once for all lagging watches, starting at the position of the oldest, so that the cost does not grow
+ * with the number of watches. A new watch joins the current scan if the reader has not passed its position, and
+ * otherwise waits for the next scan. Each slice is one engine read, during which other work can run.
  *
- * Watches that come back after long are served by key-lookups.ts, and those that are hardly behind from memory, by watch-hub.ts. What holds for
- * every watch is in watcher.ts.
+ * key-lookups.ts serves watches that are far behind, and watch-hub.ts serves slightly lagging ones from memory. See
+ * watcher.ts for the guarantees of every watch.
  */
 import type { History } from '../rows/history.ts';
 import { isBefore, startOf } from './position.ts';
 import { WatchGroup } from './watch-group.ts';
 import type { Watcher } from './watcher.ts';
 
-/** The store whose history is read, as far as the reader knows it. */
+/** The part of the store that the reader uses. */
 export type ReadStore = {
   readonly history: History;
   readonly revision: number;
-  /** No later revision has a value of more than some KiB. */
+  /** No later revision has a value larger than a few KiB. */
   readonly largeValueRevision: number;
   readonly isHeld: boolean;
-  /** Has the watches of a group keep up from now on, if all that they lack is in memory. */
+  /** Moves a group's watches to the synced group if all events that they lack are in memory. */
   promote(group: WatchGroup): boolean;
-  /** Ends those watches of a group that lack what is compacted. */
+  /** Fails the watches of a group that need compacted events. */
   endCompacted(group: WatchGroup): void;
 };
 
 export class HistoryReader {
   readonly #store: ReadStore;
-  /** The watches for the next pass. */
+  /** The watches that wait for the next scan. */
   readonly #waiting = new Set<Watcher>();
   #group = new WatchGroup(startOf(0));
   #isReading = false;
@@ -35,9 +35,9 @@ export class HistoryReader {
     this.#store = store;
   }
 
-  /** Reads for this watch, too, until it keeps up, is full or is closed. */
+  /** Reads history for this watch until it is synced, full or closed. */
   add(watcher: Watcher): void {
-    // A pass ends when its last watch has left it: nobody would read on for one that joins then.
+    // A scan ends when its last watch leaves, so a watch must not join an empty group.
     if (!isBefore(watcher.position, this.#group.position) && this.#group.size > 0) this.#group.add(watcher);
     else this.#waiting.add(watcher);
     if (!this.#isReading) void this.#read();
@@ -54,7 +54,7 @@ export class HistoryReader {
       try {
         await this.#pass(this.#group);
       } catch (error) {
-        // What a held store answers is of no interest: its watches go on in another one.
+        // Ignore errors from a held store, because its watches continue in another store.
         if (!this.#store.isHeld) for (const watcher of this.#group.watchers) watcher.fail(error as Error);
       }
     }
@@ -75,7 +75,7 @@ export class HistoryReader {
     while (group.size > 0 && !store.isHeld && !store.promote(group)) await this.#readThrough(store.revision, group);
   }
 
-  /** Gives a group what there is through this revision, or as much as somebody wants. */
+  /** Delivers events to a group up to this revision, or until none of its watches accepts more. */
   async #readThrough(last: number, group: WatchGroup): Promise<void> {
     const store = this.#store;
     const hasSmallValues = group.position.revision > store.largeValueRevision;
@@ -87,7 +87,7 @@ export class HistoryReader {
       const { size } = group;
       group.position = { revision: item.modRevision, sub: sub + 1 };
       group.giveStored(events, false);
-      // Once those that were behind are full, the others may be far ahead.
+      // Once the oldest watches are full, the remaining ones may be far ahead.
       if (group.size === 0 || (group.size < size && group.skipAhead())) return;
     }
     if (store.isHeld) return;

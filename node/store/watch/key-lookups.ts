@@ -1,6 +1,6 @@
 /**
- * Looks up by their keys what watches have missed, a few watches at a time. After an hour most have missed nothing, and to read all
- * that was written since would take them minutes.
+ * Looks up missed events by key, for a few watches at a time. Most watches that reconnect after an hour have missed
+ * nothing, and scanning all history since then would take minutes.
  */
 
 import type { ReadStore } from './history-reader.ts';
@@ -8,17 +8,17 @@ import { startOf } from './position.ts';
 import { WatchGroup } from './watch-group.ts';
 import type { Watcher } from './watcher.ts';
 
-/** More would keep the engine busy, for which others wait. */
+/** More concurrent lookups would delay other users of the engine. */
 const MAX_LOOKUPS = 4;
 
 export class KeyLookups {
   readonly #store: ReadStore;
   readonly #tooMuch: (watcher: Watcher) => void;
-  /** Each has one watch, or none any more. */
+  /** Each group has at most one watch. */
   readonly #waiting = new Set<WatchGroup>();
   #lookups = 0;
 
-  /** @param tooMuch is given each watch that has missed more than can be looked up */
+  /** @param tooMuch receives each watch that has missed too many events for a lookup */
   constructor(store: ReadStore, tooMuch: (watcher: Watcher) => void) {
     this.#store = store;
     this.#tooMuch = tooMuch;
@@ -48,7 +48,7 @@ export class KeyLookups {
       const events = await store.history.eventsOf(watcher.keys, alone.position.revision);
       if (store.isHeld) return;
       store.endCompacted(alone);
-      // It may also have been closed, or a large delete of its keys came meanwhile.
+      // The watch may have been closed, or hit by a large delete, in the meantime.
       if (alone.size === 0) return;
       if (events === null) {
         alone.remove(watcher);
@@ -62,7 +62,7 @@ export class KeyLookups {
       alone.position = startOf(revision + 1);
       if (alone.size > 0 && !store.promote(alone)) watcher.leave();
     } catch (error) {
-      // What a held store answers is of no interest: its watches go on in another one.
+      // Ignore errors from a held store, because its watches continue in another store.
       if (alone.size > 0 && !store.isHeld) watcher.fail(error as Error);
     }
   }

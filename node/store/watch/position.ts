@@ -1,4 +1,7 @@
-/** Compares places in history. A watch may be in the middle of a revision, because one with many events comes in several batches. */
+/**
+ * Compares positions in history. A watch can be in the middle of a revision, because a large revision takes several
+ * batches.
+ */
 import type { Position, StoredEvent } from '../rows/row-values.ts';
 
 export function startOf(revision: number): Position {

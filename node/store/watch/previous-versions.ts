@@ -1,15 +1,15 @@
-/** Looks up what the events of a batch have replaced. These values may be large, where the events themselves are small. */
+/** Looks up the previous versions for a batch of events. They can be large even if the events are small. */
 import type { History } from '../rows/history.ts';
 import type { WatchBatch } from '../types.ts';
 import type { QueuedBatch } from './queued-batch.ts';
 
-/** How many versions are read at once, at first and at most: the size of a value is only known when it is there. */
+/** The initial and maximum number of versions per read. Their sizes are not known in advance. */
 const FIRST_VERSIONS = 16;
 const MOST_VERSIONS = 128;
 
 /**
- * @param maxBytes once the previous versions take this much, the batch ends
- * @returns the batch, and what it has no room for
+ * @param maxBytes the batch ends once the previous versions reach this size
+ * @returns the batch, and the remainder that did not fit
  */
 export async function withPreviousVersions(
   queued: QueuedBatch,
@@ -19,7 +19,7 @@ export async function withPreviousVersions(
   const { batch, absent } = queued;
   const events = [...batch.events];
   let looked = 0;
-  // A store that is held between two reads cannot be read any more.
+  // Stop if the store becomes held between two reads, because it can no longer be read.
   let count = FIRST_VERSIONS;
   for (let bytes = 0; looked < absent.length && bytes < maxBytes && !store.isHeld; ) {
     const wanted = absent.slice(looked, looked + count);

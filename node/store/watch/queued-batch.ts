@@ -1,20 +1,22 @@
-/** Batches that wait for the consumer of a watch. One that many watches want is made once and waits in all queues. */
+/**
+ * Batches queued for the consumer of a watch. A batch that many watches need is built once and shared by their queues.
+ */
 import type { DraftEvent } from '../execute/draft.ts';
 import { type Position, type StoredEvent, toKeyValue } from '../rows/row-values.ts';
 import type { KeyValue, WatchBatch, WatchedEvent } from '../types.ts';
 import { positionOf, startOf } from './position.ts';
 
-/** How much memory an event or a mark takes beside its key and values. */
+/** The memory overhead of an event or a progress mark, in addition to its key and values. */
 const OVERHEAD_BYTES = 128;
 
-/** How much one batch may hold. A revision with more comes in several. */
+/** The limits of one batch. A larger revision is split into several batches. */
 export type BatchLimits = { readonly events: number; readonly bytes: number };
 
-/** A previous version that is wanted and not in memory: it is looked up when the batch is delivered. */
+/** A requested previous version that is not in memory. It is looked up when the batch is delivered. */
 export type Absent = { readonly at: number; readonly position: Position };
 
 export class QueuedBatch {
-  /** Where a watch goes on that has everything before this batch. */
+  /** The position from which a watch resumes if it has received everything before this batch. */
   readonly first: Position;
   batch: WatchBatch;
   sizeBytes = 0;
@@ -26,7 +28,7 @@ export class QueuedBatch {
     this.batch = { revision: first.revision, events: this.#events };
   }
 
-  /** A mark, which says that everything through `revision` was delivered. */
+  /** A progress mark: everything up to `revision` has been delivered. */
   static mark(revision: number): QueuedBatch {
     const mark = new QueuedBatch(startOf(revision + 1));
     mark.batch = { revision, events: mark.#events };
@@ -42,12 +44,12 @@ export class QueuedBatch {
     return this.#events.length >= events || this.sizeBytes >= bytes;
   }
 
-  /** Has the batch say that the next one has more events of its revision. */
+  /** Flags that the next batch has more events of the same revision. */
   continue(): void {
     this.batch = { ...this.batch, isContinued: true };
   }
 
-  /** What this batch has from its event `at` on, as one of its own, which is not counted as queued. */
+  /** A new batch with the events from index `at` on. It does not count toward the queue size. */
   from(at: number): QueuedBatch {
     const rest = new QueuedBatch(this.first);
     rest.#events.push(...this.#events.slice(at));
@@ -72,8 +74,8 @@ export class QueuedBatch {
 }
 
 /**
- * The batch of a revision with a single event: all watches of its key share it, in one form with the previous version
- * and one without.
+ * The batch of a revision with a single event. All watches on the key share it, in one variant with the previous
+ * version and one without.
  */
 export class SharedBatch {
   #plain: QueuedBatch | null = null;

@@ -1,23 +1,25 @@
 /**
- * The last events that were published. A watch that is only a little behind takes what it lacks from here, and keeps up from then
- * on. By reads of the engine alone it would not get there while writes go on, because something is applied during each of them.
+ * Keeps the most recently published events, from which a slightly lagging watch catches up. Under continuous writes,
+ * engine reads alone would never catch up, because new events are applied during each read.
  */
 import type { DraftEvent } from '../execute/draft.ts';
 import type { Position } from '../rows/row-values.ts';
 import { EventsByKey } from './events-by-key.ts';
 import type { Bounds } from './watch-index.ts';
 
-/** Events are forgotten by generations: there are at most a full one and one that fills. */
+/** Events are evicted by generation. At most one full generation and one partial generation exist. */
 const EVENTS_PER_GENERATION = 4096;
 const BYTES_PER_GENERATION = 4 << 20;
-/** About how much memory an event takes beside its key and value. */
+/** The approximate memory overhead of an event, in addition to its key and value. */
 const OVERHEAD_BYTES = 400;
 
 type Generation = {
   readonly firstRevision: number;
   readonly events: DraftEvent[];
   readonly byKey: EventsByKey;
-  /** What the keys and values are views of. It stays in memory as a whole, so it is counted as a whole, and once. */
+  /**
+   * The buffers that back the keys and values. A view pins its whole buffer, so each buffer is counted once, in full.
+   */
   readonly buffers: Set<ArrayBufferLike>;
   bytes: number;
 };
@@ -26,22 +28,22 @@ export class RecentEvents {
   #old: Generation;
   #young: Generation;
 
-  /** @param revision the store's: what was before is not here */
+  /** @param revision the store's current revision; only later events are kept */
   constructor(revision: number) {
     this.#old = generationFrom(revision + 1);
     this.#young = generationFrom(revision + 1);
   }
 
-  /** All events from this revision on are here. */
+  /** All events from this revision on are available. */
   get firstRevision(): number {
     return this.#old.firstRevision;
   }
 
-  /** @param revision the last one that these events make whole */
+  /** @param revision the last revision that is complete with these events */
   add(events: readonly DraftEvent[], revision: number): void {
     const young = this.#young;
     for (const { event, keyText } of events) {
-      // Previous versions are left out: few watches want them, and those look them up when the event is delivered.
+      // Omit previous versions. Few watches need them, and those look them up on delivery.
       young.events.push({ event, keyText, previous: null });
       young.bytes += OVERHEAD_BYTES;
       hold(young, event.item.key.buffer);
@@ -50,11 +52,11 @@ export class RecentEvents {
     const fullness = Math.max(young.events.length / EVENTS_PER_GENERATION, young.bytes / BYTES_PER_GENERATION);
     if (fullness < 1) return;
     this.#young = generationFrom(revision + 1);
-    // One batch may have made it far too large.
+    // Drop the generation if one batch has made it far too large.
     this.#old = fullness < 2 ? young : generationFrom(revision + 1);
   }
 
-  /** The events from a position on, whose revision is not before `firstRevision`; with `bounds` only those of these keys. */
+  /** The events from a position on, optionally limited to `bounds`. The position must not precede `firstRevision`. */
   since(position: Position, bounds: Bounds | null = null): readonly DraftEvent[] {
     const of = ({ events, byKey }: Generation): DraftEvent[] => {
       const first = placeOf(position, events);
@@ -75,7 +77,7 @@ function hold(generation: Generation, buffer: ArrayBufferLike): void {
   generation.bytes += buffer.byteLength;
 }
 
-/** Where the events begin that are not before this position. */
+/** The index of the first event at or after this position. */
 function placeOf({ revision, sub }: Position, events: readonly DraftEvent[]): number {
   let low = 0;
   let high = events.length;

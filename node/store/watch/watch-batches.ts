@@ -1,4 +1,4 @@
-/** Lets a consumer take the batches of a watch in a loop. */
+/** Adapts a watch to `for await`. */
 import type { Watch, WatchBatch } from '../types.ts';
 
 /** Yields the batches, and closes the watch when the loop is left. */

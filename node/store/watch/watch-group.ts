@@ -1,6 +1,6 @@
 /**
- * Watches that are given the same events at the same time: those that keep up, or those for which history is read. A watch
- * gathers what it wants of one revision, to deliver that together.
+ * Watches that receive the same events at the same time: either the synced watches, or those that share a history scan.
+ * Each watch collects its matching events of a revision and delivers them together.
  */
 import type { DraftEvent } from '../execute/draft.ts';
 import type { Position, StoredEvent } from '../rows/row-values.ts';
@@ -10,11 +10,11 @@ import { WatchIndex } from './watch-index.ts';
 import type { Group, Watcher } from './watcher.ts';
 
 export class WatchGroup implements Group {
-  /** The watches have been given what they want of everything before this position. */
+  /** The watches have received all matching events before this position. */
   position: Position;
   readonly #watchers = new Set<Watcher>();
   readonly #index = new WatchIndex<Watcher>();
-  /** Watches that have something of `#revision`, which is not whole yet. */
+  /** The watches that have collected events of `#revision`, which is not complete yet. */
   readonly #gathering = new Set<Watcher>();
   #revision = 0;
 
@@ -26,12 +26,12 @@ export class WatchGroup implements Group {
     return this.#watchers.size;
   }
 
-  /** The watches as they are at this moment, so that a loop may change the group. */
+  /** A copy of the list of watches, so that a loop can modify the group. */
   get watchers(): readonly Watcher[] {
     return [...this.#watchers];
   }
 
-  /** Adds a watch, which is given nothing that is before its own position. */
+  /** Adds a watch. It receives no events before its own position. */
   add(watcher: Watcher): void {
     this.#watchers.add(watcher);
     this.#index.add(watcher);
@@ -41,17 +41,17 @@ export class WatchGroup implements Group {
   remove(watcher: Watcher): void {
     if (!this.#watchers.delete(watcher)) return;
     this.#index.remove(watcher);
-    // It may gather the same revision in another group before this one ends it.
+    // The watch may collect the same revision in another group before this group completes it.
     this.#gathering.delete(watcher);
     watcher.group = null;
   }
 
-  /** Visits the watches of these events' keys. */
+  /** Visits the watches that match these events' keys. */
   forEachOf(events: readonly DraftEvent[], visit: (watcher: Watcher) => void): void {
     for (const { keyText } of events) this.#index.forEach(keyText, visit);
   }
 
-  /** Moves on to the first event that one of the watches lacks. False when that is the next one. */
+  /** Skips to the first event that one of the watches needs. Returns false if there is nothing to skip. */
   skipAhead(): boolean {
     let first = startOf(Number.MAX_SAFE_INTEGER);
     for (const { position } of this.#watchers) if (isBefore(position, first)) first = position;
@@ -61,9 +61,9 @@ export class WatchGroup implements Group {
   }
 
   /**
-   * Gives the watches what they want of these events, which are in order.
+   * Delivers these sorted events to the matching watches.
    *
-   * @param isWhole whether the last revision has no more events than these; otherwise the next call may bring more
+   * @param isWhole whether the last revision is complete; otherwise the next call may continue it
    */
   give(events: readonly DraftEvent[], isWhole: boolean): void {
     let event: DraftEvent;
@@ -90,7 +90,7 @@ export class WatchGroup implements Group {
     if (isWhole) this.#endRevision();
   }
 
-  /** The same with events as history has them. */
+  /** Like `give`, for events read from history. */
   giveStored(events: readonly StoredEvent[], isWhole: boolean): void {
     this.give(
       events.map((event) => ({ event, keyText: event.item.key.toString('latin1'), previous: null })),

@@ -1,6 +1,6 @@
 /**
- * All watches of a store. Those that keep up get events as they are applied. One that does not, or that starts in the past, is
- * brought on when its consumer asks for more: from memory where that reaches back far enough, else by a reader of history.
+ * Manages all watches of a store. Synced watches receive events as they are applied. A watch that lags or starts in the
+ * past catches up when its consumer asks for more: from memory if possible, otherwise from history.
  */
 import { StoreError } from '../errors.ts';
 import type { DraftEvent } from '../execute/draft.ts';
@@ -15,10 +15,13 @@ import { WatchGroup } from './watch-group.ts';
 import { boundsOf } from './watch-index.ts';
 import { type WatchedStore, Watcher, type WatchLimits } from './watcher.ts';
 
-/** How many revisions back a watch is far behind. Whoever missed seconds need not wait for those who missed an hour. */
+/**
+ * A watch that lags by this many revisions is far behind. Watches that missed seconds should not wait for those that
+ * missed an hour.
+ */
 const FAR_REVISIONS = 50_000;
 
-/** Many rows are fetched at once where no value is larger: together they take some MiB. */
+/** If no value is larger than this, many rows are fetched at once and total a few MiB. */
 const MAX_SMALL_VALUE_BYTES = 16 << 10;
 
 type State = { readonly revision: number; readonly compactedRevision: number };
@@ -27,9 +30,9 @@ export class WatchHub implements WatchedStore, ReadStore {
   readonly history: History;
   readonly synced: WatchGroup;
   compactedRevision: number;
-  /** The last revision that may have a large value: nobody knows of those before this store was opened. */
+  /** The last revision that may have a large value. Any revision from before the store was opened may have one. */
   largeValueRevision: number;
-  /** Whether the engine behind `history` is about to be closed, so that watches wait to be adopted. */
+  /** Whether the engine behind `history` is about to be closed, so that the watches wait to be adopted. */
   isHeld = false;
   readonly #limits: WatchLimits;
   readonly #all = new Set<Watcher>();
@@ -38,9 +41,12 @@ export class WatchHub implements WatchedStore, ReadStore {
   readonly #lookups = new KeyLookups(this, (watcher) => {
     (this.#isFar(watcher) ? this.#farReader : this.#nearReader).add(watcher);
   });
-  /** The last revision that has deleted many keys. */
+  /** The last revision with a large delete. */
   #tombstoneRevision = 0;
-  /** Watches of which history lacks events: a reader that waited for these would hold up watches of other keys. */
+  /**
+   * Watches whose events are not in history yet. They wait here, so that they do not block a reader that serves other
+   * watches.
+   */
   readonly #waiting = new WatchGroup(startOf(0));
   #isAwaitingHistory = false;
   #recent: RecentEvents;
@@ -74,7 +80,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     return watcher;
   }
 
-  /** Gives watches the events of whole revisions, in order. Readers can already see them. */
+  /** Publishes the events of complete revisions, in order. They must already be visible to readers. */
   publish(events: readonly DraftEvent[], { revision, compactedRevision }: State): void {
     this.compactedRevision = compactedRevision;
     if (this.synced.size > 0) this.synced.give(events, true);
@@ -84,7 +90,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     if (events.some(({ event }) => event.item.value.length > MAX_SMALL_VALUE_BYTES)) this.largeValueRevision = revision;
   }
 
-  /** A key of a range that is still being cleared may be put, and history has all that its watches lack then. */
+  /** Resumes waiting watches after a put under a range tombstone, because history then has all events of that key. */
   #goOnWith(events: readonly DraftEvent[]): void {
     const { completeness } = this.history;
     this.#waiting.forEachOf(events, (watcher) => {
@@ -93,8 +99,8 @@ export class WatchHub implements WatchedStore, ReadStore {
   }
 
   /**
-   * Gives watches the events of a batch whose last revision has deleted many keys, too. The events of these are not among
-   * `events` but in history, now or later, so who watches such keys takes all of the batch from there.
+   * Publishes a batch whose last revision includes a large delete. Those delete events are not in `events` and reach
+   * history now or later, so watches on the deleted keys read the whole batch from history.
    */
   publishTombstoned(
     events: readonly DraftEvent[],
@@ -111,7 +117,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     this.#tombstoneRevision = revision;
   }
 
-  /** Goes on with the watches of `other`, whose store was replaced by a later state of the same log. */
+  /** Adopts the watches of `other`, whose store was replaced by a later state of the same log. */
   adopt(other: WatchHub): void {
     for (const watcher of other.#all) {
       watcher.moveTo(this);
@@ -145,7 +151,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     return this.revision - position.revision >= FAR_REVISIONS;
   }
 
-  /** Has the watches that wait for history go on once that has more. */
+  /** Resumes the waiting watches once history has more events. */
   async #awaitHistory(): Promise<void> {
     if (this.#isAwaitingHistory) return;
     this.#isAwaitingHistory = true;
@@ -168,7 +174,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     }
   }
 
-  /** Gives a group the last events, and has those watches keep up that had room for them. */
+  /** Delivers the last events to a group, and marks the watches that could queue them as synced. */
   #finish(group: WatchGroup, events: readonly DraftEvent[]): void {
     group.give(events, true);
     for (const watcher of group.watchers) {
@@ -177,7 +183,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     }
   }
 
-  /** Gives one watch the last events of its keys. Most watches that come back have missed none, and need no group. */
+  /** Delivers the last events to a single watch. Most reconnecting watches have missed none and need no group. */
   #finishAlone(watcher: Watcher): void {
     const events = this.#recent.since(watcher.position, boundsOf(watcher.keys));
     if (events.length === 0) {

@@ -1,14 +1,14 @@
 /**
- * Finds the watches of a key. Those of one key are found by that key; those of a prefix, which most ranges are, by each
- * length of prefix that is watched; only ranges of other shapes are looked through one by one.
+ * Finds the watches that match a key. Single-key watches are looked up by key. Prefix watches, the most common ranges,
+ * take one lookup per watched prefix length. Only other ranges are scanned linearly.
  */
 import { isOpenEnded, prefixOf } from '../key-range.ts';
 import type { Keys } from '../types.ts';
 
-/** A range of keys as latin1 text, one character a byte: JavaScript then compares them as it would the bytes. */
+/** A key range as latin1 strings, which JavaScript compares in byte order. */
 export type Bounds = {
   readonly from: string;
-  /** Null: no end. */
+  /** Null for an unbounded range. */
   readonly to: string | null;
 };
 

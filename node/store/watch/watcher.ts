@@ -1,8 +1,8 @@
 /**
- * One watch: what its consumer has not pulled yet, bounded in bytes, and where it goes on. Events come from the group that it is in:
- * from that of all that keep up, or from one for which history is read. When the queue is full the watch leaves its group, and its
- * consumer asks for more once it has taken what there was. So nothing is missed, nothing comes twice, and who does not pull holds up
- * nobody.
+ * One watch: its position and a size-limited queue of undelivered batches. It receives events from its group, which is
+ * either the synced group or one that reads history. When the queue is full, the watch leaves its group, and it rejoins
+ * one after the consumer has drained the queue. Events are therefore never lost or duplicated, and a slow consumer
+ * blocks no other watch.
  */
 
 import { invariant } from '../errors.ts';
@@ -15,30 +15,30 @@ import { withPreviousVersions } from './previous-versions.ts';
 import { type BatchLimits, QueuedBatch, type SharedBatch } from './queued-batch.ts';
 import { batchesOf } from './watch-batches.ts';
 
-/** The watches that are given the same events as this one (watch-group.ts), as far as it knows them. */
+/** The part of a watch group (watch-group.ts) that a watch uses. */
 export type Group = {
-  /** Everything before this position has been given to them. */
+  /** The group has delivered everything before this position. */
   readonly position: Position;
   remove(watcher: Watcher): void;
 };
 
-/** The store that a watch belongs to, as far as the watch knows it. */
+/** The part of the store that a watch uses. */
 export type WatchedStore = {
   readonly history: History;
   /** Every event through this revision has been published. */
   readonly revision: number;
   readonly compactedRevision: number;
-  /** The watches that keep up. */
+  /** The watches that are up to date. */
   readonly synced: Group;
   /** True while `history` cannot be read, because its engine is about to be replaced. */
   readonly isHeld: boolean;
-  /** Takes a watch into a group, now or later: its consumer waits, and it is in none. */
+  /** Adds a watch to a group, now or later. Called when its consumer is waiting and it is not in a group. */
   bringOn(watcher: Watcher): void;
   forget(watcher: Watcher): void;
 };
 
 export type WatchLimits = {
-  /** The most bytes that wait for the consumer of one watch, beside a single batch. */
+  /** The maximum size of one watch's queue, which a single batch may exceed. */
   readonly queuedBytes: number;
   readonly batch: BatchLimits;
 };
@@ -46,18 +46,18 @@ export type WatchLimits = {
 export class Watcher implements Watch {
   readonly keys: Keys;
   readonly revision: number;
-  /** The group sets this itself. */
+  /** Set by the group. */
   group: Group | null = null;
-  /** Where this watch goes on. While it is in a group, that one may be further. */
+  /** The position from which this watch resumes. Its group may be further ahead. */
   position: Position;
   readonly #options: WatchOptions;
   readonly #limits: WatchLimits;
   #store: WatchedStore;
   #queue: QueuedBatch[] = [];
   #queuedBytes = 0;
-  /** What is left of a batch whose previous values were too large to come with it. It goes before the queue. */
+  /** The remainder of a batch whose previous values did not fit. It is delivered before the queue. */
   #rest: QueuedBatch | null = null;
-  /** The events of a revision that is not whole yet. */
+  /** The collected events of an incomplete revision. */
   #gathered: QueuedBatch | null = null;
   #wake: (() => void) | null = null;
   #failure: Error | null = null;
@@ -74,7 +74,7 @@ export class Watcher implements Watch {
   }
 
   requestProgress(): void {
-    // A watch that is behind gets a mark once it has caught up.
+    // A lagging watch gets a progress mark once it has caught up.
     if (this.#isSynced && !this.#isClosed) this.#enqueueMark();
   }
 
@@ -97,15 +97,15 @@ export class Watcher implements Watch {
   [Symbol.asyncIterator](): AsyncGenerator<WatchBatch, void, undefined> {
     return batchesOf(this);
   }
-  /** Offers this watch the only event of a revision, which it may want. */
+  /** Offers the only event of a revision to this watch, which queues it if it matches. */
   offer(event: DraftEvent, shared: SharedBatch): void {
     if (this.#wants(event.event)) this.#queueOrLeave(shared.of(event, this.#options.returnPrevious));
   }
 
-  /** Keeps an event of a revision that has more, if the watch wants it. True for the first one of a batch. */
+  /** Collects a matching event of a revision with several events. Returns true for the first event of a batch. */
   gather(event: DraftEvent): boolean {
     if (!this.#wants(event.event)) return false;
-    // A batch ends only when there is an event for the next one, so that the last of a revision is known as such.
+    // End a batch only when another event follows, so that the last batch of a revision is never flagged as continued.
     if (this.#gathered?.isFull(this.#limits.batch)) {
       this.#gathered.continue();
       this.take();
@@ -124,13 +124,13 @@ export class Watcher implements Watch {
     if (gathered !== null) this.#queueOrLeave(gathered);
   }
 
-  /** Tells its consumer that it has caught up. */
+  /** Notifies the consumer that the watch has caught up. */
   caughtUp(): void {
-    // This mark is also the answer to requests for progress that came while the watch was behind.
+    // This mark also satisfies the progress requests made while the watch was behind.
     this.#enqueueMark();
   }
 
-  /** Leaves the group, and goes on from this position once its consumer has pulled what is queued. */
+  /** Leaves the group, and resumes from this position once the consumer has drained the queue. */
   goOnFrom(position: Position): void {
     this.group?.remove(this);
     this.#gathered = null;
@@ -138,18 +138,21 @@ export class Watcher implements Watch {
     this.#wakeUp();
   }
 
-  /** Leaves the group, and goes on from where that one is. What is not queued of a revision is gathered again. */
+  /**
+   * Leaves the group and later resumes from the group's position. Collected events that were not queued are collected
+   * again.
+   */
   leave(): void {
     this.goOnFrom(this.#gathered?.first ?? this.group?.position ?? this.position);
   }
 
-  /** Goes on in another store of the same log; what is queued is still good. */
+  /** Moves the watch to another store of the same log. Queued batches remain valid. */
   moveTo(store: WatchedStore): void {
     this.#store = store;
     this.leave();
   }
 
-  /** Ends the watch with this error, once its consumer has pulled what is queued. */
+  /** Fails the watch with this error once the consumer has drained the queue. */
   fail(error: Error): void {
     this.#failure = error;
     this.goOnFrom(this.position);
@@ -190,7 +193,7 @@ export class Watcher implements Watch {
       this.goOnFrom(batch.first);
       return;
     }
-    // Who does not pull for long holds nothing.
+    // Release the queue of a consumer that has stopped pulling.
     this.#queue = [];
     this.#queuedBytes = 0;
     this.goOnFrom(next.first);
@@ -202,14 +205,14 @@ export class Watcher implements Watch {
   }
 
   #enqueueMark(): void {
-    // Marks that nobody pulls must not pile up, so a new one replaces the last.
+    // A new progress mark replaces the previous one, so that unread marks do not accumulate.
     const last = this.#queue.at(-1);
     if (last?.isMark) {
       this.#queue.pop();
       this.#queuedBytes -= last.sizeBytes;
     }
-    // A watch that begins in the future has all that it wants before its beginning: a consumer who goes on from a mark must not be
-    // told of anything older.
+    // A watch that starts in the future is complete up to its start. A consumer that resumes from the mark must not
+    // receive older events.
     this.#enqueue(QueuedBatch.mark(Math.max(this.#store.revision, this.position.revision - 1)));
   }
 
