@@ -1,17 +1,17 @@
-/** Time as the driver sees it, so that a simulated clock can stand in. */
+/** The member's interface to time, which the simulation replaces with its own clock. */
 
 export interface Timer {
   cancel(): void;
 }
 
 export interface Clock {
-  /** Milliseconds of a monotonic clock, with fractions. */
+  /** Monotonic time in fractional milliseconds. */
   nowMs(): number;
-  /** Milliseconds since 1970 as the machine's wall clock shows them: it may be wrong, and jump. */
+  /** The machine's wall-clock time in milliseconds since 1970. It can be wrong and can jump. */
   wallMs(): number;
-  /** Calls back once, not before `delayMs` from now. Does not keep the process alive by itself. */
+  /** Calls back once, after at least `delayMs`. The timer does not keep the process alive. */
   after(delayMs: number, callback: () => void): Timer;
-  /** Calls back at the end of this turn of the event loop, when everything that has already arrived was taken in. */
+  /** Calls back at the end of this event loop iteration, after all pending input has been processed. */
   soon(callback: () => void): void;
 }
 

@@ -1,4 +1,4 @@
-/** What a member answers its clients when it no longer carries out their requests. */
+/** The errors that a member returns once it no longer serves requests. */
 import { RequestError } from './request-error.ts';
 
 export type ClosedReason = 'Removed' | 'Stopping';
@@ -14,12 +14,12 @@ const WHAT: Readonly<Record<ClosedReason, { readonly certain: string; readonly u
   },
 };
 
-/** The error for a request that certainly did not happen. */
+/** The error for a request that certainly had no effect. */
 export function closed(reason: ClosedReason): RequestError {
   return new RequestError(reason === 'Removed' ? 'parked' : 'stopping', `${WHAT[reason].certain}: use another member`);
 }
 
-/** The error for a write that was given to a leader, so that its outcome is unknown. */
+/** The error for a write that was already handed to a leader, so that its outcome is unknown. */
 export function closedBeforeOutcome(reason: ClosedReason): RequestError {
   return new RequestError(
     'outcome_unknown',

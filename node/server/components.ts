@@ -1,6 +1,6 @@
 /**
- * Makes the parts of a replica, one layer after the other. A part knows others of its own layer and of those below. What comes
- * back up, from the disk, the state and the network, goes to the wheel that drives them all (raft-loop.ts).
+ * Builds the components of a replica, layer by layer. A component depends only on its own layer and those below. Events
+ * from the disk, the state machine and the network go up to the Raft loop, which drives all components (raft-loop.ts).
  */
 import { Raft } from '../raft/raft.ts';
 import type { MemberId, RaftCore } from '../raft/types.ts';
@@ -36,33 +36,33 @@ export type ComponentDependencies = {
   readonly directory: DataDirectory;
   readonly network: Network;
   readonly clock: Clock;
-  /** Random numbers that are uniform in [0, 1). */
+  /** Returns uniform random numbers in [0, 1). */
   readonly random: () => number;
   readonly options: MemberOptions;
   readonly observer: Observer;
   readonly callHandlers: LeaderCallHandlers;
-  /** Told when a peer refuses this member. */
+  /** Called when a peer refuses this member. */
   readonly refused: (reason: RefusedHandshake) => void;
 };
 
-/** What comes back up from the parts. The wheel takes it, because it has them all. */
+/** The events that components emit. The Raft loop handles them, because it has access to all components. */
 export type ComponentEvents = LogWriterEvents &
   AppliedStateEvents & {
-    /** Has a turn done soon. */
+    /** Schedules an iteration of the Raft loop. */
     schedule(): void;
-    /** Does a turn before it returns. */
+    /** Runs an iteration synchronously. */
     iterate(): void;
     received: NetworkEvents['frame'];
     receiving: NetworkEvents['receiving'];
     connected(peer: MemberId): void;
-    /** Answers a member's call `hash`. */
+    /** Handles the `hash` call from another member. */
     hashAsked(revision: number): Promise<string>;
   };
 
-/** What this member has on its disk: the log, the state that is applied from it, and the space that is left. */
+/** The components for the disk: the log, the applied state and the free space. */
 type DiskParts = { readonly log: LogWriter; readonly state: AppliedState; readonly space: SpaceGuard };
 
-/** What the members agree on, and how they reach each other. */
+/** The components for consensus and communication between members. */
 type AgreementParts = {
   readonly raft: RaftCore;
   readonly truncator: LogTruncator;
@@ -74,7 +74,7 @@ type AgreementParts = {
   readonly connections: Connections;
 };
 
-/** What is asked of the cluster, by clients and by the duties of its leader. */
+/** The components that handle requests from clients and from the leader's duties. */
 type RequestParts = {
   readonly writes: WritePath;
   readonly reads: ReadPath;
@@ -84,7 +84,7 @@ type RequestParts = {
 
 export type Components = DiskParts & AgreementParts & RequestParts;
 
-/** @param store null until the first snapshot of a member that joins */
+/** @param store null until a joining member has installed its first snapshot */
 export function assemble(given: ComponentDependencies, store: Store | null, loop: ComponentEvents): Components {
   const atStart = stateAtStart(given.directory.restored, store);
   const disk = diskParts(given, store, atStart, loop);

@@ -1,4 +1,4 @@
-/** Waits until something is true. Whoever changes the state that a condition reads has to call `changed`. */
+/** Waits for conditions to become true. Code that changes the state that a condition reads must call `changed`. */
 import type { Clock } from './clock.ts';
 
 type Waiter = {
@@ -15,7 +15,7 @@ export class Conditions {
     this.#clock = clock;
   }
 
-  /** Resolves with true as soon as the predicate holds, with false when it did not within the time. */
+  /** Resolves to true as soon as the predicate holds, or to false after the timeout. */
   until(holds: () => boolean, timeoutMs: number): Promise<boolean> {
     if (holds()) return Promise.resolve(true);
     return new Promise((resolve) => {
@@ -28,7 +28,7 @@ export class Conditions {
     });
   }
 
-  /** To be called whenever anything that a predicate reads may have changed. */
+  /** Call whenever state that a predicate reads may have changed. */
   changed(): void {
     if (this.#waiters.length === 0) return;
     this.#waiters = this.#waiters.filter((waiter) => {

@@ -1,18 +1,18 @@
-/** Makes the settings of the core and the store from the user's: milliseconds become ticks. */
+/** Derives the options of the Raft core and the store from the member's options, converting milliseconds to ticks. */
 import type { MemberId, RaftOptions } from '../raft/types.ts';
 import type { StoreOptions } from '../store/store.ts';
 import type { MemberOptions } from './options.ts';
 
 const MAX_COMMITTED_BYTES_PER_OUTPUT = 4 << 20;
 /**
- * How long a write of the log may hang: enough for a slow disk's worst second, and short enough that a hung disk does
- * not hold up the cluster (hashicorp/raft#503).
+ * How long a log write may stall. This tolerates a slow disk's worst second, but keeps a hung disk from blocking the
+ * cluster (hashicorp/raft#503).
  */
 const DISK_STALL_ELECTION_TIMEOUTS = 2;
 
 /**
- * How long the engine may take no writes. That is longer, because an engine that compacts may hold writes up for
- * seconds, and does so on every member, as all write the same.
+ * How long engine writes may stall. The limit is higher, because RocksDB compaction can stall writes for seconds, and
+ * does so on all members because they write the same data.
  */
 const STATE_STALL_ELECTION_TIMEOUTS = 5;
 

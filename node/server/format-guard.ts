@@ -1,11 +1,14 @@
-/** Keeps members from what they would misread: a cluster of a newer format, and entries that others do not know yet. */
+/**
+ * Protects members from data that they would misread: a newer cluster format, and entries that older members do not
+ * know.
+ */
 import { firstFormatOf } from '../store/commands.ts';
 import { NEWEST_FORMAT } from '../store/formats.ts';
 import type { Command } from '../store/types.ts';
 import { RequestError } from './request-error.ts';
 
 /**
- * Thrown when the cluster has agreed on a newer format than this build's, which must stop before it misreads anything.
+ * Thrown when the cluster uses a newer format than this build supports. The member must stop before it misreads data.
  */
 export class FormatTooNew extends Error {
   constructor(format: number) {
@@ -23,9 +26,9 @@ export function assertFormatEnabled(format: number): void {
 }
 
 /**
- * Refuses a command that members of the last release may not know yet: they would stop at its entry.
+ * Rejects a command that members of an earlier release may not know, because they would stop at its entry.
  *
- * @param format the cluster's
+ * @param format the cluster format
  * @throws RequestError `invalid_request`, which says that all members must be upgraded first
  */
 export function assertKnownToAll(command: Command, format: number): void {
@@ -33,7 +36,7 @@ export function assertKnownToAll(command: Command, format: number): void {
   if (format < since) throw notKnownToAll(format, since);
 }
 
-/** @param format the highest that all members speak, as far as is known */
+/** @param format the highest format that all members are known to support */
 export function notKnownToAll(format: number, since: number): RequestError {
   return new RequestError(
     'invalid_request',

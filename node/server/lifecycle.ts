@@ -1,6 +1,6 @@
 /**
- * Takes a member from one state to the next, from parked to serving and back: by what its data folder holds, by what it
- * is told, and by what its peers say of it. The driver of a member that belongs to a cluster is `Replica`.
+ * Moves a member between its states, from parked to serving and back. Transitions depend on the data directory, on
+ * requests to bootstrap, join or recover, and on refusals by peers. `Replica` runs a member that belongs to a cluster.
  */
 import type { ParkedReason } from '../../client/types.ts';
 import { NO_MEMBER, type RaftEvent } from '../raft/types.ts';
@@ -27,25 +27,25 @@ import type { MemberEvent } from './types.ts';
 export type LifecycleDependencies = {
   readonly options: MemberOptions;
   /**
-   * Fetches the snapshot that a founding record names. Without this function the record's path is read as it is, and
-   * the snapshot is not checked.
+   * Fetches the snapshot that a bootstrap record names. Without this function, the record's path is read directly and
+   * the snapshot is not verified.
    */
   readonly initialSnapshot?: FetchSnapshot;
-  /** Opens the folder as it is on disk now; called anew after each grant. */
+  /** Opens the data directory in its current state. Called again after each grant. */
   readonly openDirectory: () => Promise<DataDirectory>;
   readonly createNetwork: () => Network;
   readonly clock: Clock;
-  /** Random numbers that are uniform in [0, 1). */
+  /** Returns uniform random numbers in [0, 1). */
   readonly random: () => number;
   readonly observer: Observer;
-  /** Ends the process, because the member can promise nothing more. */
+  /** Terminates the process, because the member can no longer keep its guarantees. */
   readonly onFatal: (error: unknown) => void;
 };
 
-/** Calls that the lifecycle passes on, because they are not its own affair. */
+/** Calls and events that the lifecycle delegates to its owner. */
 export type LifecycleHooks = {
   readonly callHandlers: LeaderCallHandlers;
-  /** The state has changed, so a waiting call may have to look again. */
+  /** The state has changed, so waiting calls must check their conditions again. */
   changed(): void;
 };
 
@@ -55,11 +55,11 @@ export class Lifecycle {
   readonly #fromSnapshot: SnapshotBootstrap | null;
   readonly #refusedByPeers: RefusedByPeers;
   readonly #listeners = new Set<(event: MemberEvent) => void>();
-  /** Lets one change of state happen at a time: a grant and a stop must not cross. */
+  /** Serializes state transitions, so that a grant and a stop cannot interleave. */
   readonly #transitions = new Mutex();
   #phase: Phase = parked('Starting', 'loading the data directory');
   #directory: DataDirectory | null = null;
-  /** Who this member is, from a folder whose rest could not be read: whoever replaces the member needs to know that. */
+  /** The identity from a data directory that is otherwise unreadable. It is needed to replace the member. */
   #identity: Identity | null = null;
 
   constructor(dependencies: LifecycleDependencies, hooks: LifecycleHooks) {
@@ -86,17 +86,17 @@ export class Lifecycle {
     return this.#phase;
   }
 
-  /** The driver of a member that belongs to a cluster; null while parked. */
+  /** The running replica, or null while parked. */
   get replica(): Replica | null {
     return this.#phase.state === 'Parked' ? null : this.#phase.replica;
   }
 
-  /** The data folder; null until it could be opened. */
+  /** The data directory, or null until it has been opened. */
   get directory(): DataDirectory | null {
     return this.#directory;
   }
 
-  /** Who this member is, as far as the folder could be read. */
+  /** This member's identity, if it could be read from the data directory. */
   get identity(): Identity | null {
     return this.#directory?.identity ?? this.#identity;
   }
@@ -107,8 +107,8 @@ export class Lifecycle {
   }
 
   /**
-   * Opens the folder and goes on with what it holds. Rejects when the folder cannot be opened for a reason that does
-   * not lie in its content.
+   * Opens the data directory and continues from its contents. Rejects if opening fails for a reason other than the
+   * contents.
    */
   async open(): Promise<void> {
     try {
@@ -163,14 +163,15 @@ export class Lifecycle {
         const tail = replica.unappliedEntries();
         await this.#grant(() => directory.acceptRecovery(record, replica.id, tail), true);
       } catch (error) {
-        // The replica is halted, and the disk may be of the old or the new cluster: the next start will see which.
+        // The replica is halted, and the disk may belong to the old or the new cluster. The next startup determines
+        // which.
         this.#with.onFatal(error);
         throw error;
       }
     });
   }
 
-  /** Hands leadership over, finishes what was accepted, says goodbye, closes; all within the stop timeout. */
+  /** Transfers leadership, finishes accepted requests, notifies peers and closes, all within the stop timeout. */
   stop(): Promise<void> {
     this.#fromSnapshot?.stop();
     return this.#transitions.run(async () => {
@@ -227,7 +228,7 @@ export class Lifecycle {
     });
   }
 
-  /** The founder in the record that is this member. */
+  /** This member's entry among the record's initial members. */
   #initialMemberIn(record: BootstrapRecord): BootstrapRecord['founders'][number] {
     const { incarnation } = this.#grantable().identity;
     const self = record.founders.find((initialMember) => initialMember.incarnation === incarnation);
@@ -238,7 +239,7 @@ export class Lifecycle {
     );
   }
 
-  /** Makes a record durable and then opens the folder anew, in the same way as after a restart. */
+  /** Makes a record durable, and then reopens the data directory as after a restart. */
   async #grant(accept: () => Promise<void>, isReplacing = false): Promise<void> {
     const directory = this.#directory as DataDirectory;
     const wasParked = this.#phase.state === 'Parked';
@@ -270,7 +271,7 @@ export class Lifecycle {
     );
   }
 
-  /** Makes the status of a member that waits to be told what to do say what it is doing. */
+  /** Sets the status message of a member that is waiting to bootstrap or join. */
   #showWaiting(message: string): void {
     if (this.#phase.state === 'Parked' && this.#phase.reason === 'NoData') this.#become(parked('NoData', message));
   }

@@ -1,11 +1,11 @@
-/** A watch that hands on the batches of another, and lets its owner step in between. */
+/** Wraps a watch with hooks for its batches and errors. */
 import { batchesOf } from '../store/watch/watch-batches.ts';
 import type { Watch, WatchBatch } from './types.ts';
 
 export type WatchMapping = {
-  /** Called before each batch is handed on. What it throws, the consumer gets in place of the batch. */
+  /** Called before each batch is delivered. If it throws, the consumer gets the error instead of the batch. */
   readonly beforeBatch?: () => void;
-  /** Turns the error that ends the watch into the one that its consumer gets. */
+  /** Maps the error that ends the watch to the error that the consumer gets. */
   readonly errorOf?: (error: unknown) => unknown;
 };
 

@@ -1,4 +1,4 @@
-/** The status of a member, made of what it knows without asking anyone, and the membership as callers see it. */
+/** The types of a member's status, which uses only local information, and of the membership as callers see it. */
 import type { ParkedReason } from '../../client/types.ts';
 import type { PeerProgress, Role } from '../raft/types.ts';
 import type { BootstrapRecord } from '../storage/types.ts';
@@ -6,22 +6,22 @@ import { isVoter } from '../store/execute/membership.ts';
 import type { Replication } from '../store/replication/state.ts';
 import type { MemberRecord, Membership } from '../store/types.ts';
 
-/** What a member tells of itself in every state. */
+/** The status that a member reports, in any state. */
 export type MemberStatus = ParkedStatus | RunningStatus;
 
 type OwnStatus = {
   readonly name: string;
-  /** Null until the data folder is read. */
+  /** Null until the data directory has been read. */
   readonly incarnation: string | null;
   readonly peerAddress: string;
   readonly clientUrl: string;
   readonly version: string;
-  /** The highest format that this build speaks. */
+  /** The highest format that this build supports. */
   readonly format: number;
   readonly uptimeSeconds: number;
-  /** The cluster that the member belongs to, or has agreed to found. */
+  /** The cluster that the member belongs to or has agreed to bootstrap. */
   readonly clusterId: string | null;
-  /** The record that the cluster was founded with. */
+  /** The record with which the cluster was bootstrapped. */
   readonly founding: BootstrapRecord | null;
 };
 
@@ -29,7 +29,7 @@ export type ParkedStatus = OwnStatus & {
   readonly state: 'Parked';
   readonly reason: ParkedReason;
   readonly message: string;
-  /** The members that this one was told to form a cluster with, as long as it has no data. */
+  /** The configured initial members, reported while this member has no data. */
   readonly initialCluster: readonly string[] | null;
 };
 
@@ -38,7 +38,7 @@ export type RunningStatus = OwnStatus & {
   readonly memberId: number;
   readonly role: Role | 'Learner';
   readonly term: number;
-  /** The leader's id; 0 when none is known. */
+  /** The leader's ID, or 0 if none is known. */
   readonly leader: number;
   readonly commit: number;
   readonly applied: number;
@@ -48,15 +48,15 @@ export type RunningStatus = OwnStatus & {
   readonly lastTerm: number;
   readonly databaseBytes: number;
   readonly logBytes: number;
-  /** Whether growth is refused because the disk is almost full. */
+  /** Whether writes that grow the store are rejected because the disk is almost full. */
   readonly isSpaceLow: boolean;
   /** Null before the first snapshot has arrived. */
   readonly store: StoreStatus | null;
-  /** The membership as this member has applied it; null before it knows any. */
+  /** The membership that this member has applied, or null if it has none yet. */
   readonly membership: ShownMembership | null;
-  /** Whether the cluster would have no quorum without this member, as far as its connections tell. */
+  /** Whether the cluster would lose its quorum without this member, judging by its connections. */
   readonly isQuorumCritical: boolean;
-  /** What a leader knows of the other members; null where another member leads. */
+  /** The leader's view of the other members. Null unless this member is the leader. */
   readonly peers: readonly PeerStatus[] | null;
 };
 
@@ -65,9 +65,9 @@ export type StoreStatus = {
   readonly format: number;
   readonly revision: number;
   readonly compactedRevision: number;
-  /** Ids of the members whose keys were found to differ; 0 when no quorum tells whose are wrong. */
+  /** The IDs of the members whose keys differ, or 0 if no quorum shows which members are wrong. */
   readonly corruptMembers: readonly number[];
-  /** Whether every call needs a user. */
+  /** Whether every call requires an authenticated user. */
   readonly isAuthEnabled: boolean;
   readonly replication: Replication;
 };
@@ -78,13 +78,13 @@ export type PeerStatus = Pick<PeerProgress, 'id' | 'match' | 'state'> & {
   readonly roundTripMs: number | null;
 };
 
-/** The membership, with more about each member that callers ask for. */
+/** The membership, with additional details about each member. */
 export type ShownMembership = Omit<Membership, 'members'> & { readonly members: readonly ShownMember[] };
 
 export type ShownMember = MemberRecord & {
-  /** Whether the member votes; during a joint change, in either half. */
+  /** Whether the member votes. In a joint configuration, the members of both voter sets do. */
   readonly isVoter: boolean;
-  /** The member's address for clients; null before it has connected. */
+  /** The member's client URL, or null until it has connected. */
   readonly clientUrl: string | null;
 };
 

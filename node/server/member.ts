@@ -1,7 +1,7 @@
 /**
- * One member as its doors for clients see it. It decides which calls are taken in which state (phase.ts) and where each
- * is answered: by the store, after a round of confirmation, by the log, or by the leader. How a member gets from one
- * state to the next is in lifecycle.ts.
+ * The member behind the client APIs. It decides which calls are accepted in which state (phase.ts) and routes each
+ * call: to the store, directly or after a ReadIndex round, through the log, or to the leader. See lifecycle.ts for
+ * state transitions.
  */
 import type { ApiReadiness } from '../../client/types.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
@@ -56,14 +56,14 @@ import type {
 import { withDefaults } from './writes/command-defaults.ts';
 import { type PrefixStatus, QuotaGuard } from './writes/quota-guard.ts';
 
-/** How long calls without a timeout of their own wait for a member that has just been started. */
+/** How long calls without their own timeout wait for a newly started member to catch up. */
 const CATCHING_UP: RequestOptions = { timeoutMs: 5000 };
 
 export type MemberCounts = StoreStats & {
   readonly proposalsPending: number;
-  /** What is kept of the log for whoever archives it. */
+  /** The size of the log that is retained for archiving. */
   readonly logArchiveBytes: number;
-  /** See `LeaderDuties`. Only the leader knows. */
+  /** See `LeaderDuties`. Known only on the leader. */
   readonly behindSourceMs: number;
   readonly limits: readonly PrefixStatus[];
 };
@@ -113,7 +113,7 @@ export class LocalMember implements Member {
     );
   }
 
-  /** The driver, for metrics and the simulation; null while parked. Requests go through the methods below. */
+  /** The replica, for metrics and the simulation. Null while parked. Requests must use the methods below. */
   get replica(): Replica | null {
     return this.#lifecycle.replica;
   }
@@ -122,7 +122,7 @@ export class LocalMember implements Member {
     return this.#lifecycle.phase;
   }
 
-  /** The numbers that metrics show; all zero while there is nothing to count. */
+  /** Values for metrics. They are all zero while the member has no state. */
   counts(): MemberCounts {
     const { replica } = this;
     return {
@@ -211,11 +211,13 @@ export class LocalMember implements Member {
     return this.propose(command, options);
   }
 
-  /** Proposes where prefixes have limits. It is a function of its own because its closures would cost every write. */
+  /**
+   * Proposes a command subject to quotas. It is a separate function, so that other writes do not pay for its closures.
+   */
   #proposeWithin(store: Store, replica: Replica, command: Command, options: WriteOptions): Promise<Result> {
     const newestVersions = (keys: readonly Buffer[]) =>
       this.#readStore(replica, options, (present) => present.newestVersions(keys));
-    // Leader time as this member knows it: that of the last entry, and what has passed since.
+    // Estimate leader time as the time of the last entry plus the time since it was applied.
     const timeMs = store.timeMs + this.#with.clock.nowMs() - replica.writes.lastAppliedMs;
     return this.#guard.submit(command, { usage: store.usage, newestVersions }, timeMs, () =>
       replica.writes.submit(command, options),
@@ -250,8 +252,8 @@ export class LocalMember implements Member {
     if (range.rangeEnd !== null && !range.countOnly)
       return this.#turns.run(read, resultBytes, deadlineMs, options.isWanted);
     const result = await read();
-    // Room is checked a second time, after the read: thousands of reads may have come together, each with a large
-    // value. What was read is thrown away then.
+    // Check the budget again after the read, because thousands of concurrent reads may each have returned a large
+    // value. If it is exceeded, the result is discarded.
     this.responseBudget.assertCapacity();
     return result;
   }
@@ -333,7 +335,7 @@ export class LocalMember implements Member {
   async leaseKeys(lease: LeaseId, options: RequestOptions): Promise<readonly Buffer[]> {
     const replica = this.#serving();
     await replica.reads.barrier(options);
-    // These keys are read however many answers are held: without them no lease is renewed.
+    // This read bypasses the response budget, because leases cannot be renewed without it.
     return this.#readStore(replica, options, (store) => store.leaseKeys(lease));
   }
 
@@ -372,7 +374,7 @@ export class LocalMember implements Member {
     } else if (change.kind === 'AddUnclaimed' || change.kind === 'UpdateAddress') {
       assertValidPeerAddress(change.peerAddress);
     }
-    // A leader of an older version would propose even a change that it does not know itself.
+    // Check here, because an older leader would propose even a change that it does not know.
     const command = { kind: 'ChangeMembership', change, expectedConfigIndex: expectedConfigIndex ?? 0 } as const;
     assertKnownToAll(command, this.#serving().state.clusterFormat);
     const body = { change, expectedConfigIndex, timeoutMs: options.timeoutMs };
@@ -409,18 +411,17 @@ export class LocalMember implements Member {
     return this.#serving().committedLog.read(from, signal);
   }
 
-  /** Hands leadership over, finishes what was accepted, says goodbye, closes; all within the stop timeout. */
+  /** Transfers leadership, finishes accepted requests, notifies peers and closes, all within the stop timeout. */
   stop(): Promise<void> {
     return this.#lifecycle.stop();
   }
 
-  /** Waits until the store has what this read has to see. */
+  /** Waits until the store is recent enough for the read's consistency level. */
   #awaitState(replica: Replica, options: ReadOptions): Promise<void> | undefined {
     if (options.consistency === 'linearizable') return replica.reads.barrier(options);
     return replica.hasCaughtUp ? undefined : this.caughtUp(options);
   }
 
-  /** When the caller of a read gives up. */
   #deadlineOf({ timeoutMs, maxWaitMs = timeoutMs }: RequestOptions): number {
     return this.#with.clock.nowMs() + maxWaitMs;
   }
@@ -431,8 +432,8 @@ export class LocalMember implements Member {
   }
 
   /**
-   * Reads from the store. When a snapshot replaces the state meanwhile, the engine is closed under the read: it is then
-   * repeated on the new state, once that is there.
+   * Reads from the store. If a snapshot replaces the state and closes the engine during the read, the read is retried
+   * on the new state.
    */
   async #readStore<T>(replica: Replica, { timeoutMs }: RequestOptions, read: (store: Store) => Promise<T>): Promise<T> {
     const store = replica.state.servingStore();
@@ -451,8 +452,8 @@ export class LocalMember implements Member {
   }
 
   /**
-   * Asks the leader. While leadership moves, the member that is asked may no longer lead: it has then done nothing, and
-   * the next leader is asked.
+   * Calls the leader. During a leader change, the called member may no longer lead. The call then had no effect and is
+   * retried on the next leader.
    */
   async #callLeader<N extends CallName>(name: N, body: CallBody<N>, options: RequestOptions): Promise<CallResult<N>> {
     const replica = this.#serving();
@@ -473,7 +474,7 @@ export class LocalMember implements Member {
   }
 }
 
-/** Whether the member that was asked does not lead; it may know no other leader yet. */
+/** Whether the called member is not the leader. It may not know a leader yet. */
 function isNotLeader(error: unknown): boolean {
   return error instanceof RequestError && (error.code === 'not_leader' || error.code === 'no_leader');
 }

@@ -1,4 +1,4 @@
-/** What a member reports of its work. Metrics and logs are built on it; the driver knows neither. */
+/** The events that a member reports. Metrics and logs are built on this interface, so the member depends on neither. */
 import type { RaftEvent, Refusal } from '../raft/types.ts';
 
 export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
@@ -6,17 +6,17 @@ export type LogLevel = 'debug' | 'info' | 'warn' | 'error';
 export type ProposalRefusal = Refusal | 'NoLeader' | 'NoSpace' | 'Overloaded' | 'Stopping';
 
 export type Observer = {
-  /** One line of the log, with a stable event name; never with a key or a value of a user. */
+  /** Logs one line with a stable event name. The fields must never include user keys or values. */
   log(level: LogLevel, event: string, fields: Readonly<Record<string, unknown>>): void;
   raftEvent(event: RaftEvent): void;
-  /** One durable write of the log: how long it took and what it held. */
+  /** The duration and size of one durable log write. */
   logAppended(seconds: number, entries: number, bytes: number): void;
-  /** How long it took from a leader's append until a quorum had the batch. */
+  /** The time from the leader's append until a quorum had the batch. */
   quorumReached(seconds: number): void;
-  /** How long it took from sending entries to a peer until it acknowledged them. */
+  /** The time from sending entries to a peer until it acknowledged them. */
   replicated(seconds: number): void;
   batchApplied(seconds: number, entries: number): void;
-  /** The engine has taken everything that was applied since the last time; `seconds` is how long that took. */
+  /** The duration of one write of the applied changes to the engine. */
   wroteOut(seconds: number): void;
   proposalsCommitted(count: number): void;
   proposalRefused(reason: ProposalRefusal): void;

@@ -1,4 +1,4 @@
-/** The options of a driver; `node/config` makes them from the user's settings. */
+/** The options of a member, which `node/config` derives from the user's settings. */
 
 import type { BlockSizes } from '../store/rows/key-blocks.ts';
 import type { CacheLimits } from '../store/rows/version-cache.ts';
@@ -10,8 +10,8 @@ export type MemberOptions = {
   readonly clientUrl: string;
   readonly version: string;
   /**
-   * The members that this one was told to form a cluster with: `NAME=CLIENT_URL` or the URL of each, sorted. The others
-   * see this list, and must have the same.
+   * The configured initial members, each as `NAME=CLIENT_URL` or a URL, sorted. The other members can see this list and
+   * must have the same one.
    */
   readonly initialCluster?: readonly string[];
   readonly timing: {
@@ -23,31 +23,33 @@ export type MemberOptions = {
     readonly maxProposalsInFlight: number;
     readonly maxProposalBytesInFlight: number;
     readonly maxUncommittedBytes: number;
-    /** The log is cut when it holds more bytes than this. */
+    /** The log is truncated when it exceeds this size. */
     readonly maxLogBytes: number;
-    /** How many bytes of the log a cut leaves for slow followers. */
+    /** The size of the tail that truncation keeps for slow followers. */
     readonly logTailBytes: number;
-    /** How long the log may become for a follower that gets a snapshot, or would need one of a large store. */
+    /**
+     * The maximum log size while the log is kept for a follower that is receiving a snapshot or would need a large one.
+     */
     readonly maxAwaitedLogBytes: number;
     readonly maxEntriesBytesPerMessage: number;
     readonly maxInflightMessages: number;
     readonly maxInflightBytes: number;
     readonly watcherQueueBytes: number;
-    /** How much of a revision a watch is given at once; the store's own choice where this is left out. */
+    /** The limits of one watch batch. Defaults to the store's value. */
     readonly watchBatch?: BatchLimits | undefined;
-    /** How many of the newest versions a store keeps in memory; the store's own choice where this is left out. */
+    /** The limits of the cache of newest versions. Defaults to the store's value. */
     readonly recentVersions?: CacheLimits | undefined;
-    /** How many keys a store counts together; the store's own choice where this is left out. */
+    /** The sizes of the blocks in which keys are counted. Defaults to the store's value. */
     readonly blockSizes?: BlockSizes | undefined;
-    /** From how many keys on a store deletes in pieces; the store's own choice where this is left out. */
+    /** The number of keys above which a delete runs in steps. Defaults to the store's value. */
     readonly maxHeldEvents?: number | undefined;
-    /** How many bytes of answers may wait for clients to read them, over all connections. */
+    /** The maximum size of the responses that wait for clients to read them, across all connections. */
     readonly maxBufferedResponseBytes: number;
     readonly minFreeBytes: number;
     readonly resumeFreeBytes: number;
   };
-  /** History older than this is compacted by the leader; 0 keeps all. */
+  /** The leader compacts history older than this. 0 keeps all history. */
   readonly historyRetentionMs: number;
-  /** How long a clean stop may take. */
+  /** The time limit for a graceful shutdown. */
   readonly stopTimeoutMs: number;
 };

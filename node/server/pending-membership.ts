@@ -1,6 +1,6 @@
 /**
- * Tells what a Configuration entry is going to make of the membership, before it is applied: the core needs to know who
- * will count then. Pure.
+ * A pure function that predicts the membership after a Configuration entry, because the Raft core needs the future
+ * voters before the entry is applied.
  */
 import type { Entry } from '../raft/types.ts';
 import { decodeProposal } from '../store/codec/codec.ts';
@@ -8,10 +8,10 @@ import { applyMembershipChange, leaveJoint } from '../store/execute/membership.t
 import type { Membership } from '../store/types.ts';
 
 /**
- * The membership after this entry. The entry may still turn out void for a reason that lies outside of the membership,
- * such as a permission that was taken away: the core has then told more members of its commit than was needed.
+ * The membership after this entry. The entry can still fail for an unrelated reason, such as a revoked permission. The
+ * core has then merely announced the commit to more members than necessary.
  *
- * @param membership what the Configuration entry before this one makes of it
+ * @param membership the membership after the previous Configuration entry
  */
 export function membershipAfter(membership: Membership, { index, data }: Entry): Membership {
   if (data.length === 0) return leaveJoint(membership, index);

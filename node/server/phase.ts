@@ -1,4 +1,4 @@
-/** The state of a member: parked and why, joining, or a member (contract, "What a member is"). */
+/** The state of a member: parked with a reason, joining, or a full member. */
 import type { ParkedReason } from '../../client/types.ts';
 import { closed } from './closed-errors.ts';
 import type { Replica } from './replica.ts';
@@ -15,7 +15,7 @@ export function parked(reason: ParkedReason, message: string): Parked {
   return { state: 'Parked', reason, message };
 }
 
-/** The driver that answers requests. @throws RequestError unless this is a member of a cluster */
+/** The replica that serves requests. @throws RequestError unless this member belongs to a cluster */
 export function serving(phase: Phase): Replica {
   if (phase.state === 'Member') {
     if (phase.replica.wasRemoved) throw closed('Removed');

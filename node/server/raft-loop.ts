@@ -1,7 +1,7 @@
 /**
- * One turn of the wheel that drives a member of a cluster: take what has arrived, step the core, carry out what it says. A
- * turn is scheduled when something arrives and none is pending, so batches grow with load by themselves and nothing on the
- * way of a write waits for a timer.
+ * The Raft loop, which drives a member of a cluster. Each iteration takes the pending input, steps the Raft core and
+ * executes its output. An iteration is scheduled when input arrives and none is pending, so batches grow with load and
+ * the write path never waits for a timer.
  */
 import type {
   AppendToken,
@@ -23,17 +23,17 @@ import { Ticker } from './ticker.ts';
 import { CommitNotifier } from './writes/commit-notifier.ts';
 
 export type RaftLoopEvents = {
-  /** Something has changed that a waiting call may look at: role, membership, applied state. */
+  /** The role, the membership or the applied state has changed, which a waiting call may depend on. */
   changed(): void;
   raft(event: RaftEvent): void;
   membershipChanged(membership: Membership): void;
-  /** This member cannot go on: its disk failed, an invariant is broken, or it met what only a later version reads. */
+  /** This member cannot continue: its disk failed, an invariant is broken, or it found data from a later version. */
   fatal(error: unknown): void;
 };
 
-/** How often deadlines and rare duties are looked after. */
+/** The interval for checking deadlines and running periodic tasks. */
 const HOUSEKEEPING_MS = 50;
-/** How long a report of a low disk may take: until housekeeping comes again, because the next one repeats a lost one. */
+/** A low-space report times out at the next housekeeping run, which sends a new one. */
 const SPACE_REPORT_TIMEOUT_MS = HOUSEKEEPING_MS;
 
 export class RaftLoop implements ComponentEvents {
@@ -46,7 +46,7 @@ export class RaftLoop implements ComponentEvents {
   #isStopped = false;
   #lastHousekeepingMs = 0;
 
-  /** @param store null until the first snapshot of a member that joins */
+  /** @param store null until a joining member has installed its first snapshot */
   constructor(dependencies: ComponentDependencies, store: Store | null, events: RaftLoopEvents) {
     const { clock, options } = dependencies;
     this.#with = dependencies;
@@ -72,7 +72,7 @@ export class RaftLoop implements ComponentEvents {
     this.#events.fatal(error);
   }
 
-  /** Schedules a turn, unless one is scheduled already. */
+  /** Schedules an iteration, unless one is already scheduled. */
   schedule(): void {
     if (this.#isIterationScheduled || this.#isStopped) return;
     this.#isIterationScheduled = true;
@@ -84,7 +84,7 @@ export class RaftLoop implements ComponentEvents {
     if (!this.#isStopped) this.iterate();
   };
 
-  /** Does one turn before it returns. */
+  /** Runs one iteration synchronously. */
   iterate(): void {
     const { raft, writes, reads } = this.components;
     const mayHoldCommit = this.#commitNotifier.mayWait;
@@ -141,7 +141,7 @@ export class RaftLoop implements ComponentEvents {
     this.#events.changed();
   }
 
-  /** The way back from the disk: what has waited for these entries to be durable goes on. */
+  /** Called when entries are durable. Sends the replies that waited for them and notifies the core. */
   appended(token: AppendToken, replies: readonly Message[]): void {
     this.components.peers.send(replies);
     this.components.raft.appended(token);
@@ -210,7 +210,7 @@ export class RaftLoop implements ComponentEvents {
   #runHousekeeping(nowMs: number): void {
     const { state, writes, reads, calls, leadership, space, truncator, peers, leader } = this.components;
     this.#lastHousekeepingMs = nowMs;
-    // The mere passing of time makes a leader that is missing a lost one, which callers may wait for.
+    // A missing leader becomes lost through time alone, and callers may be waiting for that.
     if (!leader.isKnown) this.#events.changed();
     writes.expire(nowMs);
     reads.expire(nowMs);
@@ -223,7 +223,7 @@ export class RaftLoop implements ComponentEvents {
     state.runHousekeeping(space.isLow);
   }
 
-  /** Tells the leader that this member's disk is low, again and again while that lasts. */
+  /** Reports low disk space to the leader, repeatedly for as long as it lasts. */
   #reportLowSpace(): void {
     const { leader } = this.components;
     if (!leader.isKnown || leader.isSelf) return;

@@ -1,4 +1,6 @@
-/** Checks what must hold before a member gives up its cluster: once it has halted, it can only go on as another one. */
+/**
+ * The preconditions for recovery. They are checked first, because a halted member can continue only in a new cluster.
+ */
 import { GrantConflict } from '../storage/errors.ts';
 import { grantRecovery } from '../storage/grants.ts';
 import type { Identity, RecoveryRecord } from '../storage/types.ts';

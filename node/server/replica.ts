@@ -1,6 +1,6 @@
 /**
- * The driver of a member that belongs to a cluster: the parts that clients' calls go to, from its start to its end. The
- * wheel turns them (raft-loop.ts).
+ * A running member of a cluster, from start to stop. It exposes the components that serve client calls, which the Raft
+ * loop drives (raft-loop.ts).
  */
 import { type Entry, type MemberId, NO_MEMBER, type RaftStatus } from '../raft/types.ts';
 import type { ClusterId, PeerHint } from '../storage/types.ts';
@@ -15,10 +15,10 @@ import { RaftLoop, type RaftLoopEvents } from './raft-loop.ts';
 import { CommittedLog } from './reads/committed-log.ts';
 
 export type ReplicaDependencies = Omit<ComponentDependencies, 'refused'> & {
-  /** Members to look for until the first snapshot tells the membership; empty for a member that has state. */
+  /** The peers to connect to until the first snapshot provides the membership. Empty for a member that has state. */
   readonly peerHints: readonly PeerHint[];
   readonly events: RaftLoopEvents & {
-    /** Told when a peer refuses this member. */
+    /** Called when a peer refuses this member. */
     refused(reason: RefusedHandshake): void;
   };
 };
@@ -80,16 +80,17 @@ export class Replica {
   }
 
   /**
-   * Whether a peer has applied this member's removal. It goes on voting, since others may need that to learn of the removal;
-   * but nobody carries out what its clients ask for, and ids are never used again.
+   * Whether a peer has applied this member's removal. The member keeps voting, because others may need its vote to
+   * learn of the removal. Its clients' requests can no longer succeed, and its ID is never reused.
    */
   get wasRemoved(): boolean {
     return this.#wasRemoved;
   }
 
   /**
-   * Whether this member has applied what was committed when it was started. Its disk may be behind what its clients had read from
-   * it before it was stopped, and only the leader knows how far; where that is lost, nobody does, and there is nothing to wait for.
+   * Whether this member has applied everything that was committed when it started. Its disk may be behind what clients
+   * read from it before the restart, and only the leader knows how far. If the leader is lost, there is nothing to wait
+   * for.
    */
   get hasCaughtUp(): boolean {
     return this.#hasCaughtUp || this.leader.isLost;
@@ -99,14 +100,14 @@ export class Replica {
     return this.#loop.components.raft.status();
   }
 
-  /** The entries of the log beyond the applied state, whether they are known to be committed or not. */
+  /** The log entries after the applied index, whether or not they are known to be committed. */
   unappliedEntries(): readonly Entry[] {
     return this.#loop.components.raft.entriesFrom(this.state.appliedIndex + 1, Number.MAX_SAFE_INTEGER);
   }
 
   /**
-   * Hands leadership over, lets accepted writes finish, says goodbye, and leaves the folder ready to be closed.
-   * @param timeoutMs how long everything that depends on others may take
+   * Transfers leadership, finishes accepted writes and notifies peers, after which the data directory can be closed.
+   * @param timeoutMs the time limit for the steps that depend on other members
    */
   async stop(timeoutMs: number): Promise<void> {
     const { clock, options } = this.#with;
@@ -121,8 +122,8 @@ export class Replica {
   }
 
   /**
-   * Stops at once, with no more than a goodbye to peers. It also stops a replica that has failed, so that nobody waits
-   * for it any longer.
+   * Stops immediately, only sending a goodbye to peers. It also works on a failed replica, and releases all waiting
+   * callers.
    */
   halt(): Promise<void> {
     this.#halted ??= this.#halt();
@@ -133,7 +134,7 @@ export class Replica {
     try {
       await this.reads.barrier({ timeoutMs: Number.POSITIVE_INFINITY });
     } catch {
-      return; // it stops, or was removed
+      return; // this member is stopping or was removed
     }
     this.#hasCaughtUp = true;
     this.#with.events.changed();

@@ -1,6 +1,6 @@
 import type { ApiErrorBody, ApiErrorCode } from '../../client/types.ts';
 
-/** Why a request was not carried out; `code` decides the HTTP status and the gRPC code. */
+/** The reason why a request failed. `code` determines the HTTP status and the gRPC code. */
 export class RequestError extends Error {
   readonly code: ApiErrorCode;
   readonly detail: Omit<ApiErrorBody['error'], 'code' | 'message'>;

@@ -1,33 +1,35 @@
 /**
- * Counts the answers that wait for clients to read them, over all connections, HTTP and gRPC together: clients that ask
- * and do not read must not make memory grow. At the limit new reads are refused, and answers that nobody takes are
- * broken off, the oldest first.
+ * Limits the memory of the responses that wait for clients to read them, across all HTTP and gRPC connections. At the
+ * limit, new reads are rejected and stalled responses are aborted, oldest first. Clients that do not read therefore
+ * cannot exhaust memory.
  */
 import { RequestError } from './request-error.ts';
 
-/** Smaller answers are not worth counting one by one; larger ones count until their last byte has left. */
+/** Smaller responses are not tracked individually. Larger ones count until their last byte has been sent. */
 export const LARGE_RESPONSE_BYTES: number = 64 * 1024;
-/** A client that reads is never broken off: it takes its answer within this time, and then at least a MiB a second. */
+/**
+ * A response is never aborted if its client starts reading within this time and then reads at least 1 MiB per second.
+ */
 const MAX_WAIT_MS = 5000;
 const SLOWEST_BYTES_PER_MS = 1024;
-/** How often the list of all held answers is looked through, at the most. */
+/** The minimum interval between scans of the buffered responses. */
 const LOOK_EVERY_MS = 100;
 
 export type BufferedResponse = {
   add(bytes: number): void;
   /**
-   * This many bytes have left, and more may follow.
-   * @param freedBytes how much memory is free with it: none, while other bytes of the same buffer wait
+   * Records that this many bytes were sent. More may follow.
+   * @param freedBytes the memory that this frees, which is 0 while other bytes of the same buffer are pending
    */
   took(bytes: number, freedBytes: number): void;
-  /** All bytes have left, or nobody wants the rest any more. */
+  /** Call when all bytes have been sent or the client is gone. */
   end(): void;
 };
 
 export class ResponseBudget {
   readonly #nowMs: () => number;
   readonly #maxBytes: number;
-  /** The held answers, oldest first. */
+  /** The buffered responses, oldest first. */
   readonly #held = new Set<Held>();
   #bytes = 0;
   #lastLookMs = Number.NEGATIVE_INFINITY;
@@ -42,8 +44,8 @@ export class ResponseBudget {
   }
 
   /**
-   * @param breakOff ends the answer's connection or stream, when it is late and there is no room
-   * @param isWhole whether all of the answer is there already, and only its end will be told
+   * @param breakOff closes the response's connection or stream if it is overdue and the budget is exhausted
+   * @param isWhole whether the response is already complete, so that only its end will be reported
    */
   hold(bytes: number, breakOff: () => void, { isWhole }: { readonly isWhole: boolean }): BufferedResponse {
     const takesMs = isWhole ? bytes / SLOWEST_BYTES_PER_MS : 0;
@@ -56,13 +58,13 @@ export class ResponseBudget {
     return held;
   }
 
-  /** Whether anything more may be read for anyone. Where there is no room, this makes some, if answers were left lying. */
+  /** Whether the budget allows another read. If it is exhausted, overdue responses are aborted first. */
   makeRoom(): boolean {
     if (this.#bytes >= this.#maxBytes) this.#breakOffLate();
     return this.#bytes < this.#maxBytes;
   }
 
-  /** @throws RequestError `overloaded` while too much is held to read anything more for anyone */
+  /** @throws RequestError `overloaded` while the budget is exhausted */
   assertCapacity(): void {
     if (this.makeRoom()) return;
     throw new RequestError(
@@ -80,8 +82,8 @@ export class ResponseBudget {
       if (this.#bytes < this.#maxBytes) return;
       if (held.dueMs > nowMs) continue;
       held.breakOff();
-      // The answer counts as ended at once. The end of its connection is heard of only later, and until then all that
-      // are late would be broken off.
+      // Release the response now. The connection's close event comes later, and until then every overdue response would
+      // be aborted.
       held.end();
     }
   }

@@ -1,4 +1,4 @@
-/** A member's own view of itself, from what it knows without asking anyone: its status and its readiness. */
+/** Builds a member's status and readiness from local information. */
 import type { ApiReadiness } from '../../client/types.ts';
 import type { RaftStatus } from '../raft/types.ts';
 import type { Identity } from '../storage/types.ts';
@@ -90,7 +90,7 @@ function peersOf(replica: Replica, raft: RaftStatus): PeerStatus[] {
     }));
 }
 
-/** The role that callers see. Raft's own roles know no learner, which is a follower that nobody counts. */
+/** The role that callers see. The Raft core has no learner role: a learner is a follower that is not a voter. */
 function roleOf(raft: RaftStatus, membership: Membership | null): RunningStatus['role'] {
   const isLearner = raft.role === 'Follower' && membership !== null && !isVoter(membership, raft.id);
   return isLearner ? 'Learner' : raft.role;
@@ -106,8 +106,7 @@ export function buildReadiness(phase: Phase): ApiReadiness {
     return { ready: false, checks: [{ name: 'state', ok: false, message: `${phase.reason}: ${phase.message}` }] };
   const { replica } = phase;
   const isMember = phase.state === 'Member';
-  // Only the member whose keys differ is not ready: what it would answer may be wrong, while the others go on
-  // answering.
+  // Only the corrupt member is unready, because its responses may be wrong. The others keep serving.
   const differs = replica.state.store?.corrupt.includes(replica.id) ?? false;
   const checks: ApiReadiness['checks'] = [
     isMember && replica.hasCaughtUp
@@ -122,7 +121,7 @@ export function buildReadiness(phase: Phase): ApiReadiness {
     differs
       ? { name: 'same_keys', ok: false, message: 'its keys differ from those of a quorum (alarm CORRUPT)' }
       : { name: 'same_keys', ok: true },
-    // While the engine takes no writes, this member answers neither writes nor linearizable reads.
+    // While engine writes are stalled, this member can serve neither writes nor linearizable reads.
     replica.state.isStalled ? { name: 'storage', ok: false, message: STALLED } : { name: 'storage', ok: true },
     ...standbyChecks(replica.state.store?.replication ?? PRIMARY),
   ];

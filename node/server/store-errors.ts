@@ -1,4 +1,4 @@
-/** Turns the store's refusals into errors of a request. */
+/** Converts store errors to request errors. */
 import { StoreError } from '../store/errors.ts';
 import type { Failed } from '../store/types.ts';
 import { MappedWatch } from './mapped-watch.ts';
@@ -13,12 +13,12 @@ export async function asRequestErrors<T>(action: () => Promise<T>): Promise<T> {
   }
 }
 
-/** The error for a command that was applied and refused, so that it changed nothing. */
+/** The error for a command that was rejected at apply time and therefore changed nothing. */
 export function refusalOf({ code, message }: Failed): RequestError {
   return new RequestError(code, message);
 }
 
-/** A store's watch whose errors are those of a request. */
+/** Wraps a store watch so that it fails with request errors. */
 export function withRequestErrors(watch: Watch): Watch {
   return new MappedWatch(watch, { errorOf: translated });
 }

@@ -1,4 +1,7 @@
-/** What a data folder asks about the state that it keeps: storage holds the rows, the store knows what they mean. */
+/**
+ * The operations that a data directory needs on its state. The storage layer holds the rows, but only the store can
+ * interpret them.
+ */
 import { type Entry, EntryKind } from '../raft/types.ts';
 import type { StateOrigin } from '../storage/data-directory.ts';
 import type { BootstrapRecord, LogPosition, SnapshotHeader } from '../storage/types.ts';
@@ -12,7 +15,7 @@ import type { Membership } from '../store/types.ts';
 
 const TAIL_BATCH_ENTRIES = 1000;
 
-/** Turns the rows that the engine already has, none for a new cluster, into the state that a cluster begins with. */
+/** Turns the engine's existing rows, if any, into the initial state of a cluster. */
 export async function initializeState(engine: Engine, origin: StateOrigin): Promise<void> {
   if (origin.kind === 'Recovery') {
     const { clusterId } = origin.record;
@@ -33,7 +36,7 @@ export async function describeState(reader: EngineReader): Promise<LogPosition &
   return { index: applied.index, term: applied.term, membership: cluster.membership };
 }
 
-/** The header of a snapshot of this state. Null amid a large delete: whoever installs a snapshot expects all events in it. */
+/** The snapshot header for this state. Null during a large delete, because a snapshot must contain all events. */
 export async function snapshotHeaderOf(reader: EngineReader): Promise<SnapshotHeader | null> {
   if (await isAmidDelete(reader)) return null;
   const { applied, cluster } = await readMeta(reader);
@@ -42,11 +45,11 @@ export async function snapshotHeaderOf(reader: EngineReader): Promise<SnapshotHe
 }
 
 /**
- * Applies the end of the old log. Changes of membership in it come out void: the new cluster has one member, whatever
- * the old one was about to have.
+ * Applies the tail of the old log. Its membership changes have no effect, because the new cluster always has one
+ * member.
  */
 async function applyTail(engine: Engine, tail: readonly Entry[]): Promise<void> {
-  const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // nobody watches this store
+  const store = await Store.open(engine, { maxQueuedBytesPerWatch: 0 }); // this store has no watches
   for (let from = 0; from < tail.length; ) {
     const batch = tail.slice(from, from + TAIL_BATCH_ENTRIES);
     const results = await store.apply(
@@ -55,7 +58,7 @@ async function applyTail(engine: Engine, tail: readonly Entry[]): Promise<void> 
         return { index, term, isConfiguration: false, proposal: isVoid ? null : decodeProposal(data) };
       }),
     );
-    // The store may end a batch early, where it has grown large.
+    // The store may end a large batch early.
     from += results.length;
   }
   await store.settle();

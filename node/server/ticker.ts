@@ -1,4 +1,7 @@
-/** Ticks for the core. Ticks that a pause swallowed are not made up for: what came meanwhile is read first. */
+/**
+ * Generates ticks for the Raft core. Ticks missed during a pause are skipped, so that the messages that arrived
+ * meanwhile are processed first.
+ */
 import type { Clock, Timer } from './clock.ts';
 
 export class Ticker {

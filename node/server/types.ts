@@ -1,6 +1,6 @@
 /**
- * A member as `api/` sees it: every call that a client can cause, in the store's own terms. HTTP and gRPC are
- * two doors to this one room.
+ * The member interface that `api/` uses for both HTTP and gRPC: every call that a client can cause, in the store's
+ * types.
  */
 import type { ApiMemberState, ApiReadiness, ParkedReason } from '../../client/types.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../storage/types.ts';
@@ -29,18 +29,18 @@ import type { ResponseBudget } from './response-budget.ts';
 import type { PrefixStatus } from './writes/quota-guard.ts';
 
 export type RequestOptions = {
-  /** How long the whole request may take from this moment: waiting for a leader, the quorum, the apply. */
+  /** The time limit for the whole request from now, including the wait for a leader, the quorum and the apply. */
   readonly timeoutMs: number;
   /**
-   * How long the caller itself waits. A request that only waits for its turn, while others get theirs, is not refused
-   * before that. Default: `timeoutMs`.
+   * The caller's own time limit. A request that is merely queued while others make progress is not rejected before it.
+   * Default: `timeoutMs`.
    */
   readonly maxWaitMs?: number;
-  /** Asked when the request's turn comes: false when whoever asked is gone. Default: the request is wanted. */
+  /** Checked when the request leaves the queue. Returns false if the caller is gone. Default: always true. */
   readonly isWanted?: () => boolean;
   /**
-   * Whether this member may ask the leader for the caller. If false, it refuses with `not_leader` where another member
-   * leads. Default true.
+   * Whether this member may forward the request to the leader. If false, a follower rejects it with `not_leader`.
+   * Default: true.
    */
   readonly mayForward?: boolean;
   readonly signal?: AbortSignal;
@@ -49,7 +49,7 @@ export type RequestOptions = {
 export type WriteOptions = RequestOptions & {
   /** See `Proposal.authRevision`. */
   readonly authRevision?: number;
-  /** See `Proposal.user`. It is left out of the entry where not all members know of it. */
+  /** See `Proposal.user`. It is omitted from the entry unless all members support it. */
   readonly user?: string;
   readonly idempotency?: { readonly key: string; readonly fingerprint: Buffer };
 };
@@ -58,15 +58,15 @@ export type ReadOptions = RequestOptions & {
   readonly consistency: 'linearizable' | 'serializable';
 };
 
-/** A member's watch ends with `RequestError` in place of `StoreError`. */
+/** A member's watch fails with `RequestError` instead of `StoreError`. */
 export type { Watch, WatchBatch, WatchOptions } from '../store/types.ts';
 
-/** Where a serving member stands, at this moment. */
+/** The identity and current position of a serving member. */
 export type MemberPosition = {
   readonly clusterId: string;
   readonly memberId: number;
   readonly term: number;
-  /** The leader's id; 0 when none is known. */
+  /** The leader's ID, or 0 if none is known. */
   readonly leader: number;
   readonly isLearner: boolean;
   readonly revision: number;
@@ -79,62 +79,61 @@ export type MemberEvent =
   | { readonly kind: 'ElectionStarted'; readonly term: number; readonly reason: string }
   | { readonly kind: 'MembershipChanged'; readonly membership: Membership };
 
-/** The snapshot that a founder begins with, in a file of this machine. */
+/** The local snapshot file from which an initial member starts. */
 export type InitialSnapshot = {
   readonly path: string;
   readonly sha256: string;
-  /** To be called when the file is no longer needed. */
+  /** Call when the file is no longer needed. */
   release(): Promise<void>;
 };
 
 export interface Member {
-  /** The answers that wait for clients to read them: whoever sends a large one has to count it here. */
+  /** The budget for buffered responses. Code that sends a large response must register it here. */
   readonly responseBudget: ResponseBudget;
   status(): Promise<MemberStatus>;
   readiness(): ApiReadiness;
-  /** Where this member stands. @throws RequestError while it is parked or joining */
+  /** @throws RequestError while this member is parked or joining */
   position(): MemberPosition;
   /**
-   * Refuses where no leader has been known for three election timeouts. Whoever listens to such a member would take its silence
-   * for a cluster in which nothing happens. @throws RequestError
+   * Throws if no leader has been known for three election timeouts. A client would otherwise mistake this member's
+   * silence for an idle cluster.
+   * @throws RequestError
    */
   assertLed(): void;
-  /** Users and roles as this member has applied them; none while it has no state. */
+  /** The users and roles that this member has applied. Empty while it has no state. */
   auth(): AuthState;
   onEvent(listener: (event: MemberEvent) => void): () => void;
 
-  /** The revision when the leader's wall clock showed this time. Rejects with `future_revision` where that is to come. */
+  /** The revision at a time on the leader's wall clock. Rejects with `future_revision` for a time in the future. */
   revisionAt(wallMs: number, options: ReadOptions): Promise<RevisionAt>;
 
-  /** Carries out a write, linearizably. A `Failed` result means that nothing was changed. Throws `RequestError`. */
+  /** Executes a linearizable write. A `Failed` result means that nothing was changed. Throws `RequestError`. */
   propose(command: Command, options: WriteOptions): Promise<Result>;
   /**
-   * Has the cluster take up a format, without which it would refuse a command that needs it. Rejects with `invalid_request` while a
-   * member does not speak it.
+   * Raises the cluster format, so that commands that need it are accepted. Rejects with `invalid_request` if a member
+   * does not support it.
    */
   raiseFormat(format: number, options: RequestOptions): Promise<void>;
   /** The cluster's replication state, as far as this member has applied it. */
   replication(): Replication;
-  /** The limits of prefixes, and what there is below them, as this member has applied it. */
+  /** The prefix quotas and their usage, according to this member's applied state. */
   limits(): readonly PrefixStatus[];
   range(range: Range, options: ReadOptions): Promise<RangeResult>;
-  /** Carries out a transaction that writes nothing: it reads one moment, without an entry in the log. */
+  /** Executes a read-only transaction on a consistent state, without a log entry. */
   read(txn: Txn, options: ReadOptions): Promise<TxnResult | Failed>;
-  /** Some of the changes of a key, newest first. */
+  /** One page of a key's changes, newest first. */
   history(key: Buffer, page: HistoryPage, options: ReadOptions): Promise<KeyHistory>;
-  /** Resolves when this member has erased the history that all compactions so far gave up. */
+  /** Resolves when this member has erased all history compacted so far. */
   erased(): Promise<void>;
-  /**
-   * Erases that history and gives back the disk space that it took. Rejects with `no_space` where the disk is too full
-   * even for that.
-   */
+  /** Erases compacted history and reclaims its disk space. Rejects with `no_space` if the disk is too full for that. */
   defragment(): Promise<void>;
   /**
-   * Resolves once this member has applied all that was committed when it was started, so that nobody is shown less than before.
-   * One that has lost its leader, or has no state, has nothing to wait for. Rejects with `not_ready` after the timeout.
+   * Resolves once this member has applied everything that was committed when it started, so that clients never see
+   * older data than before a restart. A member without a leader or without state does not wait. Rejects with
+   * `not_ready` after the timeout.
    */
   caughtUp(options: RequestOptions): Promise<void>;
-  /** Resolves once this member has applied all that was committed when the call was made. */
+  /** Resolves once this member has applied everything that was committed at the time of the call. */
   readBarrier(options: RequestOptions): Promise<void>;
   watch(options: WatchOptions): Promise<Watch>;
 
@@ -145,11 +144,11 @@ export interface Member {
     options: RequestOptions,
   ): Promise<{ readonly lease: Lease; readonly remainingSeconds: number; readonly keys: readonly Buffer[] }>;
   leases(options: ReadOptions): Promise<readonly Lease[]>;
-  /** The keys that are attached to a lease; none where there is no such lease. */
+  /** The keys attached to a lease. Empty if the lease does not exist. */
   leaseKeys(lease: LeaseId, options: RequestOptions): Promise<readonly Buffer[]>;
   /**
-   * Calls `visit` with all keys that are attached to leases, as this member has them, some at a time. What `visit`
-   * throws ends it.
+   * Calls `visit` in chunks with all keys that are attached to leases on this member. An exception from `visit` stops
+   * the iteration.
    */
   visitLeaseKeys(visit: (keys: readonly Buffer[]) => void, options: RequestOptions): Promise<void>;
 
@@ -162,22 +161,22 @@ export interface Member {
     expectedConfigIndex: number | null,
     options: RequestOptions,
   ): Promise<{ readonly id: number; readonly configIndex: number }>;
-  /** Hands leadership to `to`, or to the most caught-up voter. Resolves with the new leader. */
+  /** Transfers leadership to `to`, or to the most up-to-date voter. Resolves to the new leader. */
   transferLeader(to: number | null, options: RequestOptions): Promise<number>;
-  /** Members whose disks are almost full, as the leader knows. */
+  /** The members whose disks are almost full, according to the leader. */
   membersWithoutSpace(options: RequestOptions): Promise<readonly number[]>;
-  /** Ids of the members whose keys were found to differ, as this member has applied it: see `MarkCorrupt`. */
+  /** The IDs of the members that are marked corrupt in this member's applied state. See `MarkCorrupt`. */
   corruptMembers(): readonly number[];
-  /** The hash of all keys as this member has them at a revision; 0 is the newest. */
+  /** The hash of this member's keys at a revision. 0 means the newest. */
   hash(revision: number): Promise<StateHash>;
-  /** The hash of all keys at a revision that a quorum of the members has. */
+  /** The hash of all keys at a revision on which a quorum of members agrees. */
   quorumHash(revision: number): Promise<string>;
-  /** A consistent backup; the caller closes it. */
+  /** Opens a consistent snapshot for a backup. The caller must close it. */
   openSnapshot(): Promise<SnapshotSource>;
   /**
-   * The committed entries of the log from an index on, in the pieces of storage/log/piece-codec.ts: as fast as they are
-   * taken, and for as long as this member runs and the signal is not aborted. Rejects, and breaks off, with
-   * `entries_gone` where the next entry is there no longer.
+   * Streams the committed entries from an index on, encoded by storage/log/piece-codec.ts. The stream follows the
+   * reader's pace until this member stops or the signal is aborted. It fails with `entries_gone`, at the start or
+   * later, if the next entry has been truncated.
    */
   readLog(from: number, signal: AbortSignal): Promise<AsyncIterable<Buffer>>;
 }

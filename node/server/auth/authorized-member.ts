@@ -1,11 +1,10 @@
 /**
- * A member with the rights of one caller: the one door through which all requests of clients go, in whatever protocol.
- * While authentication is not enabled, everyone may do everything. Calls that are not listed here as open need a user,
- * or the role root.
+ * Wraps a member with the permissions of one caller. All client requests go through it, whatever the protocol. While
+ * authentication is disabled, everything is allowed. Otherwise, each call requires a user or the root role unless it is
+ * marked as open here.
  *
- * A member may not know yet that something was forbidden. So a write carries the revision of the users and roles that
- * allowed it, which is checked at apply; and a read is checked once more when it is done, by the rights that have been
- * applied by then.
+ * A member may not have applied a revocation yet. A write therefore carries the auth revision that authorized it, which
+ * is checked at apply time. A read is authorized again when it completes, against the permissions applied by then.
  */
 import type { ApiReadiness } from '../../../client/types.ts';
 import type { BootstrapRecord, JoinRecord, RecoveryRecord, SnapshotSource } from '../../storage/types.ts';
@@ -46,12 +45,12 @@ import type { PrefixStatus } from '../writes/quota-guard.ts';
 import { describeAttachedKey, describeKeys, permissionDenied, rootRequired } from './permission-errors.ts';
 import type { Tokens } from './user-tokens.ts';
 
-/** How a caller shows who it is; both may be missing. */
+/** The caller's credentials. Both the token and the certificate are optional. */
 export type Credentials = {
   readonly token: () => string | undefined;
-  /** Common name of the client certificate, if our authority has issued one. */
+  /** The common name of the client certificate, if the trusted CA issued it. */
   readonly certificateName: () => string | null;
-  /** The time of the wall clock, which all members share: tokens end by it. */
+  /** The wall-clock time, which is comparable between members. Token expiry is based on it. */
   readonly nowMs: () => number;
   readonly tokens: Tokens;
 };
@@ -59,7 +58,10 @@ export type Credentials = {
 export class AuthorizedMember implements Member {
   readonly #inner: Member;
   readonly #credentials: Credentials;
-  /** The user of a stream or call that has shown who it is: a token that ends later does not end what it began. */
+  /**
+   * The authenticated user of this call or stream. It is kept, so that a token that expires later does not end the
+   * stream.
+   */
   #userName: string | null = null;
 
   constructor(inner: Member, credentials: Credentials) {
@@ -71,23 +73,23 @@ export class AuthorizedMember implements Member {
     return this.#inner.responseBudget;
   }
 
-  /** The name of the user; null while authentication is not enabled. @throws RequestError */
+  /** The user's name, or null while authentication is disabled. @throws RequestError */
   get userName(): string | null {
     const state = this.#inner.auth();
     return state.isEnabled ? this.#nameIn(state, false) : null;
   }
 
-  /** Gives the caller the rights of root, whom it need not know: it has shown the token for administrative calls. */
+  /** Gives root's permissions to a caller that presented the admin token instead of root's credentials. */
   becomeRoot(): void {
     this.#userName = ROOT;
   }
 
-  /** @throws RequestError unless the caller is a user */
+  /** @throws RequestError unless the caller is an authenticated user */
   assertUser(): void {
     this.#check(userNeeds);
   }
 
-  /** @throws RequestError unless the caller has the role root */
+  /** @throws RequestError unless the caller has the root role */
   assertRoot(): void {
     this.#check(rootNeeds);
   }
@@ -131,7 +133,7 @@ export class AuthorizedMember implements Member {
     const needs = needsOf(command);
     this.#check(needs);
     for (const lease of needs.leases) await this.#checkLease(lease, options);
-    // The checks have found it.
+    // The checks above have set the user name.
     const user = this.#userName!;
     return this.#inner.propose(command, { ...options, authRevision: state.revision, user });
   }
@@ -158,7 +160,7 @@ export class AuthorizedMember implements Member {
     return this.#read(needsOf(txn), () => this.#inner.read(txn, options));
   }
 
-  /** Whoever may read a key may know who has written it. */
+  /** Read permission for a key includes seeing who wrote it. */
   async history(key: Buffer, page: HistoryPage, options: ReadOptions): Promise<KeyHistory> {
     return this.#read(toAll([alone(key)], 'Read'), () => this.#inner.history(key, page, options));
   }
@@ -185,7 +187,7 @@ export class AuthorizedMember implements Member {
     const needs = toAll([options], 'Read');
     this.#check(needs);
     const watch = await this.#inner.watch(options);
-    // The watch ends when its caller may no longer read what it watches.
+    // The watch ends when the caller loses read permission for the watched keys.
     return new MappedWatch(watch, { beforeBatch: () => this.#check(needs) });
   }
 
@@ -210,7 +212,7 @@ export class AuthorizedMember implements Member {
 
   async leases(options: ReadOptions): Promise<readonly Lease[]> {
     const leases = await this.#read(userNeeds, () => this.#inner.leases(options));
-    // All leases are listed or none, as in etcd: a list with gaps would look whole.
+    // As in etcd, list all leases or none, because a filtered list would look complete.
     if (!this.#mayDoAll) await this.visitLeaseKeys(() => {}, options);
     return leases;
   }
@@ -232,7 +234,9 @@ export class AuthorizedMember implements Member {
     return this.#read(userNeeds, () => this.#inner.cluster(options));
   }
 
-  /** Needs no rights: only a member that belongs to no cluster takes a founding record, and that one has no users. */
+  /**
+   * Requires no permission. Only a member without a cluster accepts a bootstrap record, and such a member has no users.
+   */
   bootstrap(record: BootstrapRecord): Promise<BootstrapRecord> {
     return this.#inner.bootstrap(record);
   }
@@ -291,14 +295,13 @@ export class AuthorizedMember implements Member {
     const before = this.#inner.auth();
     this.#check(needs);
     const result = await read();
-    // The read has waited for the quorum, so rights that were taken away before it began are applied here by now.
+    // The read has waited for the quorum, so any revocation from before it started has been applied by now.
     if (this.#inner.auth() !== before) this.#check(needs);
     return result;
   }
 
   /**
-   * Checks for the role root by rights that are up to date with the quorum. For calls that no log entry checks again at
-   * apply.
+   * Checks for the root role against linearizable auth state. Used for calls that are not checked again at apply time.
    */
   async #checkRootNow(options: RequestOptions): Promise<void> {
     this.#check(rootNeeds);
@@ -328,8 +331,8 @@ export class AuthorizedMember implements Member {
   }
 
   /**
-   * Checks the right to attach keys to a lease, to renew it or to end it: that takes the right to write to all keys
-   * attached to it.
+   * Checks the permission to attach keys to a lease, renew it or revoke it. That requires write permission for all its
+   * keys.
    */
   async #checkLease(lease: LeaseId, options: RequestOptions): Promise<void> {
     if (this.#mayDoAll) return;

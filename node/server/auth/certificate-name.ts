@@ -1,13 +1,15 @@
-/** Whom the certificate of a client names: the user who may log in by it, and whom history names. */
+/**
+ * Extracts the name from a client certificate. It identifies the user for authentication and as the author in history.
+ */
 import type { TLSSocket } from 'node:tls';
 
-/** By connection: OpenSSL takes longer to tell a name than a member to write a key. */
+/** Cached per connection, because OpenSSL takes longer to return the name than a member takes to write a key. */
 const names = new WeakMap<object, string | null>();
 
 /**
- * The common name of the client's certificate; null where none is shown that our authority has issued.
+ * The common name of the client certificate, or null unless the client presented one from the trusted CA.
  *
- * @param connection by which the client reaches us
+ * @param connection the client's socket
  */
 export function certificateNameOf(connection: unknown): string | null {
   const socket = connection as Partial<TLSSocket> | null | undefined;

@@ -1,11 +1,11 @@
 /**
- * The methods to sign JWTs with (RFC 7518 section 3, RFC 8037), and which keys they take. All of the cryptography is
- * Node's.
+ * The JWT signing methods (RFC 7518 section 3, RFC 8037) and the keys that they require. Node does all the
+ * cryptography.
  */
 import { constants, createHmac, type KeyObject, type SigningOptions, sign, timingSafeEqual, verify } from 'node:crypto';
 
 export type JwtMethod = {
-  /** The kind of key that the method takes, in words for the user. */
+  /** Describes the required key type, for error messages. */
   readonly keyName: string;
   fits(key: KeyObject): boolean;
   sign(content: string, key: KeyObject): Buffer;
@@ -71,7 +71,7 @@ function asymmetric(
 function hmac(bits: HashBits): JwtMethod {
   const digest = (content: string, key: KeyObject): Buffer => createHmac(`sha${bits}`, key).update(content).digest();
   return {
-    // A shorter secret could be guessed from any token (RFC 7518 section 3.2).
+    // A shorter secret could be brute-forced from any token (RFC 7518 section 3.2).
     keyName: `a secret of at least ${bits / 8} bytes`,
     fits: ({ symmetricKeySize = 0 }) => symmetricKeySize * 8 >= bits,
     sign: digest,

@@ -1,6 +1,6 @@
 /**
- * Users' tokens like etcd's of the kind `jwt`: signed with keys that the administrator gives, by a member or by whoever
- * else has the private key. They name the revision of users and roles that they were given at.
+ * User tokens compatible with etcd's `jwt` type. They are signed with the administrator's key, by a member or by any
+ * other holder of the private key. Each token carries the auth revision at which it was issued.
  */
 import type { KeyObject } from 'node:crypto';
 import type { AuthState, User } from '../../store/auth/state.ts';
@@ -11,7 +11,7 @@ import { VerifiedTokens } from './verified-tokens.ts';
 
 export type JwtOptions = {
   readonly method: JwtMethodName;
-  /** The key that this member signs tokens with; null when it only verifies them. */
+  /** The key with which this member signs tokens, or null if it only verifies them. */
   readonly signingKey: KeyObject | null;
   readonly verifyingKey: KeyObject;
   readonly ttlMs: number;
@@ -47,8 +47,8 @@ export class JwtTokens implements Tokens {
     const { username, revision, exp, nbf } = this.#verified(token);
     const seconds = nowMs / 1000;
     if ((exp !== undefined && seconds >= exp) || (nbf !== undefined && seconds < nbf)) throw invalidToken();
-    // As in etcd, a token stays good when other users change, but not when its own user does. A revision that is yet to
-    // come would make a token that nothing can ever call back.
+    // As in etcd, a change to its own user invalidates a token, but changes to other users do not. A future revision is
+    // rejected, because such a token could never be revoked.
     const user = state.users.find(({ name }) => name === username);
     // In etcd, enabling authentication does not raise the revision, so a token for the revision before it is current.
     const current = state.enabledAt === state.revision ? state.revision - 1 : state.revision;
@@ -64,7 +64,8 @@ export class JwtTokens implements Tokens {
     if (known !== undefined) return known;
     const [, header = '', body = '', signature = ''] = SHAPE.exec(token) ?? [];
     const { method, verifyingKey } = this.#options;
-    // The method is the configured one, whatever the token says: a public key is never taken for a secret, nothing for none.
+    // Always use the configured method, whatever the token claims. This prevents `alg: none` and the use of a public
+    // key as an HMAC secret.
     if (!isOfMethod(decodeJson(header), method)) throw invalidToken();
     const bytes = Buffer.from(signature, 'base64url');
     if (!jwtMethods[method].verify(`${header}.${body}`, bytes, verifyingKey)) throw invalidToken();
@@ -76,8 +77,8 @@ export class JwtTokens implements Tokens {
 }
 
 /**
- * Whether the header names the configured method. One that names extensions which must be understood (RFC 7515 section
- * 4.1.11) does not count, because none is.
+ * Whether the header names the configured method. A header with critical extensions (RFC 7515 section 4.1.11) is
+ * rejected, because none is supported.
  */
 function isOfMethod(header: Readonly<Record<string, unknown>> | null, method: JwtMethodName): boolean {
   return header?.['alg'] === method && header['crit'] === undefined;

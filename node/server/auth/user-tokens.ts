@@ -1,7 +1,7 @@
 /**
- * Users' tokens. Those of the simple kind are JWTs (RFC 7519, HS256), signed with a key that is replicated, so that
- * every member takes what any of them has given. A token is void once its user has another password, and does not end by
- * time: programs log in once and go on for years, and no member could know that another one is still shown their token.
+ * User tokens. The `simple` type is a JWT (RFC 7519, HS256) signed with a replicated key, so every member accepts the
+ * tokens of every other. A password change invalidates a token, but it does not expire: programs log in once and run
+ * for years, and a member cannot know whether a token is still in use on another member.
  */
 import { createHash, createSecretKey, type KeyObject } from 'node:crypto';
 import type { AuthState, User } from '../../store/auth/state.ts';
@@ -9,24 +9,24 @@ import { RequestError } from '../request-error.ts';
 import { jwtMethods } from './jwt-method.ts';
 import { VerifiedTokens } from './verified-tokens.ts';
 
-/** One kind of tokens, as `--auth-token` chooses it. */
+/** A token type, as selected by `--auth-token`. */
 export type Tokens = {
   /** False when this member only verifies tokens that an external issuer signs. */
   readonly canIssue: boolean;
-  /** A new token for the user; null when this member has no key to sign with. */
+  /** Returns a new token for the user, or null if this member has no signing key. */
   issue(state: AuthState, user: User, nowMs: number): string | null;
   /**
-   * The user whose token this is.
+   * Returns the user that the token belongs to.
    *
    * @param concernsKeys whether the call reads or writes keys
-   * @throws RequestError unauthenticated, and for JWTs with the administrator's keys auth_outdated, permission_denied
+   * @throws RequestError `unauthenticated`; for the `jwt` type, also `auth_outdated` and `permission_denied`
    */
   userOf(state: AuthState, token: string, nowMs: number, concernsKeys: boolean): User;
 };
 
 export type Claims = { readonly username: string; readonly revision: number; readonly exp?: number };
 
-/** `password` is the mark of the password that the token was given for. Tokens of release 0.1.0 have none. */
+/** `password` is a fingerprint of the password for which the token was issued. Tokens from release 0.1.0 have none. */
 type SimpleClaims = Claims & { readonly password?: string | undefined };
 
 const METHOD = 'HS256';
@@ -35,9 +35,9 @@ const HEADER = encodeJson({ alg: METHOD, typ: 'JWT' });
 export class SimpleTokens implements Tokens {
   readonly canIssue = true;
   readonly #known: VerifiedTokens<SimpleClaims> = new VerifiedTokens();
-  /** The key that the remembered tokens were verified with. */
+  /** The key with which the cached tokens were verified. */
   #tokenKey = '';
-  /** The marks of passwords, since clients show a token with each call. A user that is changed is another object. */
+  /** Caches password fingerprints, because clients send a token with every call. A changed user is a new object. */
   readonly #passwordMarks = new WeakMap<User, string>();
 
   issue(state: AuthState, user: User): string {
@@ -49,18 +49,20 @@ export class SimpleTokens implements Tokens {
 
   userOf(state: AuthState, token: string, nowMs: number): User {
     const claims = this.#verified(state, token);
-    // Members of release 0.1.0 gave tokens for five minutes. One that has ended must not come back to life.
+    // Release 0.1.0 issued tokens that were valid for five minutes. An expired one must stay invalid.
     if (claims.exp !== undefined && nowMs / 1000 >= claims.exp) throw invalidToken();
     const user = state.users.find(({ name }) => name === claims.username);
     if (user === undefined) throw invalidToken();
-    // A role that is granted or taken away must not stop a program that has logged in: its rights are looked up with each call.
+    // Granting or revoking a role must not log a client out. Its permissions are looked up on every call anyway.
     const isGood =
       claims.password === undefined ? user.changedAt === claims.revision : this.#passwordMark(user) === claims.password;
     if (!isGood) throw invalidToken();
     return user;
   }
 
-  /** Tells a password from the next one. Nobody who reads a token can guess passwords by it: they are hashed with a random salt. */
+  /**
+   * A fingerprint that changes with the password. It does not help to guess the password, whose hash has a random salt.
+   */
   #passwordMark(user: User): string {
     const known = this.#passwordMarks.get(user);
     if (known !== undefined) return known;
@@ -94,7 +96,7 @@ export function encodeJson(value: object): string {
 function verifiedClaims(state: AuthState, token: string): SimpleClaims | null {
   const end = token.lastIndexOf('.');
   const content = token.slice(0, Math.max(end, 0));
-  // Only our own header is accepted, byte for byte: a token cannot choose the algorithm that it is checked by.
+  // Accept only this exact header, so that a token cannot choose the algorithm that verifies it.
   if (state.tokenKey === '' || !content.startsWith(`${HEADER}.`)) return null;
   const signature = Buffer.from(token.slice(end + 1), 'base64url');
   if (!jwtMethods[METHOD].verify(content, signature, keyOf(state))) return null;

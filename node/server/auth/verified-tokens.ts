@@ -1,12 +1,12 @@
 /**
- * Remembers tokens whose signature was good: clients show the same one with each call, and to verify it costs more than
- * many a call.
+ * Caches tokens with a valid signature. Clients send the same token with every call, and verifying it costs more than
+ * many calls do.
  */
 
 const MAX_TOKENS = 1024;
 
 export class VerifiedTokens<Claims> {
-  /** The claims of each token, the oldest first. */
+  /** The claims of each token, oldest first. */
   readonly #claims: Map<string, Claims> = new Map();
 
   claimsOf(token: string): Claims | undefined {

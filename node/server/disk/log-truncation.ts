@@ -1,9 +1,10 @@
 /**
- * Keeps the log short: when it holds more than its limit, the applied state is flushed and what the flush covers is cut,
- * but for a tail that lets slow followers catch up without a snapshot.
+ * Truncates the log. When the log exceeds its limit, the applied state is flushed and the log is truncated up to the
+ * flushed index, except for a tail from which slow followers can catch up without a snapshot.
  *
- * A large store takes minutes to arrive, so there the log grows further. It does for a follower that gets a snapshot, which would
- * otherwise need one after the other. And it does for one that restarts or stalls, which would be sent gigabytes for some seconds of writes.
+ * A snapshot of a large store takes minutes to transfer, so the log may grow further in two cases. A follower that is
+ * receiving a snapshot would otherwise need another one right after it. A follower that restarts or stalls would
+ * otherwise be sent gigabytes for missing a few seconds of writes.
  */
 import type { Entry, RaftCore } from '../../raft/types.ts';
 import type { LogPosition } from '../../storage/types.ts';
@@ -13,52 +14,55 @@ export type LogTruncatorDependencies = {
   readonly maxLogBytes: number;
   readonly logTailBytes: number;
   readonly maxAwaitedLogBytes: number;
-  /** Whether a follower that is sent a snapshot, or has just got one, has yet to get entries through this index. */
+  /** Whether a follower that is receiving or has just received a snapshot still needs entries up to this index. */
   readonly isAwaited: (index: number) => boolean;
   readonly appliedIndex: () => number;
   readonly storeBytes: () => Promise<number>;
   readonly isSpaceLow: () => boolean;
   /** Resolves when everything applied before the call is durable. */
   readonly flush: () => Promise<void>;
-  /** Cuts the log at the position; the cut is durable when this resolves. */
+  /** Truncates the log up to the position, and resolves when the truncation is durable. */
   readonly truncatePrefix: (base: LogPosition) => Promise<void>;
   readonly fatal: (error: unknown) => void;
 };
 
-/** What an entry costs beside its data, on disk and in memory: a log of many small entries must be cut too. */
+/** The overhead of an entry on disk and in memory. It ensures that a log of many small entries is truncated too. */
 const ENTRY_OVERHEAD_BYTES = 128;
-/** At how many places, evenly far from each other, a log of the usual limit may be cut. */
+/** The number of evenly spaced truncation points in a log of the normal maximum size. */
 const TRUNCATION_POINTS = 64;
-/** A follower that lacks more than this share of the store is better served by a snapshot: the log lies in memory. */
+/**
+ * A follower that lags by more than this fraction of the store's size gets a snapshot, because the log is held in
+ * memory.
+ */
 const MAX_LAG_SHARE = 1 / 4;
 
-/** A place where the log may be cut: after `index`, through which `bytes` were applied. */
+/** The log can be truncated after `index`. `bytes` is the total applied size up to that index. */
 type TruncationPoint = { readonly index: number; readonly bytes: number };
 
 export class LogTruncator {
   readonly #with: LogTruncatorDependencies;
-  /** The bytes of all entries that were applied, and of those that were cut since: the log has the difference. */
+  /** The total sizes of the applied and the truncated entries. The difference is the size of the log. */
   #appliedBytes = 0;
   #truncatedBytes = 0;
   #points: readonly TruncationPoint[] = [];
-  /** The size of the store when it was last asked for, which it is while a follower lags. */
+  /** The last measured size of the store. It is measured only while a follower lags. */
   #storeBytes = 0;
   #isTruncating = false;
 
-  /** @param restored the entries that the log held at start */
+  /** @param restored the entries that the log held at startup */
   constructor(dependencies: LogTruncatorDependencies, restored: readonly Entry[]) {
     this.#with = dependencies;
     const appliedIndex = dependencies.appliedIndex();
     for (const { index, data } of restored) if (index <= appliedIndex) this.#count(index, 1, data.length);
   }
 
-  /** Notes entries that were applied, the last one's index and the size of their data, and cuts a log that is too long. */
+  /** Records applied entries, and truncates the log if it has grown too large. */
   noteApplied(lastIndex: number, entries: number, dataBytes: number): void {
     this.#count(lastIndex, entries, dataBytes);
     if (this.#isTruncationDue && this.#pointThrough(lastIndex) !== undefined) this.#beginTruncation();
   }
 
-  /** Makes up for a cut that was put off. The next entry would do that too, but in a cluster at rest none comes. */
+  /** Retries a postponed truncation. The next entry would also trigger it, but an idle cluster has none. */
   tick(): void {
     if (this.#isTruncationDue) this.#beginTruncation();
   }
@@ -84,12 +88,12 @@ export class LogTruncator {
   async #truncatePrefix(): Promise<void> {
     const { raft, appliedIndex, storeBytes, flush, truncatePrefix } = this.#with;
     if (this.#positionsOfLaggards().length > 0) this.#storeBytes = await storeBytes();
-    // A flush is dear, and after an entry larger than the limit there may be nothing to cut for a long time.
+    // Skip the expensive flush. After an entry larger than the limit, there may be nothing to truncate for a long time.
     if (this.#pointThrough(appliedIndex()) === undefined) return;
-    // The index is read before the flush, which may not cover what is applied while it runs.
+    // Read the index before the flush, which may not cover entries that are applied while it runs.
     const coveredIndex = appliedIndex();
     await flush();
-    // A snapshot may have taken the place of the log's beginning.
+    // A snapshot may have replaced the start of the log.
     this.#forgetThrough(raft.status().firstIndex - 1);
     const point = this.#pointThrough(coveredIndex);
     if (point === undefined) return;
@@ -100,12 +104,13 @@ export class LogTruncator {
   }
 
   /**
-   * The last place up to `lastIndex` where a cut leaves the wanted tail; none while the log may wait for a follower. Limit and tail
-   * count from the slowest follower that the log is kept for, so that one which always lags costs no more flushes than others.
+   * The last truncation point up to `lastIndex` that leaves the required tail, or undefined while the log may be kept
+   * for a follower. The limit and the tail count from the slowest such follower, so that a follower that always lags
+   * causes no extra flushes.
    */
   #pointThrough(lastIndex: number): TruncationPoint | undefined {
     const { maxLogBytes, logTailBytes, maxAwaitedLogBytes, isAwaited, isSpaceLow } = this.#with;
-    // A low disk refuses writes, so the log would never grow enough for a follower to be given up.
+    // With low disk space, writes are rejected, so the log would never reach the size at which a follower is abandoned.
     const mostKeptBytes = isSpaceLow() ? 0 : maxAwaitedLogBytes;
     const mostLackedBytes = Math.min(mostKeptBytes, MAX_LAG_SHARE * this.#storeBytes);
     const keptFor = this.#positionsOfLaggards().filter((bytes) => this.#appliedBytes - bytes <= mostLackedBytes);
@@ -116,14 +121,14 @@ export class LogTruncator {
     return point !== undefined && mayWait && isAwaited(point.index) ? undefined : point;
   }
 
-  /** How far each follower has come, in bytes, that the log can still serve and the tail could not. */
+  /** The byte positions of the followers that are behind the tail but can still be served from the log. */
   #positionsOfLaggards(): number[] {
     const { id, firstIndex, peers } = this.#with.raft.status();
     return (
       peers
         .filter((peer) => peer.id !== id)
-        // A new leader knows no match of a member that has not answered yet, such as the old leader while it restarts. So
-        // it also keeps its log, once, for a member that has long been dead.
+        // A new leader has no match index for a member that has not responded yet, such as the restarting old leader.
+        // It therefore also keeps its log, once, for a member that has long been down.
         .map(({ state, match, next }) => (state === 'Probe' ? next - 1 : match))
         .filter((index) => index >= firstIndex - 1)
         .map((index) => this.#points.findLast((point) => point.index <= index)?.bytes ?? this.#truncatedBytes)

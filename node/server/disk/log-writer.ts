@@ -1,6 +1,6 @@
 /**
- * The only part that writes the log. One durable write is in flight; what the core hands over meanwhile joins the next
- * (group commit), so that batches grow with the disk's latency by themselves.
+ * The only writer of the log. One durable write is in flight at a time, and everything that the core submits meanwhile
+ * joins the next write (group commit). Batches therefore grow with the disk's latency.
  */
 import type { AppendToken, AppendToLog, Entry, HardState, Message, SnapshotMetadata } from '../../raft/types.ts';
 import type { DurableConfiguration, LogPosition, RaftLog } from '../../storage/types.ts';
@@ -10,15 +10,15 @@ import type { Observer } from '../observer.ts';
 type WritableLog = Pick<RaftLog, 'append' | 'truncatePrefix'>;
 
 export type LogWriterEvents = {
-  /** Everything in the batch of this token is durable: `replies` may leave. */
+  /** Everything in this token's batch is durable, so `replies` may be sent. */
   appended(token: AppendToken, replies: readonly Message[]): void;
-  /** Installs the staged snapshot with this hard state; the log has restarted after it when this resolves. */
+  /** Installs the staged snapshot with this hard state. When it resolves, the log restarts after the snapshot. */
   install(snapshot: SnapshotMetadata, hardState: HardState): Promise<void>;
   fatal(error: unknown): void;
 };
 
 type Job =
-  /** The hard state is the newest that the core had handed over by then: a snapshot is recorded with it. */
+  /** `hardState` is the newest one that the core had submitted by then. A snapshot is recorded with it. */
   | { readonly kind: 'Append'; readonly append: AppendToLog; readonly hardState: HardState }
   | { readonly kind: 'Configuration'; readonly configuration: DurableConfiguration; readonly done: () => void }
   | { readonly kind: 'TruncatePrefix'; readonly base: LogPosition; readonly done: () => void };
@@ -28,7 +28,7 @@ export class LogWriter {
   readonly #clock: Clock;
   readonly #observer: Observer;
   readonly #events: LogWriterEvents;
-  /** The newest hard state that the core has handed over, durable or not. */
+  /** The newest hard state that the core has submitted, durable or not. */
   #hardState: HardState;
   #queue: Job[] = [];
   #isRunning = false;
@@ -36,7 +36,7 @@ export class LogWriter {
   #hasFailed = false;
   #idle: (() => void)[] = [];
 
-  /** @param hardState the hard state that the log held at start */
+  /** @param hardState the hard state that the log held at startup */
   constructor(log: WritableLog, hardState: HardState, clock: Clock, observer: Observer, events: LogWriterEvents) {
     this.#log = log;
     this.#hardState = hardState;
@@ -50,7 +50,7 @@ export class LogWriter {
     this.#push({ kind: 'Append', append, hardState: this.#hardState });
   }
 
-  /** Resolves when the configuration, and a commit index not below its own, would survive a crash. */
+  /** Resolves when the configuration is durable, along with a commit index that covers it. */
   recordConfiguration(configuration: DurableConfiguration): Promise<void> {
     return new Promise((done) => this.#push({ kind: 'Configuration', configuration, done }));
   }
@@ -60,8 +60,8 @@ export class LogWriter {
   }
 
   /**
-   * Drops everything whose write has not begun, and resolves when none is in flight. Whoever waits for what was dropped
-   * is told that it is done, and has to know that the writer was stopped.
+   * Drops all writes that have not started, and resolves when none is in flight. The promises of dropped writes resolve
+   * too, so their callers must check whether the writer was stopped.
    */
   async stop(): Promise<void> {
     this.#isStopped = true;
@@ -107,7 +107,8 @@ export class LogWriter {
   }
 
   async #installSnapshot(append: AppendToLog, snapshot: SnapshotMetadata, hardState: HardState): Promise<void> {
-    // With the commit index of entries after the snapshot, each later start would miss these entries, and fail.
+    // Cap the commit index at the snapshot. Otherwise a crash here would leave committed entries missing, and every
+    // restart would fail.
     await this.#events.install(snapshot, { ...hardState, commit: Math.min(hardState.commit, snapshot.index) });
     if (append.entries.length > 0) {
       await this.#log.append({ hardState, entries: append.entries, configuration: null });
@@ -139,7 +140,7 @@ export class LogWriter {
   }
 }
 
-/** Takes from the head of the queue everything that may share one write. */
+/** Takes all jobs from the head of the queue that can share one write. */
 function takeBatch(queue: Job[]): Job[] {
   let end = 0;
   while (end < queue.length) {
@@ -150,10 +151,7 @@ function takeBatch(queue: Job[]): Job[] {
   return queue.splice(0, end);
 }
 
-/**
- * The entries that the log would hold had both lists been written one after the other: the later ones replace a
- * conflicting tail.
- */
+/** The entries that would result from writing both lists in order. The later entries replace a conflicting tail. */
 function overwrite(earlier: Entry[], later: readonly Entry[]): Entry[] {
   const first = later[0];
   if (first === undefined) return earlier;

@@ -1,13 +1,13 @@
 /**
- * Refuses growth before a disk is full. A failed write of the log ends a process, so the leader must stop before that,
- * for its own disk and for that of every voter that reports.
+ * Rejects writes that grow the store before a disk fills up. A failed log write terminates the process, so the leader
+ * must act earlier, for its own disk and for every voter that reports low space.
  */
 import type { MemberId } from '../../raft/types.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 
 const MEASURE_EVERY_MS = 500;
-/** A member's report that is not repeated for this long is void: the member is gone, or has space again. */
+/** A report expires unless it is repeated within this time: the member is gone or has free space again. */
 const REPORT_VALID_MS = 2000;
 
 export type SpaceGuardDependencies = {
@@ -15,10 +15,10 @@ export type SpaceGuardDependencies = {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly freeBytes: () => Promise<number>;
-  /** Frees space that only an archive of the log takes. Resolves with how many bytes are free by it. */
+  /** Frees space that only the log archive uses. Resolves to the number of bytes freed. */
   readonly giveUpArchive: (bytes: number) => Promise<number>;
   readonly lowBytes: number;
-  /** Growth is allowed again only from this many free bytes on: more than `lowBytes`, so that it does not flap. */
+  /** Growth resumes at this much free space. It exceeds `lowBytes` to avoid flapping. */
   readonly resumeBytes: number;
 };
 
@@ -33,7 +33,7 @@ export class SpaceGuard {
     this.#with = dependencies;
   }
 
-  /** Whether this member's own disk is low. */
+  /** Whether this member's own disk is low on space. */
   get isLow(): boolean {
     return this.#isLow;
   }
@@ -42,7 +42,7 @@ export class SpaceGuard {
     return this.#isLow || this.#hasReports();
   }
 
-  /** Members whose disk is low, as far as this one knows. The leader knows of all: any of them stops growth. */
+  /** The members known to be low on space. The leader knows about all members, and any one of them stops growth. */
   membersWithoutSpace(): MemberId[] {
     const nowMs = this.#with.clock.nowMs();
     const others = [...this.#reports].filter(([, reportedMs]) => nowMs - reportedMs < REPORT_VALID_MS);
@@ -68,7 +68,10 @@ export class SpaceGuard {
     );
   }
 
-  /** Whether any member reports a low disk. Asked for each batch of writes: allocates nothing where none has. */
+  /**
+   * Whether any member reports low space. Called for each batch of writes, so it does not allocate if there are no
+   * reports.
+   */
   #hasReports(): boolean {
     if (this.#reports.size === 0) return false;
     const nowMs = this.#with.clock.nowMs();
@@ -76,7 +79,7 @@ export class SpaceGuard {
     return false;
   }
 
-  /** The free space once the archive has made room: it has to go before any write is refused. */
+  /** The free space after trimming the log archive, which must happen before any write is rejected. */
   async #freeBytes(): Promise<number> {
     const { freeBytes, giveUpArchive, resumeBytes } = this.#with;
     const free = await freeBytes();

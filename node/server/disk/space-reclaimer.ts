@@ -1,6 +1,6 @@
 /**
- * Decides when a member gives back the disk space of deleted and compacted rows: at once where space is low or somebody
- * asks, and otherwise at leisure, so that clients notice nothing.
+ * Decides when a member reclaims the disk space of deleted and compacted rows: immediately if space is low or on
+ * request, and otherwise throttled so that clients are not affected.
  */
 import type { Engine } from '../../store/engine.ts';
 import { MergesStopped } from '../../store/errors.ts';
@@ -11,17 +11,17 @@ import { RequestError } from '../request-error.ts';
 export type SpaceReclaimerDependencies = {
   readonly clock: Clock;
   readonly observer: Observer;
-  /** The engine that is open; null while there is none. */
+  /** The open engine, or null if there is none. */
   readonly engine: () => Engine | null;
   readonly freeBytes: () => Promise<number>;
   readonly fatal: (error: unknown) => void;
 };
 
-/** Bytes that stay free for the log and for what is applied meanwhile. */
+/** The space reserved for the log and for concurrent writes. */
 const KEPT_FREE_BYTES = 16 << 20;
-/** After each piece of the work, a pause of this many times what the piece took. */
+/** After each step, pause for this multiple of the step's duration. */
 const PAUSE_FACTOR = 3;
-/** After all of the work, a rest of this many times what it took, unless space is low. */
+/** After a complete run, wait for this multiple of its duration, unless space is low. */
 const REST_FACTOR = 20;
 const MIN_REST_MS = 10_000;
 const WAIT_STEP_MS = 100;
@@ -29,7 +29,7 @@ const WAIT_STEP_MS = 100;
 export class SpaceReclaimer {
   readonly #with: SpaceReclaimerDependencies;
   #running: Promise<number> | null = null;
-  /** Whether there are deleted rows. Those of an earlier process are unknown, and looked for only when space is low. */
+  /** Whether deleted rows exist. Those from before a restart are unknown, and are looked for only when space is low. */
   #deletedRows: 'Unknown' | 'Some' | 'None' = 'Unknown';
   #isUrgent = false;
   #isHeld = false;
@@ -39,12 +39,12 @@ export class SpaceReclaimer {
     this.#with = dependencies;
   }
 
-  /** Notes that rows were deleted for good, so that there is space to give back. */
+  /** Records that rows were permanently deleted, so that there is space to reclaim. */
   erased(): void {
     this.#deletedRows = 'Some';
   }
 
-  /** @param isLow whether the disk is so full that writes are refused */
+  /** @param isLow whether the disk is so full that writes are rejected */
   tick(isLow: boolean): void {
     if (isLow && this.#running !== null) this.#isUrgent = true;
     const restMs = Math.max(MIN_REST_MS, (isLow ? 1 : REST_FACTOR) * this.#last.tookMs);
@@ -52,18 +52,18 @@ export class SpaceReclaimer {
     const wasDeleted = this.#deletedRows === 'Some';
     if (!wasDeleted && !(isLow && this.#deletedRows === 'Unknown')) return;
     this.#start(isLow).catch((error: unknown) => {
-      // A new start of the process helps only if something was deleted since the disk was found full. Else this would
-      // end in the same way again.
+      // A restart helps only if something was deleted since the disk filled up. Otherwise it would fail the same way
+      // again.
       if (!(error instanceof MergesStopped) || (isLow && wasDeleted)) return this.#with.fatal(error);
       this.#with.observer.log('warn', 'space_not_reclaimed', { reason: error.message });
     });
   }
 
   /**
-   * Gives back all that can be given back, at once.
+   * Reclaims as much space as possible, immediately.
    *
-   * @returns how much more free space it would have taken; 0 when all was done
-   * @throws RequestError while no work may begin
+   * @returns the additional free space that would have been needed, or 0 if everything was reclaimed
+   * @throws RequestError while the reclaimer is held
    */
   async reclaim(): Promise<number> {
     while (this.#running !== null) {
@@ -79,18 +79,18 @@ export class SpaceReclaimer {
     return this.#start(true);
   }
 
-  /** Lets no work begin until `goOn`. Resolves when none is under way, so that the engine may be closed. */
+  /** Pauses the work until `goOn`. Resolves when none is in progress, so that the engine can be closed. */
   async hold(): Promise<void> {
     this.#isHeld = true;
-    await this.#running?.catch(() => {}); // a failure is told to whoever has started the work
+    await this.#running?.catch(() => {}); // the caller that started the work gets the error
   }
 
-  /** Whether no work may begin. */
+  /** Whether the work is paused. */
   get isHeld(): boolean {
     return this.#isHeld;
   }
 
-  /** Goes on with the engine of a snapshot, whose files may hold rows that their sender has deleted. */
+  /** Resumes with the engine of an installed snapshot, whose files may contain rows that the sender had deleted. */
   resume(): void {
     this.#isHeld = false;
     if (this.#deletedRows === 'None') this.#deletedRows = 'Unknown';

@@ -1,18 +1,24 @@
-/** Compacts history by age on the leader: remembers which revision was current when, and lets go of what is too old. */
+/**
+ * Time-based auto-compaction on the leader. It samples the revision periodically and compacts history older than the
+ * retention.
+ */
 
-/** How often a retention period the revision is noted: this is how finely the age of history is known. */
+/** The number of samples per retention period, which determines how precisely the age of history is known. */
 const SAMPLES_PER_RETENTION = 10;
 
 export class AutoCompactor {
   readonly #retentionMs: number;
   #samples: { readonly atMs: number; readonly revision: number }[] = [];
 
-  /** @param retentionMs 0 keeps everything */
+  /** @param retentionMs 0 disables auto-compaction */
   constructor(retentionMs: number) {
     this.#retentionMs = retentionMs;
   }
 
-  /** The revision to compact at, or null. A new leader begins to count anew: history is kept longer, never shorter. */
+  /**
+   * Returns the revision to compact at, or null. A new leader starts sampling again, which can only keep history
+   * longer.
+   */
   tick(nowMs: number, revision: number, compactedRevision: number): number | null {
     if (this.#retentionMs === 0) return null;
     const last = this.#samples.at(-1);

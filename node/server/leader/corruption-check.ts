@@ -1,7 +1,7 @@
 /**
- * The leader's comparison of what members hold. After each compaction it asks all of them for the hash of all keys at
- * the compacted revision, at which every member can still read, however far each has come. Members that differ are
- * marked, by an entry.
+ * The leader's corruption check. After each compaction, the leader asks all members for the hash of all keys at the
+ * compacted revision, which every member can still read regardless of its progress. A log entry then marks the members
+ * that differ.
  */
 import type { MemberId } from '../../raft/types.ts';
 import { COMMANDS } from '../../store/commands.ts';
@@ -18,28 +18,24 @@ export type CorruptionCheckDependencies = {
   readonly observer: Observer;
   /** The newest membership that is durable and in use. */
   readonly membership: () => Membership;
-  /** The hash of all keys as that member has them at the revision. Rejects when it cannot tell, or not in time. */
+  /** The hash of a member's keys at the revision. Rejects if the member fails or times out. */
   readonly hashOf: (member: MemberId, revision: number) => Promise<string>;
   readonly propose: (command: Command) => Promise<unknown>;
 };
 
 /**
- * A hash reads the whole store, so after each comparison comes a rest of this many times what it took, however often
- * the history is compacted.
+ * Hashing reads the whole store. After each check, wait for this multiple of its duration, however often history is
+ * compacted.
  */
 const REST_PER_WORK = 10;
 /**
- * When a member could not answer, the same revision is compared again after this time, unless there is a later one by
- * then.
+ * If a member did not respond, the check is repeated after this time, at the same revision unless there is a later one.
  */
 const RETRY_AFTER_MS = 60_000;
 
 export class CorruptionCheck {
   readonly #with: CorruptionCheckDependencies;
-  /**
-   * The compacted revision that all members were last compared at. What was compacted before this leadership is not
-   * compared.
-   */
+  /** The compacted revision of the last complete check. Compactions from before this leadership are not checked. */
   #comparedAt: number;
   #isComparing = false;
   #notBeforeMs = Number.NEGATIVE_INFINITY;
@@ -62,11 +58,11 @@ export class CorruptionCheck {
       const nowMs = clock.nowMs();
       this.#notBeforeMs = nowMs + Math.max(REST_PER_WORK * (nowMs - startedMs), isComplete ? 0 : RETRY_AFTER_MS);
     };
-    // A rejection means that the mark was not taken, or that its fate is unknown: the next comparison makes it again.
+    // A rejection means that the mark failed or its outcome is unknown. The next check proposes it again.
     this.#compare(revision).then(done, () => done(false));
   }
 
-  /** Compares all members at a revision. False when some member's hash is missing. */
+  /** Compares all members at a revision. Returns false if a member's hash is missing. */
   async #compare(revision: number): Promise<boolean> {
     const { observer, membership, hashOf, propose } = this.#with;
     const ids = membership().members.flatMap((member) => (isUnclaimed(member) ? [] : [member.id]));

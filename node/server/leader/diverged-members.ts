@@ -1,13 +1,13 @@
-/** Tells from the hashes of one revision whose keys differ. */
+/** Determines which members have diverged, from their hashes at one revision. */
 import type { MemberId } from '../../raft/types.ts';
 import { agreedHash } from '../reads/quorum-hash.ts';
 
-/** Stands for the members when their keys differ and no quorum says whose are wrong (as in etcd's alarm). */
+/** Used when the hashes differ and no quorum shows which members are wrong, as in etcd's alarm. */
 export const UNKNOWN_MEMBER_ID = 0;
 
 /**
- * The members whose keys are wrong: none when all hashes are equal; those whose hash is not the one that a quorum of
- * voters has; `UNKNOWN_MEMBER_ID` alone when no hash has a quorum. Learners may be named, too, but have no vote in it.
+ * Returns the members whose hash differs from that of a quorum of voters, or only `UNKNOWN_MEMBER_ID` if no hash has a
+ * quorum. The result is empty if all hashes are equal. Learners can be reported but do not count toward the quorum.
  */
 export function divergedMembers(
   hashes: ReadonlyMap<MemberId, string>,

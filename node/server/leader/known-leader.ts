@@ -1,4 +1,7 @@
-/** The leader as this member knows it, which may be this member itself: who it is, since when there is none, and a way to ask it. */
+/**
+ * Tracks the leader that this member knows, which may be itself: its ID, how long it has been missing, and how to call
+ * it.
+ */
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
 import type { Clock } from '../clock.ts';
 import type { Calls } from '../peers/calls.ts';
@@ -7,7 +10,9 @@ import type { Peers } from '../peers/peers.ts';
 import { RequestError } from '../request-error.ts';
 import type { RequestOptions } from '../types.ts';
 
-/** One election must send no client away; after so many election timeouts without a leader it is none. */
+/**
+ * The leader counts as lost after this many election timeouts, so that a single election does not turn clients away.
+ */
 const LOST_AFTER_ELECTION_TIMEOUTS = 3;
 
 export type KnownLeaderDependencies = {
@@ -28,7 +33,7 @@ export class KnownLeader {
     this.#lastKnownMs = dependencies.clock.nowMs();
   }
 
-  /** `NO_MEMBER` while none is known. */
+  /** `NO_MEMBER` while no leader is known. */
   get id(): MemberId {
     return this.#with.raft.leader;
   }
@@ -46,12 +51,14 @@ export class KnownLeader {
     return this.#with.raft.role === 'Leader';
   }
 
-  /** How long no leader has been known; 0 while one is. */
+  /** How long no leader has been known, or 0 if there is one. */
   get missingMs(): number {
     return this.isKnown ? 0 : this.#with.clock.nowMs() - this.#lastKnownMs;
   }
 
-  /** Whether none has been known for so long that this member must be taken for cut off: what it has may be old. */
+  /**
+   * Whether the leader has been missing for so long that this member is presumed partitioned and its data may be stale.
+   */
   get isLost(): boolean {
     return this.missingMs >= LOST_AFTER_ELECTION_TIMEOUTS * this.#with.electionTimeoutMs;
   }
@@ -66,12 +73,12 @@ export class KnownLeader {
     );
   }
 
-  /** Notes when a leader was last known. To be called at each tick and change of roles. */
+  /** Records when a leader was last known. Call on every tick and role change. */
   notice(): void {
     if (this.isKnown) this.#lastKnownMs = this.#with.clock.nowMs();
   }
 
-  /** The answer to a request that insists on the leader and reached another member. */
+  /** The error for a request that requires the leader but reached another member. */
   notLeader(): RequestError {
     if (!this.isKnown) return this.noLeader();
     const leader = this.id;
@@ -87,7 +94,7 @@ export class KnownLeader {
     );
   }
 
-  /** Asks the leader's driver, even where the leader is this member itself. */
+  /** Calls the leader, which may be this member. */
   async ask<N extends CallName>(name: N, body: CallBody<N>, options: RequestOptions): Promise<CallResult<N>> {
     const { self, calls, clock } = this.#with;
     if (!this.isKnown) throw this.noLeader();

@@ -1,6 +1,6 @@
 /**
- * Answers the calls that only the leader can answer (peers/member-calls.ts), for itself and for members that ask it:
- * keep-alives, the time that is left of a lease, changes of membership, the transfer of leadership.
+ * Handles the calls that only the leader can serve (peers/member-calls.ts), from this member or from others:
+ * keep-alives, the remaining TTL of a lease, membership changes and leadership transfers.
  */
 import { NO_MEMBER } from '../../raft/types.ts';
 import { acceptsWrites, whyReadOnly } from '../../store/replication/state.ts';
@@ -20,7 +20,7 @@ import { rejectionOf } from './membership-guard.ts';
 import { mostUpToDateVoter } from './transfer-target.ts';
 
 export type LeaderCallsDependencies = {
-  /** @throws RequestError while this member serves nothing */
+  /** @throws RequestError while this member is not serving */
   readonly serving: () => Replica;
   readonly conditions: Conditions;
   readonly clock: Clock;
@@ -28,7 +28,7 @@ export type LeaderCallsDependencies = {
   readonly electionTimeoutMs: number;
 };
 
-/** The parts of a leader, taken when a quorum still followed it. */
+/** A leader's components, obtained after a quorum confirmed its leadership. */
 type Confirmed = { readonly store: Store; readonly duties: LeaderDuties };
 
 export class LeaderCalls {
@@ -66,8 +66,8 @@ export class LeaderCalls {
   }
 
   /**
-   * The store and duties of a leader that a quorum still follows, and that knows all that its predecessors decided:
-   * only such a leader may speak of a lease.
+   * Returns the store and duties once a quorum has confirmed this leader and it has applied all entries of earlier
+   * terms. Only such a leader may report on leases.
    */
   async #confirmed(): Promise<Confirmed> {
     const { serving, conditions, electionTimeoutMs } = this.#with;
@@ -119,7 +119,7 @@ export class LeaderCalls {
     const replica = this.#with.serving();
     const deadlineMs = this.#with.clock.nowMs() + timeoutMs;
     const leftMs = (): number => deadlineMs - this.#with.clock.nowMs();
-    // A leader that has just taken over, perhaps for this very change, may not know yet what its predecessors decided.
+    // A new leader, perhaps elected for this very change, may not have committed the entries of earlier terms yet.
     await this.#with.conditions.until(
       () => !replica.leader.isSelf || replica.raftStatus().hasCommittedInTerm,
       leftMs(),
@@ -129,8 +129,8 @@ export class LeaderCalls {
     const rejection = rejectionOf(change, membership, replica.raftStatus());
     if (rejection !== null) throw new RequestError(rejection.code, rejection.message);
     const to = leavesOut(change, membership, replica.id) ? successorFor(change, replica) : NO_MEMBER;
-    // With no successor (all voters are replaced) this leader stays until the new voters have the change. Otherwise it
-    // hands leadership over first: if it just removed itself, the others would have to notice its silence.
+    // Transfer leadership first. If the leader simply removed itself, the others would have to wait for an election
+    // timeout. Without a successor (all voters are replaced), this leader stays until the new voters have the change.
     if (to !== NO_MEMBER) {
       const successor = await this.#transferLeader({ to, timeoutMs: leftMs() });
       this.#with.observer.log('info', 'leader_transferred_before_removal', { to: successor });
@@ -143,8 +143,8 @@ export class LeaderCalls {
     );
     if (result.kind === 'Failed') throw refusalOf(result);
     if (result.kind !== 'Membership') throw new Error(`unexpected result ${result.kind} for a membership change`);
-    // The answer waits until the joint configuration is left: the caller's next change needs the index of the final
-    // one.
+    // Respond only after the joint configuration is left, because the caller's next change needs the final config
+    // index.
     await this.#with.conditions.until(() => replica.state.membership?.leaving === null, leftMs());
     return {
       id: result.id,
@@ -153,7 +153,7 @@ export class LeaderCalls {
   }
 }
 
-/** Renews a lease. Its time to live in seconds; null when it is gone, or being expired. */
+/** Renews a lease and returns its TTL in seconds, or null if it is gone or expiring. */
 async function renew({ store, duties }: Confirmed, id: LeaseId): Promise<number | null> {
   // Only the cluster that accepts writes may renew: otherwise two clients could hold the same lock after a switchover.
   if (!acceptsWrites(store.replication)) throw new RequestError('follower', whyReadOnly(store.replication));
@@ -170,7 +170,10 @@ function leavesOut(change: MembershipChange, membership: Membership, id: number)
   return change.kind === 'ReplaceVoters' && membership.voters.includes(id) && !change.voters.includes(id);
 }
 
-/** The best successor among those who stay: one that leaves would have to hand over again. `NO_MEMBER` if none. */
+/**
+ * The best successor among the remaining voters, or `NO_MEMBER`. A departing voter would have to transfer leadership
+ * again.
+ */
 function successorFor(change: MembershipChange, replica: Replica): number {
   const status = replica.raftStatus();
   if (change.kind !== 'ReplaceVoters') return mostUpToDateVoter(status);

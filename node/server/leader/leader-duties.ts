@@ -1,7 +1,7 @@
 /**
- * The leader's duties beside replicating: count leases down, compact old history, compare what members hold, note the time of day,
- * raise the format. They are made when a leader has applied an entry of its own term, so that it knows all that its predecessors
- * decided, and dropped with its leadership.
+ * The leader's duties other than replication: lease expiry, auto-compaction, the corruption check, recording the
+ * wall-clock time and raising the format. They start once the leader has applied an entry of its own term, and with it
+ * all entries of earlier terms. They end with its leadership.
  */
 import type { MemberId } from '../../raft/types.ts';
 import { COMMANDS } from '../../store/commands.ts';
@@ -26,7 +26,7 @@ export type LeaderDutiesDependencies = {
   readonly propose: (command: Command) => Promise<Result>;
   readonly membership: () => Membership;
   readonly hashOf: (member: MemberId, revision: number) => Promise<string>;
-  /** The highest format that all members speak, or null while one of them has not said. */
+  /** The highest format that all members support, or null until all have reported theirs. */
   readonly commonFormat: () => number | null;
 };
 
@@ -56,7 +56,7 @@ export class LeaderDuties {
     return this.#leases;
   }
 
-  /** For how long the store may lack something of the one that it follows; 0 where it follows none. */
+  /** How long a standby may have been behind its source. 0 for a cluster that is not a standby. */
   get behindSourceMs(): number {
     return this.#lag.behindMs(this.#with.store.replication);
   }
@@ -86,12 +86,12 @@ export class LeaderDuties {
 
   #endLeasesDue(): void {
     const { store } = this.#with;
-    // No lease expires while a member is marked as corrupt, because keys then stay as they are: those that are due
-    // expire when the mark is lifted. Those of a store that is followed end there.
+    // Keys cannot change while a member is marked corrupt, so due leases expire only after the mark is cleared. A
+    // standby's leases expire on its source.
     if (store.corrupt.length === 0 && acceptsWrites(store.replication)) this.#leases.tick();
   }
 
-  /** Keeps up with what a command has changed, whoever proposed it. */
+  /** Updates the duties for an applied command, whichever member proposed it. */
   #follow(command: Command, result: Result): void {
     switch (command.kind) {
       case 'LeaseGrant': {
@@ -104,7 +104,8 @@ export class LeaderDuties {
         if (result.kind === 'Leases') for (const id of result.affected) this.#leases.gone(id);
         if (command.kind !== 'LeaseExpire') return;
         this.#leases.expirySettled();
-        // One entry a tick would limit how many leases can end in a second. One that ended none is not hurried after.
+        // Continue immediately, because one entry per tick would limit the expiry rate. If the entry expired nothing,
+        // wait for the next tick.
         if (result.kind === 'Leases' && result.affected.length > 0) this.#endLeasesDue();
         return;
       case 'NoteTime':
@@ -147,7 +148,7 @@ export class LeaderDuties {
     return new LeaseManager(store.leases(), clock, propose);
   }
 
-  /** Proposes a command and ignores the outcome: if it is lost, the duty that wanted it proposes it again. */
+  /** Proposes a command and ignores the outcome. If the command is lost, its duty proposes it again. */
   #proposeOne(command: Command): void {
     this.#isProposing = true;
     const done = (): void => {

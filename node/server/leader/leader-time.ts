@@ -1,7 +1,7 @@
 /**
- * The time that entries carry. It goes on from the store's time while this member leads, and is no wall clock: one that
- * was far ahead on a single leader would make the store's time stand still until the others had caught up, and
- * meanwhile no idempotency key would be dropped.
+ * Leader time, the timestamp that entries carry. It continues from the store's time while this member leads. It is not
+ * wall-clock time: one leader with a clock far ahead would freeze the store's time until the other clocks caught up,
+ * and no idempotency key would expire meanwhile.
  */
 import type { Clock } from '../clock.ts';
 
@@ -15,7 +15,7 @@ export class LeaderTime {
     this.#clock = clock;
   }
 
-  /** @param storeTimeMs the latest time that was applied when this leadership began, at the moment of this call */
+  /** @param storeTimeMs the latest applied leader time at the start of this leadership */
   begin(storeTimeMs: number): void {
     this.#beganMs = this.#clock.nowMs();
     this.#storeTimeMs = storeTimeMs;
@@ -26,12 +26,15 @@ export class LeaderTime {
     this.#isRunning = false;
   }
 
-  /** Whether this member leads, as far as the driver knows. Else `nowMs` would count on from an earlier leadership. */
+  /**
+   * Whether the Raft loop has seen this member become leader. Otherwise `nowMs` would continue from an earlier
+   * leadership.
+   */
   get isRunning(): boolean {
     return this.#isRunning;
   }
 
-  /** The present leader time. Only to be asked for while it is running. */
+  /** The current leader time. Valid only while `isRunning`. */
   nowMs(): number {
     return Math.floor(this.#storeTimeMs + this.#clock.nowMs() - this.#beganMs);
   }

@@ -1,4 +1,4 @@
-/** This member's leadership: its duties while it lasts, and how it is handed over. */
+/** Manages this member's leadership: the leader's duties and leadership transfers. */
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
 import type { CommittedEntry, Membership, Result } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
@@ -30,15 +30,15 @@ export class Leadership {
     this.#with = dependencies;
   }
 
-  /** Null unless this member leads and knows all that its predecessors decided. */
+  /** Null unless this member is the leader and has applied all entries of earlier terms. */
   get duties(): LeaderDuties | null {
     return this.#duties;
   }
 
-  /** Hands leadership over. False when that cannot begin: this member does not lead, or `to` is no voter. */
+  /** Starts a leadership transfer. Returns false if this member is not the leader or `to` is not a voter. */
   async transfer(to: MemberId): Promise<boolean> {
     if (to !== NO_MEMBER && this.#with.state.membership?.voters.includes(to) !== true) return false;
-    // What only the leader knows has to be in the log before the transfer, during which no write is taken.
+    // Checkpoint the lease TTLs first, because only the leader knows them and no write is accepted during the transfer.
     await this.#duties?.leases.checkpointAll();
     const hasBegun = this.#with.raft.transferLeadership(to);
     this.#with.schedule();
@@ -52,8 +52,7 @@ export class Leadership {
   entriesApplied(entries: readonly CommittedEntry[], results: readonly (Result | null)[]): void {
     const { raft } = this.#with;
     if (this.#duties !== null) this.#duties.entriesApplied(entries, results);
-    // An entry of its own term comes after everything that its predecessors decided, so the leader then knows all of
-    // that.
+    // Once the leader has applied an entry of its own term, it has applied all entries of earlier terms.
     else if (raft.role === 'Leader' && entries.at(-1)?.term === raft.term) this.#duties = this.#takeUpDuties();
   }
 
@@ -64,8 +63,8 @@ export class Leadership {
   #takeUpDuties(): LeaderDuties {
     const { raft, state, writes, peers, hashes, clock, observer, options } = this.#with;
     const { term } = raft;
-    // What these duties decide holds for this term. If this member leads again soon, what still waited for its turn would end leases
-    // that were renewed since, or tell of less time than their holders were promised.
+    // These proposals are valid only for this term. If this member is reelected, a queued one could expire leases that
+    // were renewed since, or record a shorter TTL than their holders were promised.
     const isWanted = (): boolean => raft.role !== 'Leader' || raft.term === term;
     const timeoutMs = options.timing.electionTimeoutMs;
     return new LeaderDuties({

@@ -1,6 +1,6 @@
 /**
- * The leader's part in leases: it alone counts time, and what it decides goes through the log. A new keeper is made at
- * each election, from the remaining seconds that the last checkpoints left.
+ * Manages leases on the leader. Only the leader counts down TTLs, and its decisions go through the log. Each new leader
+ * creates a manager from the remaining TTLs in the last checkpoints.
  */
 import {
   type Expiry,
@@ -16,12 +16,15 @@ export class LeaseManager {
   readonly #leases = new LeaseClock();
   readonly #clock: Clock;
   readonly #propose: (command: Command) => Promise<Result>;
-  /** What the entry under way is to end. The next entry waits for it, so that what others write comes between them. */
+  /**
+   * The leases in the expiry entry that is in flight. The next expiry waits for it, so that other writes can run in
+   * between.
+   */
   #ending: readonly Expiry[] = [];
-  /** The entry that is to tell of whole times, until it is proposed. */
+  /** The entry that will restore full TTLs, until it is proposed. */
   #restores: { readonly leases: LeaseCheckpoint[]; readonly applied: Promise<Result> } | null = null;
 
-  /** @param propose rejects when the entry was not taken or its fate is unknown */
+  /** @param propose rejects if the entry was refused or its outcome is unknown */
   constructor(leases: Iterable<Lease>, clock: Clock, propose: (command: Command) => Promise<Result>) {
     this.#leases.start(leases, clock.nowMs());
     this.#clock = clock;
@@ -36,15 +39,15 @@ export class LeaseManager {
     this.#leases.remove(id);
   }
 
-  /** The entry that was to end leases is applied, or was not taken. Those that are still there are due again. */
+  /** Call when the expiry entry was applied or refused. Its leases that still exist become due again. */
   expirySettled(): void {
     this.#leases.retryExpiry(this.#ending, this.#clock.nowMs());
     this.#ending = [];
   }
 
   /**
-   * Renews a lease. False when it is gone or being expired: its holder must not be told that it still has it. Rejects
-   * when the log may still say that it has less time than its holder would be promised.
+   * Renews a lease. Returns false if it is gone or expiring, in which case the renewal must fail. Rejects if the log
+   * may still record a shorter TTL than the renewal would promise.
    */
   async renew({ id, ttlSeconds }: Lease): Promise<boolean> {
     if (!this.#leases.renew(id, this.#clock.nowMs())) return false;
@@ -59,7 +62,7 @@ export class LeaseManager {
     return !this.#leases.isExpiring(id);
   }
 
-  /** What is asked for in one turn shares entries: after a planned change of leader nearly every lease asks for this once. */
+  /** Batches the restores of one event loop iteration. After a leadership transfer, nearly every lease needs one. */
   #restore(checkpoint: LeaseCheckpoint): Promise<unknown> {
     if (this.#restores === null || this.#restores.leases.length >= MAX_CHECKPOINTS_PER_ENTRY) {
       const leases: LeaseCheckpoint[] = [];
@@ -78,8 +81,8 @@ export class LeaseManager {
   }
 
   /**
-   * Puts into the log how much time each lease has left, for whoever leads next. Resolves also when the log does not
-   * take that: leases then live longer.
+   * Checkpoints the remaining TTL of every lease for the next leader. Resolves even if that fails, which only extends
+   * the leases.
    */
   async checkpointAll(): Promise<void> {
     const portions = [...this.#leases.lastCheckpoints(this.#clock.nowMs())];
@@ -90,7 +93,7 @@ export class LeaseManager {
     const nowMs = this.#clock.nowMs();
     if (this.#ending.length === 0) this.#endLeases(nowMs);
     const checkpoints = this.#leases.checkpointsDue(nowMs);
-    // A checkpoint that is lost costs nothing but a longer lease after the next election.
+    // A lost checkpoint only extends the lease after the next election.
     if (checkpoints.length > 0) this.#propose({ kind: 'LeaseCheckpoint', leases: checkpoints }).catch(() => {});
   }
 
@@ -99,8 +102,8 @@ export class LeaseManager {
     if (leases.length === 0) return;
     this.#ending = leases;
     this.#propose({ kind: 'LeaseExpire', leases }).catch((error: unknown) => {
-      // An entry whose outcome is late is in the log, and is applied as long as this member leads. To propose it again would give
-      // more work to members that are behind.
+      // An entry that timed out is still in the log and will be applied while this member leads. Proposing it again
+      // would add work for members that are already behind.
       if (!(error instanceof RequestError && error.code === 'outcome_unknown')) this.expirySettled();
     });
   }

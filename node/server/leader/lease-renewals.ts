@@ -1,4 +1,4 @@
-/** Sends keep-alives to the leader when that is another member: all that arrive in one turn become one question. */
+/** Forwards keep-alives to a remote leader. All that arrive in one event loop iteration share one call. */
 import type { LeaseId } from '../../store/types.ts';
 import type { Clock } from '../clock.ts';
 import { UnknownCall } from '../peers/calls.ts';
@@ -38,8 +38,7 @@ export class LeaseRenewals {
   readonly #send = (): void => {
     const arrived = this.#arrived;
     this.#arrived = [];
-    // Keep-alives with different timeouts are asked for separately, so that nobody waits longer than asked to. Most
-    // callers have the same timeout.
+    // Group keep-alives by timeout, so that no caller waits longer than it asked to. Most callers use the same timeout.
     const [{ timeoutMs }] = arrived as [Waiting];
     if (arrived.every((waiting) => waiting.timeoutMs === timeoutMs)) return void this.#ask(arrived, timeoutMs);
     for (const [sharedMs, waiting] of Map.groupBy(arrived, (one) => one.timeoutMs)) void this.#ask(waiting, sharedMs);
@@ -60,7 +59,7 @@ export class LeaseRenewals {
     }
   }
 
-  /** Asks for each lease alone, as a leader of an older version needs it in the middle of an upgrade. */
+  /** Renews each lease with its own call, which an older leader requires during an upgrade. */
   #askOneByOne(waiting: readonly Waiting[]): void {
     for (const { lease, timeoutMs, resolve, reject } of waiting) {
       this.#askLeader('keepAlive', { lease: lease.toString() }, timeoutMs).then(resolve, reject);

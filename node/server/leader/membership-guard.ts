@@ -1,6 +1,6 @@
 /**
- * Whether a change of membership is safe to propose now, as the leader sees its peers. The store checks once more, at
- * apply, what can be known from the membership alone.
+ * Checks whether a membership change is safe to propose, based on the leader's view of its peers. At apply time, the
+ * store repeats the checks that depend only on the membership.
  */
 
 import type { ApiErrorCode } from '../../../client/types.ts';
@@ -41,7 +41,10 @@ export function rejectionOf(change: MembershipChange, membership: Membership, st
   }
 }
 
-/** Whether the cluster would have no quorum without this member. Joint configurations need both halves. */
+/**
+ * Whether the cluster would lose its quorum without this member. A joint configuration needs a quorum in both voter
+ * sets.
+ */
 export function isQuorumCritical(membership: Membership, id: number, isAlive: (id: number) => boolean): boolean {
   const halves = membership.leaving === null ? [membership.voters] : [membership.voters, membership.leaving];
   return halves.some((voters) => {
@@ -55,7 +58,7 @@ export function quorumOf(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
-/** Objects to an id that is no member's: it would count as a voter that cannot be reached. */
+/** Rejects an unknown member ID, which would otherwise count as an unreachable voter. */
 function unknownMember(ids: readonly number[], { members }: Membership): Rejection | null {
   const id = ids.find((wanted) => members.every((member) => member.id !== wanted));
   return id === undefined ? null : { code: 'member_not_found', message: `there is no member ${id}` };
@@ -71,7 +74,7 @@ function learnerBehind(id: number, membership: Membership, status: RaftStatus): 
   return { code: 'learner_not_in_sync', message: `member ${id} cannot become a voter yet: ${why}` };
 }
 
-/** Objects to voters that could not agree on the next change (etcd's strict reconfiguration check). */
+/** Rejects a voter set without an active quorum, like etcd's strict reconfiguration check. */
 function withoutQuorum(voters: readonly number[], status: RaftStatus): Rejection | null {
   if (voters.length === 0) return null; // the store refuses to remove the last voter
   const active = new Set(status.peers.filter((peer) => peer.isRecentlyActive).map((peer) => peer.id));

@@ -1,6 +1,8 @@
-/** Decides when the leader notes what its wall clock shows: first of all, and then while something is written. */
+/**
+ * Decides when the leader records its wall-clock time: once at the start, and then periodically while there are writes.
+ */
 
-/** How exactly the revision at a time of day is known. docs/reference/http-api.md promises it. */
+/** The precision of the mapping from times to revisions, as documented in docs/reference/http-api.md. */
 const INTERVAL_MS = 10_000;
 
 export class RevisionTimeSampler {

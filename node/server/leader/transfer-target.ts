@@ -1,7 +1,7 @@
-/** Chooses who should lead next. */
+/** Chooses the target of a leadership transfer. */
 import { type MemberId, NO_MEMBER, type RaftStatus } from '../../raft/types.ts';
 
-/** The live voter, other than this leader, whose log is closest to it; `NO_MEMBER` when there is none. */
+/** The most up-to-date active voter other than this leader, or `NO_MEMBER` if there is none. */
 export function mostUpToDateVoter(status: RaftStatus, isEligible: (id: MemberId) => boolean = () => true): MemberId {
   let best = NO_MEMBER;
   let match = -1;

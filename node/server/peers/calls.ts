@@ -1,4 +1,4 @@
-/** Questions from one member's driver to another's, with their answers and their failures. */
+/** Remote calls between members, with their responses and errors. */
 import { z } from 'zod';
 import type { ApiErrorCode } from '../../../client/types.ts';
 import type { MemberId } from '../../raft/types.ts';
@@ -7,15 +7,15 @@ import { type ClosedReason, closed } from '../closed-errors.ts';
 import { RequestError } from '../request-error.ts';
 import { type CallBody, type CallName, type CallResult, callSchemas, type MemberCalls } from './member-calls.ts';
 
-/** What answers each call: a value, or a rejection with `RequestError`. */
+/** The handler of each call. It resolves to a value or rejects with `RequestError`. */
 export type CallHandlers = {
   readonly [N in CallName]: (body: MemberCalls[N]['body'], from: MemberId) => Promise<MemberCalls[N]['answer']>;
 };
 
-/** The handlers of leader/leader-calls.ts. The parts of a replica answer the other calls (parts.ts). */
+/** The handlers in leader/leader-calls.ts. The replica's components handle the other calls (components.ts). */
 export type LeaderCallHandlers = Omit<CallHandlers, 'reportSpace' | 'hash'>;
 
-/** The member that was asked is of an older version and does not know the call, so it has done nothing. */
+/** The called member runs an older version that does not know the call, so the call had no effect. */
 export class UnknownCall extends RequestError {
   constructor(member: MemberId, name: string) {
     const message = `member ${member} does not support the call '${name}': upgrade all members to this version first`;
@@ -24,7 +24,7 @@ export class UnknownCall extends RequestError {
 }
 
 const UNKNOWN_CALL = 'unknown_call';
-/** Members of the last release say `invalid_request` of an unknown call, as of much else: this text tells it apart. */
+/** The previous release reports an unknown call as a generic `invalid_request`, which only this text identifies. */
 const RELEASED_UNKNOWN_CALL = "unknown call '";
 
 const replySchema = z.object({
@@ -43,12 +43,12 @@ type Reply = { readonly ok: CallResult<CallName> } | { readonly error: Failure }
 type Waiting = {
   readonly to: MemberId;
   readonly deadlineMs: number;
-  /** Takes the body of the reply, which nobody has read yet. */
+  /** Receives the unparsed body of the reply. */
   readonly resolve: (body: unknown) => void;
   readonly reject: (error: RequestError) => void;
 };
 
-/** So many that two lives share no id, and so few that a life's ids stay below 2^53. */
+/** Large enough that two process lifetimes do not share IDs, and small enough that IDs stay below 2^53. */
 const FIRST_ID_RANGE = 2 ** 48;
 
 export class Calls {
@@ -56,8 +56,8 @@ export class Calls {
   readonly #handlers: CallHandlers;
   readonly #waiting = new Map<number, Waiting>();
   /**
-   * Begins at random: an answer meant for this member's previous life must not be taken for one of this life's, such as a
-   * hash for the time of a lease.
+   * Starts at a random value, so that a response to a call from before a restart is not matched to a new call.
+   * Otherwise, for example, a hash could be taken for a lease's TTL.
    */
   #lastId: number;
   #closed: ClosedReason | null = null;
@@ -68,7 +68,7 @@ export class Calls {
     this.#handlers = handlers;
   }
 
-  /** Rejects with `UnknownCall` where the other member is too old for the call. */
+  /** Rejects with `UnknownCall` if the other member is too old for the call. */
   async ask<N extends CallName>(to: MemberId, name: N, body: CallBody<N>, deadlineMs: number): Promise<CallResult<N>> {
     if (this.#closed !== null) throw closed(this.#closed);
     const id = ++this.#lastId;
@@ -90,7 +90,7 @@ export class Calls {
     );
   }
 
-  /** Answers a question. Whatever goes wrong becomes a rejection: no question may end this member. */
+  /** Handles a call. Every error becomes a rejection, because a call must never crash this member. */
   async answer<N extends CallName>(from: MemberId, name: N, body: CallBody<N>): Promise<CallResult<N>> {
     return this.#handlers[name](body, from);
   }
@@ -106,7 +106,7 @@ export class Calls {
     waiting.resolve(body);
   }
 
-  /** Fails the open questions to a member whose stream is gone: nobody knows whether it acted on them. */
+  /** Fails the pending calls to a disconnected member. Their outcome is unknown. */
   disconnected(from: MemberId): void {
     for (const [id, waiting] of this.#waiting) {
       if (waiting.to !== from) continue;
@@ -123,7 +123,7 @@ export class Calls {
     }
   }
 
-  /** Fails the open questions and all later ones: nothing would send them, and no clock would end them. */
+  /** Fails all pending and future calls, which would otherwise never be sent or time out. */
   close(reason: ClosedReason): void {
     this.#closed = reason;
     for (const waiting of this.#waiting.values()) waiting.reject(closed(reason));
@@ -135,7 +135,7 @@ function isCallName(method: string): method is CallName {
   return Object.hasOwn(callSchemas, method);
 }
 
-/** @throws RequestError where another version says something that this one does not understand */
+/** @throws RequestError if another version sends data that this version cannot parse */
 function read<T>(schema: z.ZodType<T>, json: unknown, what: string): T {
   const result = schema.safeParse(json);
   if (result.success) return result.data;

@@ -1,4 +1,4 @@
-/** This member's connections to its peers: how it presents itself, and what it does when one breaks or is refused. */
+/** Manages the connections to peers: this member's handshake, and its reaction to broken or refused connections. */
 import { type MemberId, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
 import type { ClusterId } from '../../storage/types.ts';
 import { NEWEST_FORMAT, OLDEST_FORMAT } from '../../store/formats.ts';
@@ -20,22 +20,21 @@ export type ConnectionsDependencies = {
   readonly raft: RaftCore;
   readonly calls: Calls;
   readonly clock: Clock;
-  /** Random numbers that are uniform in [0, 1). */
+  /** Returns uniform random numbers in [0, 1). */
   readonly random: () => number;
   readonly observer: Observer;
   readonly options: MemberOptions;
   readonly events: Pick<NetworkEvents, 'frame' | 'receiving' | 'snapshotOffered'> & {
-    /** Told when a stream to a peer has begun. What an earlier one had not delivered is lost. */
+    /** Called when a stream to a peer opens. Frames that an earlier stream had not delivered are lost. */
     connected(peer: MemberId): void;
-    /** Told when a peer refuses this member. */
+    /** Called when a peer refuses this member. */
     refused(reason: RefusedHandshake): void;
   };
   readonly schedule: () => void;
 };
 
 /**
- * Members that miss a leader at the same moment ask for votes at random moments within this time, so that they seldom
- * collide.
+ * Members that lose the leader at the same time campaign after a random delay up to this value, to avoid split votes.
  */
 const CAMPAIGN_SPREAD_MS = 50;
 
@@ -51,8 +50,8 @@ export class Connections {
   }
 
   /**
-   * Begins to listen and to connect. Rejects when this member cannot listen.
-   * @param membership the newest that this member knows
+   * Starts listening and connecting. Rejects if this member cannot listen.
+   * @param membership the newest membership that this member knows
    */
   async open(membership: Membership | null): Promise<void> {
     const { clusterId, self, incarnation, network, options, events } = this.#with;
@@ -75,23 +74,22 @@ export class Connections {
       disconnected: (from, isDeliberate) => this.#disconnected(from, isDeliberate),
       refused: (address, reason, call) => {
         this.#refusals.refused(address, reason, call);
-        // Only a peer's refusal of this member counts. When this member refuses one that was removed, it is not itself
-        // removed.
+        // Only a peer's refusal of this member counts. Refusing a removed peer says nothing about this member.
         if (call === 'Ours') events.refused(reason);
       },
     });
     this.#compareAddress(membership);
   }
 
-  /** Closes all connections, with a goodbye: the others then know that this member has not crashed. */
+  /** Closes all connections with a goodbye, which tells peers that this member has not crashed. */
   close(): Promise<void> {
     this.#isClosed = true;
     return this.#with.network.close();
   }
 
   /**
-   * Logs a warning when the membership has another address of this member. When all members have new addresses they
-   * cannot tell each other, so each has to say why it finds nobody.
+   * Logs a warning if the membership lists a different address for this member. If all addresses have changed, the
+   * members cannot reach each other, so each must log the cause itself.
    */
   #compareAddress(membership: Membership | null): void {
     const { self, options, observer } = this.#with;
@@ -117,8 +115,8 @@ export class Connections {
     observer.log('info', 'peer_disconnected', { peer: from, deliberate: isDeliberate });
     calls.disconnected(from);
     raft.reportUnreachable(from);
-    // A stream that ends without a goodbye means that the process is gone, or the network: a peer that still hears the
-    // leader withholds its pre-vote, so asking at once is safe and saves an election timeout.
+    // A stream that ends without a goodbye means that the process or the network failed. Campaigning immediately saves
+    // an election timeout. It is safe, because peers that still hear from the leader withhold their pre-votes.
     if (!isDeliberate && from === raft.leader) this.#leaderLost(from);
     schedule();
   }
@@ -133,8 +131,9 @@ export class Connections {
   }
 
   /**
-   * A leader greets a member as soon as the two are connected. Where none does, all may have started anew, and would
-   * wait for the election timeout in vain. A member asks more than once, since it or its peers may still replay their logs.
+   * Campaigns early after startup. A leader contacts a member as soon as they connect. If none does, all members may
+   * have restarted, and waiting for the election timeout would be wasted. The member tries repeatedly, because it or
+   * its peers may still be replaying their logs.
    */
   #campaignAfterStart(term: number, leftMs: number): void {
     const { clock, random, options } = this.#with;

@@ -1,9 +1,9 @@
 /**
- * Every call between members, by its name: what it asks, and what it is answered. Both travel as JSON. Lease ids are
- * decimal text in it, because it has no room for an int64.
+ * The request and response of every call between members, by name. Both are JSON. Lease IDs are decimal strings,
+ * because JSON numbers cannot hold an int64.
  *
- * Members of the last release make the same calls, so none is changed or taken away. A new one needs an answer to
- * `UnknownCall`: see lease-renewals.ts.
+ * Members of the previous release make these calls too, so none may be changed or removed. The caller of a new call
+ * must handle `UnknownCall`, as lease-renewals.ts does.
  */
 import { z } from 'zod';
 import type { MemberId } from '../../raft/types.ts';
@@ -14,25 +14,22 @@ type Call<Body, Answer> = { readonly body: Body; readonly answer: Answer };
 export type MemberCalls = {
   // Calls to the leader.
   readonly keepAlive: Call<{ readonly lease: string }, { readonly ttlSeconds: number }>;
-  /**
-   * Renews many leases. The answer has the seconds that each was renewed for, in the order of the question; null for a
-   * lease that is gone.
-   */
+  /** Renews many leases. The response has each lease's TTL in request order, or null for a lease that is gone. */
   readonly keepAlives: Call<{ readonly leases: readonly string[] }, readonly (number | null)[]>;
   readonly leaseRemaining: Call<{ readonly lease: string }, { readonly remainingMs: number }>;
   readonly changeMembership: Call<
     { readonly change: MembershipChange; readonly expectedConfigIndex: number | null; readonly timeoutMs: number },
     { readonly id: MemberId; readonly configIndex: number }
   >;
-  /** Hands leadership to a member, or with null to the best one. The answer is the new leader. */
+  /** Transfers leadership to a member, or to the best candidate if `to` is null. The response is the new leader. */
   readonly transferLeader: Call<{ readonly to: MemberId | null; readonly timeoutMs: number }, MemberId>;
-  /** Has the cluster take up a format that somebody needs. */
+  /** Raises the cluster format to one that a request needs. */
   readonly raiseFormat: Call<{ readonly format: number; readonly timeoutMs: number }, null>;
   readonly membersWithoutSpace: Call<null, readonly MemberId[]>;
-  /** Says whether the disk of the member that calls is almost full. */
+  /** Reports whether the calling member's disk is almost full. */
   readonly reportSpace: Call<boolean, null>;
   // Calls to any member.
-  /** Asks for the hash of all keys at a revision. */
+  /** Returns the hash of all keys at a revision. */
   readonly hash: Call<{ readonly revision: number }, string>;
 };
 
@@ -51,7 +48,7 @@ const change = z.discriminatedUnion('kind', [
   z.object({ kind: z.literal('ReplaceVoters'), voters: z.array(integer) }),
 ]);
 
-/** Reads what another member has sent. */
+/** The schemas that validate the requests and responses from other members. */
 export const callSchemas: {
   readonly [N in CallName]: {
     readonly body: z.ZodType<MemberCalls[N]['body']>;

@@ -1,6 +1,6 @@
 /**
- * Checks names and peer addresses that come from outside before they become part of a membership: every member would
- * keep and dial them for good.
+ * Validates names and peer addresses before they enter the membership, where every member would store and dial them
+ * indefinitely.
  */
 import { parseAddress } from '../../transport/address.ts';
 import { RequestError } from '../request-error.ts';
@@ -25,8 +25,8 @@ export function assertValidPeerAddress(peerAddress: string): void {
 }
 
 /**
- * Checks founders' names and addresses, and that they are unique. Later additions are checked against the membership;
- * founders are checked against each other only here.
+ * Checks that the names and addresses of the initial members are valid and unique. Members that are added later are
+ * checked against the membership, but this is the only check between initial members.
  *
  * @throws RequestError `invalid_request`
  */

@@ -1,4 +1,4 @@
-/** The other members, with what this one knows of them from their connections. */
+/** The other members, and the information that this member has from its connections to them. */
 import { type MemberId, type Message, NO_MEMBER } from '../../raft/types.ts';
 import type { PeerHint } from '../../storage/types.ts';
 import { isUnclaimed } from '../../store/execute/membership.ts';
@@ -11,7 +11,7 @@ import type { ReplicationTimings } from './replication-timings.ts';
 export class Peers {
   #listed: readonly Peer[] = [];
   #lastMemberId: MemberId = NO_MEMBER;
-  /** Peers that have left the membership, which stay connected until the given time. */
+  /** Removed peers, which stay connected until the given time. */
   #leaving: readonly { readonly peer: Peer; readonly untilMs: number }[] = [];
   readonly #farewellMs: number;
   readonly #self: MemberId;
@@ -21,7 +21,9 @@ export class Peers {
   readonly #timings: ReplicationTimings;
   readonly #lastContact = new Map<MemberId, number>();
 
-  /** @param farewellMs how long a member that leaves can still be answered: it may have asked for its own removal */
+  /**
+   * @param farewellMs how long a removed member can still get responses, because it may have requested its own removal
+   */
   constructor(
     self: MemberId,
     selfUrl: string,
@@ -61,7 +63,7 @@ export class Peers {
     this.#network.send(peer, { kind: 'Raft', messages });
   }
 
-  /** @param hints whom to connect to while this member has not seen the membership yet */
+  /** @param hints the peers to connect to until this member has a membership */
   use(membership: Membership | null, hints: readonly PeerHint[]): void {
     const members = membership?.members ?? hints;
     const peers = members.map(({ id, peerAddress, incarnation }) => ({ id, address: peerAddress, incarnation }));
@@ -84,7 +86,7 @@ export class Peers {
     this.#lastContact.set(id, this.#clock.nowMs());
   }
 
-  /** The time since the last frame from this peer; null when there was none. */
+  /** The time since the last frame from this peer, or null if there was none. */
   lastContactMs(id: MemberId): number | null {
     const atMs = this.#lastContact.get(id);
     return atMs === undefined ? null : Math.round(this.#clock.nowMs() - atMs);
@@ -99,12 +101,12 @@ export class Peers {
     return id === NO_MEMBER ? undefined : this.#network.peers().find((peer) => peer.id === id)?.hello?.clientUrl;
   }
 
-  /** The highest format that all members speak; null while one of them has not said. */
+  /** The highest format that all members support, or null until all have reported theirs. */
   commonFormat(membership: Membership): number | null {
     const states = new Map(this.#network.peers().map((peer) => [peer.id, peer]));
     let common = NEWEST_FORMAT;
     for (const member of membership.members) {
-      // An unclaimed member runs no build yet; whoever claims it will say which format it speaks.
+      // An unclaimed member is not running yet. The process that claims it will report its format.
       if (member.id === this.#self || isUnclaimed(member)) continue;
       const format = states.get(member.id)?.hello?.format;
       if (format === undefined) return null;

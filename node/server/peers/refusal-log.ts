@@ -1,13 +1,13 @@
 /**
- * Logs refused handshakes, ours and those of callers. They are repeated at each attempt to connect, so a line is
- * written only when the message changes.
+ * Logs refused handshakes, both outgoing and incoming. They recur on every connection attempt, so a line is logged only
+ * when the message changes.
  */
 import type { RefusedHandshake } from '../../transport/types.ts';
 import type { Observer } from '../observer.ts';
 
 export class RefusalLog {
   readonly #observer: Observer;
-  /** The last message from each address that was dialled, and one for all callers, who have a new port each time. */
+  /** The last message per dialed address. All incoming connections share one entry, because their ports change. */
   readonly #last = new Map<string, string>();
 
   constructor(observer: Observer) {

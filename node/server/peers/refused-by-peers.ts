@@ -1,7 +1,7 @@
 /**
- * Decides when a member believes peers that refuse it. One peer's word is not enough, even about this member's own
- * removal: while others still need its vote to commit that removal, or to learn that it is committed, leaving would
- * stop them for ever. So a refusal counts only when no peer is connected any more.
+ * Decides when a member acts on a refusal by its peers. One refusal is not enough, even if it reports this member's
+ * removal. Other members may still need this member's vote to commit the removal or to learn that it is committed, and
+ * leaving would block them forever. A refusal therefore counts only when no peer is connected.
  */
 import type { ParkedReason } from '../../../client/types.ts';
 import type { RefusedHandshake } from '../../transport/types.ts';
@@ -21,12 +21,12 @@ const REASONS: Partial<Record<RefusedHandshake['code'], ParkedReason>> = {
   IncarnationMismatch: 'NotAMember',
 };
 
-/** After how many election timeouts without a leader peers are believed to be right. */
+/** The number of election timeouts without a leader after which a refusal is accepted. */
 const ELECTION_TIMEOUTS = 3;
 
 export class RefusedByPeers {
   readonly #with: RefusedByPeersDependencies;
-  /** The refusal that may turn out to be right. */
+  /** The refusal that has not been acted on yet. */
   #refusal: RefusedHandshake | null = null;
 
   constructor(dependencies: RefusedByPeersDependencies) {
@@ -46,7 +46,7 @@ export class RefusedByPeers {
     });
   }
 
-  /** Forgets the refusal: there is a leader, so there is a cluster that this member belongs to. */
+  /** Discards the refusal, because a known leader proves that this member still belongs to a cluster. */
   leaderKnown(): void {
     this.#refusal = null;
   }

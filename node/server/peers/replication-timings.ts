@@ -1,4 +1,7 @@
-/** Times one batch at a time on its way to a quorum and to each peer: enough for a histogram, free of per-entry cost. */
+/**
+ * Times the replication of one batch at a time, to a quorum and to each peer. This sampling feeds a histogram at no
+ * per-entry cost.
+ */
 import type { Entry, MemberId } from '../../raft/types.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';

@@ -1,6 +1,6 @@
 /**
- * The log for whoever archives it: committed entries in order, from any index that this member still has, at the pace of
- * their reader. No more than one piece is held for each; what it has not come to stays where it is, in the log.
+ * Streams committed entries for archiving, in order, from any index that this member still has. The reader sets the
+ * pace: at most one piece is buffered per reader, and later entries stay in the log.
  */
 import { type Entry, NO_MEMBER, type RaftCore } from '../../raft/types.ts';
 import { encodePiece } from '../../storage/log/piece-codec.ts';
@@ -8,16 +8,19 @@ import type { RaftLog } from '../../storage/types.ts';
 import type { Clock } from '../clock.ts';
 import { RequestError } from '../request-error.ts';
 
-/** A larger entry makes a larger piece. */
+/** A single large entry can exceed this size. */
 const PIECE_BYTES = 256 * 1024;
-/** How long entries gather at the end of the log: a piece for each write would cost a busy member much more. */
+/**
+ * How long entries accumulate at the end of the log. One piece per write would be much more expensive for a busy
+ * member.
+ */
 const GATHER_MS = 100;
-/** After so long without entries an empty piece shows that the stream is alive. */
+/** After this long without entries, an empty piece shows that the stream is alive. */
 const QUIET_MS = 5000;
 
 export type CommittedLogDependencies = {
   readonly raft: Pick<RaftCore, 'status' | 'entriesFrom'>;
-  /** The log on disk, which goes further back than the one in memory. */
+  /** The log on disk, which reaches further back than the log in memory. */
   readonly stored: Pick<RaftLog, 'read'>;
   readonly clock: Clock;
 };
@@ -30,14 +33,14 @@ export class CommittedLog {
     this.#with = dependencies;
   }
 
-  /** Ends all that is being read. */
+  /** Ends all streams. */
   stop(): void {
     this.#isStopped = true;
   }
 
   /** See `Member.readLog`. */
   async read(from: number, signal: AbortSignal): Promise<AsyncIterable<Buffer>> {
-    // What is gone is refused at once, not after the answer has begun.
+    // Reject a truncated index now, before the response has started.
     for await (const _ of this.#entries(from)) break;
     return this.#pieces(from, signal);
   }
@@ -48,7 +51,7 @@ export class CommittedLog {
     let lastSentMs = Number.NEGATIVE_INFINITY;
     for await (const entries of this.#entries(from)) {
       if (signal.aborted || this.#isStopped) return;
-      // Without a leader an empty piece would say that nothing was written, which this member cannot know.
+      // An empty piece claims that nothing was written, which a member without a leader cannot know.
       const isQuiet = clock.nowMs() - lastSentMs >= QUIET_MS && raft.status().leader !== NO_MEMBER;
       if (entries.length > 0 || isQuiet) {
         yield encodePiece(entries, number++);
@@ -59,7 +62,7 @@ export class CommittedLog {
     }
   }
 
-  /** The entries from an index on, some at a time; none whenever the log has no more yet. */
+  /** Yields the entries from an index on, in chunks. A chunk is empty while the log has no new entries. */
   async *#entries(from: number): AsyncGenerator<readonly Entry[]> {
     const { raft, stored } = this.#with;
     for (let next = from; ; ) {

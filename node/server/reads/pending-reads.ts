@@ -1,6 +1,6 @@
 /**
- * Linearizable reads (thesis section 6.4): all that arrived in one turn share one read index, and wait until it
- * is applied here.
+ * Batches linearizable reads (Raft thesis, section 6.4). All reads that arrive in one iteration share one read index,
+ * and wait until this member has applied it.
  */
 import type { RequestError } from '../request-error.ts';
 
@@ -16,7 +16,7 @@ type Round = { readonly waiters: Waiter[]; readonly askedMs: number };
 type Unapplied = { readonly index: number; readonly waiters: Waiter[] };
 
 export class PendingReads {
-  /** A round is asked for anew after this time, because the question or its answer may have been lost. */
+  /** A round is retried after this time, because the request or its response may have been lost. */
   readonly #retryAfterMs: number;
   #lastRequestId = 0;
   #arrived: Waiter[] = [];
@@ -42,7 +42,7 @@ export class PendingReads {
     return this.#arrived.length > 0;
   }
 
-  /** Gathers all reads that have arrived into a round. Returns the id to ask the core with; 0 when none has. */
+  /** Starts a round with all new reads. Returns the request ID for the core, or 0 if there are no new reads. */
   startRound(nowMs: number): number {
     if (this.#arrived.length === 0) return 0;
     const id = ++this.#lastRequestId;
@@ -59,7 +59,7 @@ export class PendingReads {
     else this.#unapplied.push({ index, waiters: round.waiters });
   }
 
-  /** Puts the reads of a round that the core does not answer into the next one. */
+  /** Moves the reads of a round that the core dropped to the next round. */
   dropped(requestId: number): void {
     const round = this.#asked.get(requestId);
     if (round === undefined) return;
@@ -77,7 +77,7 @@ export class PendingReads {
     this.#unapplied = later;
   }
 
-  /** @param notApplied makes the error for reads whose index is known, but not applied here in time */
+  /** @param notApplied creates the error for reads whose read index is known but was not applied in time */
   expire(nowMs: number, error: () => RequestError, notApplied: () => RequestError): void {
     for (const [id, round] of this.#asked) if (nowMs - round.askedMs > this.#retryAfterMs) this.dropped(id);
     this.#arrived = this.#arrived.filter((waiter) => isInTime(waiter, nowMs, error));
@@ -94,7 +94,7 @@ export class PendingReads {
       .filter((entry) => entry.waiters.length > 0);
   }
 
-  /** Refuses the reads that only the leader itself may answer. */
+  /** Rejects the reads that must not be forwarded to the leader. */
   rejectUnforwardable(error: () => RequestError): void {
     this.#arrived = this.#arrived.filter((waiter) => {
       if (!waiter.mayForward) waiter.reject(error());

@@ -1,6 +1,6 @@
 import type { MemberId } from '../../raft/types.ts';
 
-/** The hash that a quorum of the voters has; null when none has one. Learners may be named, too, but have no vote in it. */
+/** The hash that a quorum of voters shares, or null if there is none. The hashes of learners are ignored. */
 export function agreedHash(hashes: ReadonlyMap<MemberId, string>, voters: readonly MemberId[]): string | null {
   const votes = new Map<string, number>();
   for (const [id, hash] of hashes) if (voters.includes(id)) votes.set(hash, (votes.get(hash) ?? 0) + 1);

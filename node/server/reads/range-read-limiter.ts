@@ -1,24 +1,27 @@
 /**
- * Lets a few reads of ranges run at a time. A large one takes tens of milliseconds of the event loop and megabytes of
- * memory: if a thousand that came together ran together, heartbeats would go unanswered meanwhile, and a leader would
- * lose its place.
+ * Limits the number of concurrent range reads. A large read takes tens of milliseconds on the event loop and megabytes
+ * of memory. A thousand at once would delay heartbeats long enough for a leader to be deposed.
  */
 import type { Clock, Timer } from '../clock.ts';
 import { RequestError } from '../request-error.ts';
 
-/** How many reads run together at the most: enough to keep the engine's threads at work. */
+/** Enough concurrent reads to keep the engine's threads busy. */
 const MAX_RUNNING = 16;
-/** How many bytes the reads that run may answer together. Each is taken to be as large as the largest of late. */
+/**
+ * The limit on the total result size of the running reads. Each is assumed to be as large as the largest recent one.
+ */
 const MAX_RUNNING_BYTES = 8 << 20;
-/** After an answer below this size the next read begins at once; after a larger one the event loop goes round. */
+/**
+ * After a smaller result, the next read starts immediately. After a larger one, it waits for an event loop iteration.
+ */
 const LARGE_BYTES = 256 * 1024;
-/** What a read counts as until the size of its answer is known. */
+/** The assumed result size until an actual size is known. */
 const FIRST_EXPECTED_BYTES = 512 * 1024;
 const FORGET = 0.75;
-/** How soon it is looked whether clients have taken answers, where no more fit into memory. */
+/** The polling interval while the response budget is exhausted. */
 const LOOK_AGAIN_MS = 20;
 
-/** A timer for longer than this would ring at once. */
+/** A timer with a longer delay would fire immediately. */
 const LONGEST_TIMER_MS = 2 ** 31 - 1;
 
 type Waiting = { readonly start: () => void; readonly deadline: Timer };
@@ -31,17 +34,16 @@ export class RangeReadLimiter {
   readonly #mayHoldMore: () => boolean;
   #isLookingAgain = false;
 
-  /** @param mayHoldMore whether there is room for more answers, beside those that clients have not taken yet */
+  /** @param mayHoldMore whether the response budget allows more responses */
   constructor(clock: Clock, mayHoldMore: () => boolean) {
     this.#clock = clock;
     this.#mayHoldMore = mayHoldMore;
   }
 
   /**
-   * @param sizeOf how many bytes an answer has
-   * @param deadlineMs a time of the clock, when the caller gives up; a read whose turn has not come by then is refused as
-   *   `overloaded`
-   * @param isWanted asked when the turn of the read comes: one that nobody waits for any more is not carried out
+   * @param sizeOf returns the size of a result in bytes
+   * @param deadlineMs the caller's deadline; a read that has not started by then is rejected as `overloaded`
+   * @param isWanted checked just before the read starts; the read is skipped if its caller is gone
    */
   run<T>(
     read: () => Promise<T>,
@@ -78,7 +80,7 @@ export class RangeReadLimiter {
       return result;
     } finally {
       this.#expectedBytes = Math.max(bytes, this.#expectedBytes * FORGET);
-      // Whoever has asked for a large answer encodes and sends it before the next read begins.
+      // Let the caller encode and send a large result before the next read starts.
       if (bytes < LARGE_BYTES) this.#ended();
       else this.#clock.soon(() => this.#ended());
     }
@@ -99,7 +101,7 @@ export class RangeReadLimiter {
     this.#lookAgain();
   }
 
-  /** Where no read runs, whose end would let the next one begin, reads wait for clients to take their answers. */
+  /** Polls the response budget when reads are waiting and no running read would wake them. */
   #lookAgain(): void {
     if (this.#isLookingAgain || this.#running > 0 || this.#waiting.size === 0) return;
     this.#isLookingAgain = true;

@@ -1,4 +1,7 @@
-/** Linearizable reads: they ask the leader for a read index together, and are ready when that index is applied here. */
+/**
+ * The path of linearizable reads. They request a read index from the leader together, and proceed once this member has
+ * applied it.
+ */
 import type { RaftCore } from '../../raft/types.ts';
 import type { Clock } from '../clock.ts';
 import { type ClosedReason, closed } from '../closed-errors.ts';
@@ -12,9 +15,9 @@ export type ReadPathDependencies = {
   readonly leader: KnownLeader;
   readonly clock: Clock;
   readonly retryAfterMs: number;
-  /** Index of the last entry that is applied at the start. */
+  /** The applied index at startup. */
   readonly appliedIndex: number;
-  /** Whether the engine holds up what is committed. */
+  /** Whether the engine is stalling the application of committed entries. */
   readonly isStateStalled: () => boolean;
   readonly schedule: () => void;
 };
@@ -23,8 +26,8 @@ export class ReadPath {
   readonly #with: ReadPathDependencies;
   readonly #pending: PendingReads;
   /**
-   * Everything through this index is applied, and the configurations among it are in use. The store may be ahead, while
-   * a configuration is made durable.
+   * All entries up to this index are applied, and their configurations are in use. The store can be ahead while a
+   * configuration is being made durable.
    */
   #appliedIndex: number;
   #closed: ClosedReason | null = null;
@@ -36,7 +39,7 @@ export class ReadPath {
   }
 
   /**
-   * Resolves once this member has applied all that was committed when the call was made.
+   * Resolves once this member has applied everything that was committed at the time of the call.
    * @throws RequestError
    */
   async barrier({ timeoutMs, mayForward }: RequestOptions): Promise<void> {
@@ -46,7 +49,7 @@ export class ReadPath {
     return waiting;
   }
 
-  /** Asks the core for all reads that have arrived since the last time. */
+  /** Requests a read index from the core for all new reads. */
   ask(): void {
     const { raft, leader, clock } = this.#with;
     if (!this.#pending.hasArrived || !leader.isKnown) return;
@@ -55,12 +58,12 @@ export class ReadPath {
     if (requestId !== 0) raft.readIndex(requestId);
   }
 
-  /** The core names the index at which these reads see all that was committed when they were asked for. */
+  /** Called with the read index of a round, which covers everything committed when the round was requested. */
   confirmed(requestId: number, index: number): void {
     this.#pending.confirmed(requestId, index, this.#appliedIndex);
   }
 
-  /** The core has lost the question for this round, so it is asked anew. */
+  /** Called when the core has dropped a round's request, which is then retried. */
   dropped(requestId: number): void {
     this.#pending.dropped(requestId);
   }
@@ -79,7 +82,7 @@ export class ReadPath {
     );
   }
 
-  /** Refuses all reads that wait, which would wait in vain, and all that come later. */
+  /** Rejects all pending and future reads. */
   close(reason: ClosedReason): void {
     this.#closed = reason;
     this.#pending.rejectAll(() => closed(reason));

@@ -1,6 +1,6 @@
 /**
- * Gets the hash of all keys at a revision from each member: the leader compares them, and whoever has a backup can
- * compare it with that of a quorum.
+ * Collects the members' hashes of all keys at a revision. The leader compares them with each other, and backup
+ * verification compares a backup with the quorum's hash.
  */
 import type { MemberId } from '../../raft/types.ts';
 import type { Clock } from '../clock.ts';
@@ -19,7 +19,7 @@ export type StateHashesDependencies = {
   readonly electionTimeoutMs: number;
 };
 
-/** How long a member may take for its hash: a large store takes minutes to be read. */
+/** The timeout is long because reading a large store takes minutes. */
 const HASH_TIMEOUT_MS = 1_800_000;
 
 export class StateHashes {
@@ -36,9 +36,9 @@ export class StateHashes {
   }
 
   /**
-   * The hash that a quorum of the voters has, as soon as that many have told theirs.
+   * Resolves as soon as a quorum of voters has reported the same hash.
    *
-   * @throws RequestError `corrupt` when no quorum has the same; otherwise that of a member that could not tell
+   * @throws RequestError `corrupt` if no quorum agrees, or the error of a member that could not report its hash
    */
   async ofQuorum(revision: number): Promise<string> {
     const voters = this.#with.state.membership?.voters ?? [];
@@ -61,7 +61,7 @@ export class StateHashes {
   /** This member's own hash. */
   async own(revision: number): Promise<string> {
     const { state, reads, electionTimeoutMs } = this.#with;
-    // Some member has applied the revision that is asked for, but this one may not have yet.
+    // Another member has applied the requested revision, but this one may not have yet.
     await reads.barrier({ timeoutMs: electionTimeoutMs });
     return (await state.hash(revision)).hash;
   }

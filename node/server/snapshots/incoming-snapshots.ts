@@ -1,6 +1,6 @@
 /**
- * Receives a snapshot from a leader: chunks go to a staged folder, then the core decides whether it is still wanted,
- * then the log writer installs it in its turn.
+ * Receives a snapshot from the leader. The chunks are written to a staging directory, the core decides whether the
+ * snapshot is still needed, and the log writer installs it in log order.
  */
 import type { MemberId, SnapshotMetadata } from '../../raft/types.ts';
 import type { DataDirectory, IncomingSnapshot } from '../../storage/types.ts';
@@ -10,7 +10,7 @@ import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 
 export type SnapshotInstaller = {
-  /** Hands the complete snapshot to the core; false when it is no longer of use. */
+  /** Offers the complete snapshot to the core. Returns false if it is no longer needed. */
   offerToCore(from: MemberId, term: number, snapshot: SnapshotMetadata): boolean;
 };
 
@@ -36,7 +36,10 @@ export class IncomingSnapshots {
     this.#installer = installer;
   }
 
-  /** Takes a leader's offer. Null declines it: there is one snapshot at a time, and a leader asks again. */
+  /**
+   * Accepts a leader's offer. Returns null to decline it while another snapshot is being received, and the leader
+   * retries.
+   */
   async offered(from: MemberId, offer: SnapshotOffer): Promise<SnapshotReceiver | null> {
     if (this.#isReceiving) return null;
     this.#isReceiving = true;
@@ -76,7 +79,10 @@ export class IncomingSnapshots {
     }
   }
 
-  /** The staged snapshot of this index, for the log writer to install; it must be there once the core has asked for it. */
+  /**
+   * Returns the staged snapshot at this index for the log writer to install. It must exist once the core has accepted
+   * it.
+   */
   take(index: number): StagedSnapshot {
     const staged = this.#staged;
     if (staged === null || staged.index !== index)

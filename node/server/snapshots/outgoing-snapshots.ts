@@ -1,6 +1,6 @@
 /**
- * Sends snapshots to followers that are too far behind for the log: one stream for each peer. The engine's files cost a
- * fraction of what its rows do, so those are sent wherever they can be.
+ * Sends snapshots to followers that are too far behind for the log, with one stream per peer. It sends the engine's
+ * files whenever possible, because they are much cheaper than its rows.
  */
 import type { MemberId } from '../../raft/types.ts';
 import type { SnapshotToSend } from '../../storage/types.ts';
@@ -10,10 +10,10 @@ import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 
 export type OutgoingSnapshotsEvents = {
-  /** Null where there are no files to send. */
+  /** Resolves to null if the files cannot be sent. */
   openFiles(): Promise<SnapshotToSend | null>;
   openRows(): Promise<SnapshotToSend>;
-  /** The term in which this member leads; null when it does not. */
+  /** The term in which this member leads, or null if it is not the leader. */
   leadingTerm(): number | null;
   finished(to: MemberId, outcome: 'Installed' | 'Failed'): void;
 };
@@ -24,7 +24,7 @@ export class OutgoingSnapshots {
   readonly #observer: Observer;
   readonly #events: OutgoingSnapshotsEvents;
   readonly #sending = new Set<MemberId>();
-  /** Peers to which files did not get through. Whatever was in their way, rows may pass it. */
+  /** The peers to which a transfer of files failed. They get rows next, which may avoid the cause. */
   readonly #needingRows = new Set<MemberId>();
   #isStopped = false;
 
@@ -76,7 +76,8 @@ export class OutgoingSnapshots {
   async #deliver(to: MemberId, source: SnapshotToSend): Promise<void> {
     const { id, header } = source;
     try {
-      // To open a snapshot takes time. An offer in a term that another member has won would pass this one off as its leader.
+      // Check leadership after the slow open. An offer in a term that another member won would present this member as
+      // its leader.
       const term = this.#events.leadingTerm();
       if (term === null) throw new Error('this member is no longer the leader');
       const content = header.filesBytes === undefined ? 'rows' : 'files';

@@ -1,16 +1,15 @@
-/** Makes the data folders of a new cluster from a snapshot, before any of its members runs. */
+/** Creates the data directories of a new cluster from a snapshot, before any of its members runs. */
 import type { BootstrapRecord, ClusterId, DataDirectory } from '../../storage/types.ts';
 
 export type NewMember = { readonly name: string; readonly peerAddress: string };
 
 /**
- * Makes the data folders of a new cluster that begins with a snapshot's content. Its revisions go on above the
- * snapshot's, so that no client takes one cluster for the other.
+ * The new cluster's revisions continue above the snapshot's, so that clients cannot confuse the two clusters.
  *
- * @param file absolute path of the snapshot, on the disk of every folder
- * @param clusterId of the new cluster
- * @param members whose folders are empty
- * @throws GrantConflict when a folder holds a member already
+ * @param file the absolute path of the snapshot, which must be accessible for every directory
+ * @param clusterId the ID of the new cluster
+ * @param members the new members, whose data directories must be empty
+ * @throws GrantConflict if a directory already holds a member
  * @throws SnapshotDamaged, NewerFormat
  */
 export async function restoreDirectories<M extends NewMember>(

@@ -1,6 +1,6 @@
 /**
- * Founds a cluster that begins with a snapshot: fetches it, checks it, and releases it when the founding is done. A
- * large snapshot takes longer than a call, so whoever asks again waits for the same outcome.
+ * Bootstraps a cluster from a snapshot: fetches it, verifies it, and releases it afterwards. A large snapshot outlasts
+ * a single call, so a repeated request waits for the same outcome.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { BootstrapRecord } from '../../storage/types.ts';
@@ -8,14 +8,14 @@ import { RequestError } from '../request-error.ts';
 import type { InitialSnapshot } from '../types.ts';
 import { withoutSecrets } from './snapshot-source-name.ts';
 
-/** Fetches a snapshot into a file of this machine. */
+/** Fetches a snapshot into a local file. */
 export type FetchSnapshot = (source: string, signal: AbortSignal) => Promise<InitialSnapshot>;
 
 export type BootstrapDependencies = {
   readonly fetch: FetchSnapshot;
-  /** Founds the cluster with the content of a file. */
+  /** Bootstraps the cluster from a snapshot file. */
   readonly found: (record: BootstrapRecord, snapshotFile: string) => Promise<BootstrapRecord>;
-  /** Shows whoever waits what is being done, or why it was not. */
+  /** Reports progress or the reason for a failure in the member's status. */
   readonly show: (message: string) => void;
 };
 
@@ -29,9 +29,8 @@ export class SnapshotBootstrap {
   }
 
   /**
-   * Founds with this record. Resolves with the record as it was stored, without secrets and with the snapshot's
-   * checksum.
-   * @param source where the snapshot comes from, as `given` has it
+   * Bootstraps with this record. Resolves to the stored record, which has the snapshot's checksum and no secrets.
+   * @param source the snapshot's location, as stated in `given`
    */
   take(given: BootstrapRecord, source: string): Promise<BootstrapRecord> {
     if (this.#underWay === null) {
@@ -46,7 +45,7 @@ export class SnapshotBootstrap {
     return this.#underWay.outcome;
   }
 
-  /** Breaks off the fetching of a snapshot. */
+  /** Aborts the download of a snapshot. */
   stop(): void {
     this.#stopping.abort();
   }

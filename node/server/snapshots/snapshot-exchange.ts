@@ -1,5 +1,5 @@
 /**
- * Snapshots in both directions: to followers that the log can no longer bring up to date, and from a leader to this
+ * Coordinates snapshots in both directions: to followers that cannot catch up from the log, and from the leader to this
  * member.
  */
 import type { MemberId, RaftCore } from '../../raft/types.ts';
@@ -21,7 +21,7 @@ export type SnapshotExchangeDependencies = {
   readonly network: Network;
   readonly clock: Clock;
   readonly observer: Observer;
-  /** Steps the core and carries out its answer before it returns. */
+  /** Steps the core and executes its output synchronously. */
   readonly iterate: () => void;
   readonly schedule: () => void;
   readonly fatal: (error: unknown) => void;
@@ -31,9 +31,9 @@ export class SnapshotExchange {
   readonly #with: SnapshotExchangeDependencies;
   readonly #incoming: IncomingSnapshots;
   readonly #outgoing: OutgoingSnapshots;
-  /** Followers that are sent a snapshot, or have got one and may still lack what was written meanwhile. */
+  /** The followers that are receiving a snapshot, or have received one and may still lack later entries. */
   readonly #catchingUp = new Set<MemberId>();
-  /** Whether the core has taken the snapshot that was offered to it last. */
+  /** Whether the core accepted the last snapshot that it was offered. */
   #isAccepted = false;
   #isStopped = false;
 
@@ -65,19 +65,19 @@ export class SnapshotExchange {
     this.#outgoing.send(to);
   }
 
-  /** Whether a follower that is sent a snapshot, or has just got one, has yet to get entries through this index. */
+  /** Whether a follower that is receiving or has just received a snapshot still needs entries up to this index. */
   isAwaited(index: number): boolean {
     const { raft, network } = this.#with;
     for (const follower of this.#catchingUp) {
       const isBehind = raft.status().peers.some(({ id, match }) => id === follower && match < index);
       if (!isBehind) this.#catchingUp.delete(follower);
-      // A follower that has died since its snapshot would have the log grow to its limit again and again.
+      // Ignore a follower that has gone down since its snapshot, or the log would repeatedly grow to its limit.
       else if (network.peers().some(({ id, isConnected }) => id === follower && isConnected)) return true;
     }
     return false;
   }
 
-  /** A leader offers a snapshot; null declines it. */
+  /** Handles a leader's snapshot offer. Returns null to decline it. */
   async offered(from: MemberId, offer: SnapshotOffer): Promise<SnapshotReceiver | null> {
     const { raft, state, fatal } = this.#with;
     if (offer.header.format > NEWEST_FORMAT) {
@@ -88,12 +88,12 @@ export class SnapshotExchange {
     return isOfUse && !this.#isStopped ? this.#incoming.offered(from, offer) : null;
   }
 
-  /** Notes that the core goes on from the snapshot that it was offered. `take` follows when the log comes to it. */
+  /** Records that the core accepted the offered snapshot. The log writer calls `take` when it reaches the snapshot. */
   accepted(): void {
     this.#isAccepted = true;
   }
 
-  /** The staged snapshot of this index, which the core has accepted. */
+  /** The staged snapshot at this index, which the core has accepted. */
   take(index: number): StagedSnapshot {
     return this.#incoming.take(index);
   }

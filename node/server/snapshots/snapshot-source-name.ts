@@ -1,8 +1,8 @@
-/** Names where a snapshot comes from, for records, logs and answers. */
+/** Formats the location of a snapshot for records, logs and responses. */
 
 /**
- * Returns a path as it is, and a URL without user and query, in which presigned ones carry their secret: whoever may
- * see a member's status must not find the key to the backups in it.
+ * Returns a path unchanged, and a URL without its credentials and query, which holds the secret of a presigned URL.
+ * Access to a member's status must not give access to the backups.
  */
 export function withoutSecrets(source: string): string {
   if (!URL.canParse(source) || !/^https?:/.test(source)) return source;

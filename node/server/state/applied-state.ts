@@ -1,7 +1,4 @@
-/**
- * The store of a running member, and the membership that is in use: both follow the log, and both may be replaced by a
- * snapshot.
- */
+/** The store of a running member and the membership in use. Both follow the log, and a snapshot can replace both. */
 import type { Entry, HardState, MemberId } from '../../raft/types.ts';
 import type {
   ClusterId,
@@ -28,7 +25,7 @@ import { WriteBack } from './write-back.ts';
 
 export type AppliedStateEvents = {
   entriesApplied(entries: readonly CommittedEntry[], results: readonly (Result | null)[], bytes: number): void;
-  /** The Configuration entry at `index` was applied; `membership` is durable and from now on in use. */
+  /** The Configuration entry at `index` was applied, and `membership` is now durable and in use. */
   membershipApplied(index: number, membership: Membership): void;
   snapshotInstalled(): void;
   fatal(error: unknown): void;
@@ -37,8 +34,8 @@ export type AppliedStateEvents = {
 export type AppliedStateDependencies = {
   readonly id: MemberId;
   /**
-   * Index of the last entry that this member has ever known to be committed. Until that is applied anew, it would
-   * answer from an older state.
+   * The highest index that this member ever knew to be committed. Until it is reapplied, the member would serve older
+   * state.
    */
   readonly mustReapplyThrough: number;
   readonly directory: DataDirectory;
@@ -46,30 +43,30 @@ export type AppliedStateDependencies = {
   readonly clock: Clock;
   readonly observer: Observer;
   readonly storeOptions: StoreOptions;
-  /** Records a configuration; resolves when it would survive a crash. */
+  /** Records a configuration, and resolves when it is durable. */
   readonly recordConfiguration: (configuration: DurableConfiguration) => Promise<void>;
   readonly events: AppliedStateEvents;
 };
 
-/** Where the state gets what comes next. */
+/** The source of the next state change. */
 type Phase =
-  /** From the log. */
+  /** The log. */
   | 'Following'
-  /** From a snapshot that the core has accepted, and that is not installed yet. */
+  /** A snapshot that the core has accepted but that is not installed yet. */
   | 'AwaitingSnapshot'
-  /** From nowhere: the engine is about to be closed. */
+  /** None, because the engine is about to be closed. */
   | 'Stopped';
 
 export class AppliedState {
   readonly #with: AppliedStateDependencies;
   readonly #writeBack: WriteBack;
   readonly #housekeeping: Housekeeping;
-  /** It holds the store. Null until the first snapshot of a member that joins. */
+  /** Owns the store. Null until a joining member has installed its first snapshot. */
   #applier: Applier | null;
   #membership: Membership | null;
   #phase: Phase = 'Following';
 
-  /** @param membership the newest that was acknowledged; it may be ahead of the store's */
+  /** @param membership the newest acknowledged membership, which may be ahead of the store's */
   constructor(dependencies: AppliedStateDependencies, store: Store | null, membership: Membership | null) {
     const { directory, clock, observer, events } = dependencies;
     const fatal = (error: unknown): void => events.fatal(error);
@@ -87,7 +84,7 @@ export class AppliedState {
     });
   }
 
-  /** The store; null until the first snapshot of a member that joins. */
+  /** Null until a joining member has installed its first snapshot. */
   get store(): Store | null {
     return this.#applier?.store ?? null;
   }
@@ -98,18 +95,18 @@ export class AppliedState {
     return this.#applier.store;
   }
 
-  /** @throws RequestError also when this member stops: its engine is about to be closed under the new watch */
+  /** @throws RequestError also while this member is stopping, because its engine is about to be closed */
   watch(options: WatchOptions): Watch {
     if (this.#isStopped) throw closed('Stopping');
     return this.servingStore().watch(options);
   }
 
-  /** The membership that is in use, and durable. */
+  /** The durable membership that is in use. */
   get membership(): Membership | null {
     return this.#membership;
   }
 
-  /** The format that the cluster speaks, as far as this member has applied. */
+  /** The cluster format according to the applied state. */
   get clusterFormat(): number {
     return this.#applier?.store.format ?? OLDEST_FORMAT;
   }
@@ -123,14 +120,14 @@ export class AppliedState {
     this.#applier.apply(entries);
   }
 
-  /** Whether this member has applied all that it ever acknowledged, and is in the membership in use. */
+  /** Whether this member has applied everything that it ever acknowledged, and belongs to the current membership. */
   get isMember(): boolean {
     const { id, mustReapplyThrough } = this.#with;
     if (this.#applier === null || this.appliedIndex < mustReapplyThrough) return false;
     return this.#membership?.members.some((member) => member.id === id) ?? false;
   }
 
-  /** Whether the engine takes no writes, so that what is committed cannot be applied. */
+  /** Whether engine writes are stalled, so that committed entries cannot be applied. */
   get isStalled(): boolean {
     return this.#writeBack.isStalled;
   }
@@ -141,9 +138,9 @@ export class AppliedState {
   }
 
   /**
-   * Opens a snapshot of the state as it is between two applied batches.
+   * Opens a snapshot of the state between two applied batches.
    *
-   * @param highestFormat what the header tells at most as the snapshot's own format
+   * @param highestFormat the highest format that the snapshot's header may declare as its own
    */
   openSnapshot(highestFormat: number): Promise<SnapshotSource> {
     return this.#readWhole(() => this.#openSnapshot(highestFormat));
@@ -154,7 +151,7 @@ export class AppliedState {
     await this.servingStore().settle();
     const snapshot = await this.#applier.between(async () => {
       const store = this.servingStore();
-      // A large delete came meanwhile. Its keys would be there again for whoever begins with the snapshot.
+      // A large delete was applied in the meantime. Its keys would reappear in a store restored from this snapshot.
       if (!store.isSettled) return null;
       const { directory, clusterId } = this.#with;
       await store.writeBack();
@@ -171,7 +168,10 @@ export class AppliedState {
     return snapshot ?? this.#openSnapshot(highestFormat);
   }
 
-  /** Neither a stop nor a snapshot waits for what may take minutes: the engine is closed under it, and its caller is told why. */
+  /**
+   * Runs a read that can take minutes. A stop or a snapshot installation does not wait for it: the engine is closed,
+   * and the caller gets an error that explains why.
+   */
   async #readWhole<T>(read: (store: Store) => Promise<T>): Promise<T> {
     const store = this.servingStore();
     try {
@@ -184,8 +184,8 @@ export class AppliedState {
   }
 
   /**
-   * Opens a snapshot of the engine's files, with all that was applied before the call and perhaps more: applying does not wait
-   * for the flush that this takes. Null where rows have to be sent.
+   * Opens a snapshot of the engine's files. It includes everything applied before the call and possibly more, because
+   * applying continues during the flush. Returns null if rows must be sent instead.
    */
   async openSnapshotOfFiles(): Promise<SnapshotToSend | null> {
     await this.servingStore().settle();
@@ -194,14 +194,14 @@ export class AppliedState {
   }
 
   /**
-   * Notes that the core goes on from a snapshot, which covers all that was handed out here. `install` follows when the
-   * log comes to it.
+   * Records that the core accepted a snapshot, which covers all entries handed out so far. The log writer calls
+   * `install` when it reaches the snapshot.
    */
   snapshotAccepted(): void {
     if (!this.#isStopped) this.#phase = 'AwaitingSnapshot';
   }
 
-  /** Replaces the whole state by this snapshot. When it resolves, the log has restarted after the snapshot's index. */
+  /** Replaces the whole state with this snapshot. When it resolves, the log restarts after the snapshot's index. */
   async install(staged: StagedSnapshot, hardState: HardState): Promise<void> {
     const replace = (): Promise<void> => this.#replaceState(staged, hardState);
     try {
@@ -218,7 +218,7 @@ export class AppliedState {
   async #replaceState({ snapshot }: StagedSnapshot, hardState: HardState): Promise<void> {
     const { directory, storeOptions } = this.#with;
     const replaced = this.store;
-    // What is under way must end first: the engine that it works on is about to be closed.
+    // Wait for background work, because its engine is about to be closed.
     await this.#housekeeping.hold();
     replaced?.holdWatches();
     await replaced?.writeBack();
@@ -233,15 +233,15 @@ export class AppliedState {
     this.#housekeeping.resume();
   }
 
-  /** Begins work that is due beside applying; nothing waits for it. */
+  /** Starts any background work that is due, without waiting for it. */
   runHousekeeping(isSpaceLow: boolean): void {
     this.writeBack();
     this.#housekeeping.tick(isSpaceLow);
   }
 
   /**
-   * Resolves when the history that compactions have given up so far is erased, and its disk space given back.
-   * @throws RequestError `no_space` where the disk is too full even for that
+   * Resolves when all history compacted so far has been erased and its disk space reclaimed.
+   * @throws RequestError `no_space` if the disk is too full for that
    */
   async defragment(): Promise<void> {
     await this.erased();
@@ -254,23 +254,23 @@ export class AppliedState {
     );
   }
 
-  /** Resolves when the history that compactions have given up so far is erased. */
+  /** Resolves when all history compacted so far has been erased. */
   erased(): Promise<void> {
     return this.#housekeeping.erase();
   }
 
-  /** Writes what is applied to the engine, so that it is not only in memory; nothing waits for it. */
+  /** Starts writing the applied changes to the engine, without waiting for it. */
   writeBack(): void {
     if (this.#applier !== null) this.#writeBack.start(this.#applier.store);
   }
 
-  /** Counts a tick. True when the engine has held up what is committed for `limitTicks`. */
+  /** Counts a tick. Returns true if the engine has stalled committed entries for `limitTicks`. */
   tick(limitTicks: number): boolean {
     if (this.#applier === null) return false;
     return this.#writeBack.tick(limitTicks, this.#applier.store, this.#applier.isApplying);
   }
 
-  /** Resolves when everything applied before the call would survive a crash. */
+  /** Resolves when everything applied before the call is durable. */
   async flush(): Promise<void> {
     await this.store?.writeBack();
     await this.#with.directory.engine?.flush();
@@ -302,12 +302,12 @@ export class AppliedState {
   }
 
   /**
-   * Makes a membership durable, then uses it: after a crash the member must know every configuration that it has acted
-   * on.
+   * Makes a membership durable before using it. After a crash, the member must know every configuration that it has
+   * acted on.
    */
   async #useMembership(index: number, applied: Membership): Promise<void> {
-    // The snapshot's membership is later, and the core uses it already. The log waits for this batch to end before it
-    // installs the snapshot, so a record that waited for the log would never be made.
+    // The core already uses the snapshot's newer membership. Recording this one would deadlock, because the log writer
+    // waits for this batch before it installs the snapshot.
     if (this.#phase !== 'Following') return;
     const membership = newerOf(applied, this.#membership) as Membership;
     if (membership !== this.#membership) {

@@ -1,5 +1,5 @@
 /**
- * Applies committed entries to the store, in order, one batch at a time; each configuration ends its batch, because
+ * Applies committed entries to the store in order, one batch at a time. A configuration entry ends its batch, because
  * it must be durable before it is used or acknowledged.
  */
 import { type Entry, EntryKind } from '../../raft/types.ts';
@@ -12,16 +12,16 @@ import type { Observer } from '../observer.ts';
 
 export type ApplierEvents = {
   /**
-   * Entries are applied and visible to reads. `results` are in the order of the entries, `bytes` is the size of all
-   * their data.
+   * The entries are applied and visible to reads. `results` is in entry order, and `bytes` is the total size of their
+   * data.
    */
   entriesApplied(entries: readonly CommittedEntry[], results: readonly (Result | null)[], bytes: number): void;
-  /** The batch ended with a configuration entry. Resolves when the present membership is durable and in use. */
+  /** The batch ended with a configuration entry. Resolves when the new membership is durable and in use. */
   configurationApplied(index: number, membership: Membership): Promise<void>;
   fatal(error: unknown): void;
 };
 
-/** The most entries in one batch, so that readers and the heartbeat are not kept waiting by a long replay. */
+/** Limits the batch size, so that a long replay does not delay reads and heartbeats. */
 const MAX_BATCH_ENTRIES = 1024;
 const MAX_BATCH_BYTES = 4 << 20;
 
@@ -46,12 +46,11 @@ export class Applier {
     this.#events = events;
   }
 
-  /** The store that entries are applied to. */
   get store(): Store {
     return this.#store;
   }
 
-  /** Whether a batch is being applied, or entries wait for one. */
+  /** Whether entries are being applied or are waiting to be. */
   get isApplying(): boolean {
     return this.#isRunning;
   }
@@ -62,8 +61,8 @@ export class Applier {
   }
 
   /**
-   * Runs an action while no batch is applied: what it reads stands for exactly `store.appliedIndex`. It also rejects
-   * when a batch has failed, because nobody knows then what the state stands for.
+   * Runs an action between batches, so that it sees the state at exactly `store.appliedIndex`. Rejects if a batch has
+   * failed, because the state is then unknown.
    */
   between<T>(action: () => Promise<T>): Promise<T> {
     return new Promise((resolve, reject) => {
@@ -73,13 +72,13 @@ export class Applier {
     });
   }
 
-  /** Goes on with the state that a snapshot has brought; entries that it covers are dropped. Call within `between`. */
+  /** Switches to the store of an installed snapshot, and drops the entries that it covers. Call within `between`. */
   replaceStore(store: Store): void {
     this.#store = store;
     this.#queue = this.#queue.filter((entry) => entry.index > store.appliedIndex);
   }
 
-  /** Drops all entries that are not being applied yet, and resolves when none is. */
+  /** Drops all queued entries, and resolves when the current batch is done. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.#queue = [];

@@ -1,21 +1,20 @@
 /**
- * The work on the store beside applying, for which no client waits: what compactions have given up is erased, what large
- * deletes have left is settled, which keys there are is learnt, and disk space is given back. All but the last goes in small
- * steps on the main thread.
+ * Background work on the store: erasing compacted history, converting range tombstones, building key counts and
+ * filters, and reclaiming disk space. All but the last run in small steps on the event loop.
  */
 import type { Store } from '../../store/store.ts';
 import { SpaceReclaimer, type SpaceReclaimerDependencies } from '../disk/space-reclaimer.ts';
 
 export type HousekeepingDependencies = SpaceReclaimerDependencies & {
-  /** The store that is in use; null while there is none. */
+  /** The current store, or null if there is none. */
   readonly store: () => Store | null;
 };
 
-/** One kind of work. No second run of it begins while one is under way. */
+/** One kind of background work. Its runs do not overlap. */
 type Work = { readonly step: (store: Store) => Promise<boolean>; underWay: Promise<void> | null };
 
 const ROWS_PER_STEP = 1000;
-/** Each is some ten microseconds of the main thread, for which others wait. */
+/** Each key blocks the event loop for tens of microseconds. */
 const KEYS_PER_SETTLE_STEP = 250;
 
 export class Housekeeping {
@@ -27,7 +26,8 @@ export class Housekeeping {
     step: async (store) => {
       const { erasedEvents } = store;
       const hasMore = await store.compactStep(ROWS_PER_STEP);
-      // Where keys were only added there is nothing to give back, and to look for it would write the whole store anew.
+      // Reclaim only after rows were erased. Otherwise there is nothing to gain, and the attempt would rewrite the
+      // whole store.
       if (store.erasedEvents > erasedEvents) this.#reclaimer.erased();
       return hasMore;
     },
@@ -39,35 +39,35 @@ export class Housekeeping {
     this.#reclaimer = new SpaceReclaimer(dependencies);
   }
 
-  /** Begins what is due. */
+  /** Starts the work that is due. */
   tick(isSpaceLow: boolean): void {
-    // Disk space is given back after history is erased, not during it, because then there is more to give back.
+    // Reclaim disk space after erasing has finished, when there is more to reclaim.
     if (this.#erasing.underWay === null) this.#reclaimer.tick(isSpaceLow);
     void this.#run(this.#erasing);
     void this.#run(this.#learning);
     void this.#run(this.#settling);
   }
 
-  /** Resolves when the history that compactions have given up so far is erased. */
+  /** Resolves when all history compacted so far has been erased. */
   async erase(): Promise<void> {
-    // History is kept from before a large delete on until it has all events of that.
+    // History cannot be erased past a large delete until all of its events have been created.
     await this.#run(this.#settling);
     await this.#run(this.#erasing);
-    // It runs a second time, because one that was under way may have begun before the last compaction.
+    // Run again, because a run in progress may have started before the last compaction.
     await this.#run(this.#erasing);
   }
 
   /**
-   * Gives back all disk space that can be given back, at once.
+   * Reclaims as much disk space as possible, immediately.
    *
-   * @returns how much more free space it would have taken; 0 when all was done
-   * @throws RequestError while no work may begin
+   * @returns the additional free space that would have been needed, or 0 if everything was reclaimed
+   * @throws RequestError while the work is paused
    */
   reclaim(): Promise<number> {
     return this.#reclaimer.reclaim();
   }
 
-  /** Lets no work begin until `goOn`. Resolves when none is under way, so that the engine may be closed. */
+  /** Pauses all work until `goOn`. Resolves when none is in progress, so that the engine can be closed. */
   async hold(): Promise<void> {
     const reclaimerRests = this.#reclaimer.hold();
     for (const { underWay } of [this.#erasing, this.#learning, this.#settling]) await underWay;

@@ -1,6 +1,6 @@
 /**
- * Puts together the state that a member starts from: the log's records, and the applied state, of which RocksDB may
- * have kept less. Pure.
+ * Pure functions that compute a member's startup state from the log and the applied state, which may lag behind the
+ * log.
  */
 import { NO_MEMBER, type RestoredState } from '../../raft/types.ts';
 import type { RestoredLog } from '../../storage/types.ts';
@@ -9,11 +9,11 @@ import type { Membership } from '../../store/types.ts';
 
 export type StateAtStart = {
   readonly raft: RestoredState;
-  /** The newest membership that this member has ever acknowledged; null before its first snapshot. */
+  /** The newest membership that this member has ever acknowledged, or null before its first snapshot. */
   readonly membership: Membership | null;
 };
 
-/** @param state the applied state's own position and membership; null before the first snapshot */
+/** @param state the index and membership of the applied state, or null before the first snapshot */
 export function stateAtStart(
   log: RestoredLog,
   state: { readonly appliedIndex: number; readonly membership: Membership } | null,
@@ -26,7 +26,7 @@ export function stateAtStart(
     membership,
     raft: {
       hardState: {
-        // A founder, or a member that has just installed a snapshot, may have no hard state of the base's term yet.
+        // An initial member, or one that has just installed a snapshot, may have no hard state for the base's term yet.
         term: Math.max(hardState.term, base.term),
         vote: hardState.term >= base.term ? hardState.vote : NO_MEMBER,
         commit: mustReapplyThrough,
@@ -41,7 +41,7 @@ export function stateAtStart(
   };
 }
 
-/** The newer of two memberships: after a restart an older one must never come back into use. */
+/** The newer of two memberships. An older membership must never come back into use after a restart. */
 export function newerOf(a: Membership | null, b: Membership | null): Membership | null {
   if (a === null) return b;
   if (b === null) return a;

@@ -1,4 +1,4 @@
-/** Writes what is applied to the engine, so that it is not only in memory, and tells when the engine takes nothing. */
+/** Writes applied changes to the engine, and detects when the engine stalls. */
 import type { Store } from '../../store/store.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
@@ -10,14 +10,14 @@ export type WriteBackDependencies = {
 };
 
 /**
- * Writing out may take as long as the limit for each portion of this size: a write that deletes a million keys is large
- * on every member, and no stall.
+ * The stall limit applies per this many bytes. A write that deletes a million keys is slow on every member and is not a
+ * stall.
  */
 const PORTION_BYTES = 4 << 20;
 
 export class WriteBack {
   readonly #with: WriteBackDependencies;
-  /** The write under way, with the ticks in which nothing was applied because of it; null while there is none. */
+  /** The write in progress and the number of ticks for which it has blocked applying. Null if there is none. */
   #underWay: { idleTicks: number } | null = null;
   #isStalled = false;
 
@@ -25,12 +25,12 @@ export class WriteBack {
     this.#with = dependencies;
   }
 
-  /** Whether the engine takes no writes, so that what is committed cannot be applied. */
+  /** Whether engine writes are stalled, so that committed entries cannot be applied. */
   get isStalled(): boolean {
     return this.#isStalled;
   }
 
-  /** Begins a write where there is something to write, and none is under way. Nothing waits for it. */
+  /** Starts a write if there are changes and no write is in progress. Does not wait for it. */
   start(store: Store): void {
     if (this.#underWay !== null || store.isWrittenOut) return;
     const { clock, observer, fatal } = this.#with;
@@ -42,16 +42,15 @@ export class WriteBack {
     }, fatal);
   }
 
-  /** Notes that entries were applied: the engine holds up nothing. */
+  /** Records that entries were applied, so the engine is not blocking progress. */
   entriesApplied(): void {
     if (this.#underWay !== null) this.#underWay.idleTicks = 0;
   }
 
   /**
-   * Counts a tick. True when nothing was applied for `limitTicks` because the engine does not take what was applied
-   * before. A large batch that is still being carried out is no such stall, nor is a slow engine that nothing waits
-   * for.
-   * @param isApplying whether entries wait to be applied
+   * Counts a tick. Returns true if an engine write has blocked applying for `limitTicks`. A large batch that is still
+   * executing is not a stall, and neither is a slow write that nothing waits for.
+   * @param isApplying whether entries are waiting to be applied
    */
   tick(limitTicks: number, store: Store, isApplying: boolean): boolean {
     if (this.#underWay !== null) this.#underWay.idleTicks = isApplying ? this.#underWay.idleTicks + 1 : 0;

@@ -1,4 +1,4 @@
-/** Makes JWTs as others would, by its own means, so that a member does not verify what its own code has signed. */
+/** An independent JWT implementation, so that tests do not verify tokens with the same code that signed them. */
 import { createHmac, createSign, generateKeyPairSync, type KeyObject, sign } from 'node:crypto';
 
 export type Pair = { readonly privateKey: KeyObject; readonly publicKey: KeyObject };
@@ -17,14 +17,14 @@ export function jwt(header: object, claims: object, signature: (content: string)
   return `${content}.${signature(content).toString('base64url')}`;
 }
 
-/** Signs as RFC 7518 says for the method of this name. */
+/** Signs with the named method as RFC 7518 specifies. */
 export function signatureBy(alg: string, key: KeyObject): (content: string) => Buffer {
   const hash = `SHA${alg.slice(2)}`;
   switch (alg.slice(0, 2)) {
     case 'RS':
       return (content) => createSign(`RSA-${hash}`).update(content).sign(key);
     case 'PS': {
-      // The padding RSA_PKCS1_PSS_PADDING, and a salt as long as the hash.
+      // RSA_PKCS1_PSS_PADDING, with a salt as long as the hash.
       const options = { key, padding: 6, saltLength: Number(alg.slice(2)) / 8 };
       return (content) => createSign(`RSA-${hash}`).update(content).sign(options);
     }
@@ -39,7 +39,7 @@ export function signatureBy(alg: string, key: KeyObject): (content: string) => B
 
 const curveBits: Readonly<Record<string, number>> = { ES256: 256, ES384: 384, ES512: 521 };
 
-/** Turns a signature from DER, a sequence of two integers, into both of them one after the other. */
+/** Converts a signature from DER (a sequence of two integers) to the concatenation of r and s. */
 function rAndS(der: Buffer, size: number): Buffer {
   let at = der[1]! > 0x80 ? 3 : 2;
   const integers = [0, 1].map(() => {

@@ -1,19 +1,19 @@
 /**
- * The batches of writes that a leader has on their way to a quorum: how many, and of how many bytes.
+ * Limits the number and size of the write batches that a leader has in flight to a quorum.
  *
- * Each batch costs messages, two writes and their wake-ups, whatever is in it, so near members get few and large ones. Where a
- * batch travels long, its writes would also have waited long for it to begin: there more are on their way, so that one begins
- * every few milliseconds.
+ * Each batch has a fixed cost of messages, two disk writes and their wake-ups, so a low-latency cluster uses few large
+ * batches. With a long round trip, writes would wait too long for the next batch. More batches are then allowed, so
+ * that one starts every few milliseconds.
  */
 import type { PeerState } from '../../transport/types.ts';
 
-/** One is made while the acknowledgements of the other arrive. */
+/** One batch is built while the other is being acknowledged. */
 const FEWEST_BATCHES = 2;
 const MS_BETWEEN_BATCHES = 5;
 const MOST_BATCHES = 16;
 /**
- * How many bytes are on their way at once. That keeps disks and networks busy; what is more waits in front of the log, where it
- * can be given up. In the log it would be work for everybody, even if its client had gone long ago.
+ * Enough bytes in flight to keep disks and networks busy. Further writes wait outside the log, where they can still be
+ * dropped. In the log, they would cause work for every member even if their client was long gone.
  */
 const MAX_BYTES = 4 << 20;
 
@@ -22,22 +22,22 @@ type Batch = { readonly lastIndex: number; readonly bytes: number };
 export class BatchesInFlight {
   /** Oldest first. */
   #batches: Batch[] = [];
-  /** The batch that is being made. */
+  /** The batch that is being built. */
   #next: Batch | null = null;
   #bytes = 0;
   #most = FEWEST_BATCHES;
 
-  /** Whether what arrives now had better gather for a later batch. */
+  /** Whether new writes should wait for a later batch. */
   get isFull(): boolean {
     return this.#batches.length >= this.#most;
   }
 
-  /** How many bytes the log takes at this moment. */
+  /** The number of bytes that may currently be added to the log. */
   get roomBytes(): number {
     return MAX_BYTES - this.#bytes;
   }
 
-  /** Adds writes that the core has taken to the batch that is being made. */
+  /** Adds writes that the core has accepted to the current batch. */
   add(lastIndex: number, bytes: number): void {
     this.#next = { lastIndex, bytes: (this.#next?.bytes ?? 0) + bytes };
     this.#bytes += bytes;
@@ -48,7 +48,7 @@ export class BatchesInFlight {
     this.#next = null;
   }
 
-  /** Everything through `index` is committed. */
+  /** Releases the batches that are committed up to `index`. */
   committed(index: number): void {
     while (this.#batches.length > 0 && this.#batches[0]!.lastIndex <= index)
       this.#bytes -= this.#batches.shift()!.bytes;
@@ -60,16 +60,16 @@ export class BatchesInFlight {
     this.#bytes = 0;
   }
 
-  /** @param peers the other members, as their leader sees them */
+  /** @param peers the leader's view of the other members */
   adaptTo(peers: readonly Pick<PeerState, 'leastRoundTripMs'>[]): void {
     this.#most = batchesFor(peers);
   }
 }
 
-/** @param peers the other members, as their leader sees them */
+/** @param peers the leader's view of the other members */
 export function batchesFor(peers: readonly Pick<PeerState, 'leastRoundTripMs'>[]): number {
   const roundTripsMs = peers.map(({ leastRoundTripMs }) => leastRoundTripMs ?? Number.POSITIVE_INFINITY);
-  // A batch is on its way until the nearest majority has it, this member itself counted.
+  // A batch is in flight until the nearest majority, including this member, has it.
   const majority = Math.floor((peers.length + 1) / 2);
   const roundTripMs = roundTripsMs.sort((a, b) => a - b)[majority - 1] ?? 0;
   if (roundTripMs === Number.POSITIVE_INFINITY) return FEWEST_BATCHES;

@@ -1,36 +1,36 @@
 /**
- * Decides when a leader tells its followers of a new commit index that none of them waits for. While writes come often
- * the news rides with the next entries and costs no message; when none come within a moment it is sent by itself.
+ * Decides when a leader announces a new commit index that no follower is waiting for. Under frequent writes, the index
+ * is piggybacked on the next entries. If no entries follow shortly, it is sent in its own message.
  */
 import type { Clock, Timer } from '../clock.ts';
 
-/** How long news is held back at the most. Watchers on followers get their events later by this. */
+/** The maximum delay of a commit notification. It also delays events for watchers on followers. */
 const MAX_WAIT_MS = 1;
 /**
- * How long news is sent at once after it was held back in vain: writes then come too seldom for the wait to be worth
- * it.
+ * After a wait that saw no new entries, notifications are sent immediately for this long, because writes are too rare
+ * to wait for.
  */
 const AT_ONCE_MS = 100;
 
 export class CommitNotifier {
   readonly #clock: Clock;
   readonly #send: () => void;
-  /** Runs while news is held back, and sends it at its end. */
+  /** Runs while a notification is delayed, and sends it on expiry. */
   #timer: Timer | null = null;
   #mayWaitFromMs = 0;
 
-  /** @param send called when what is held back has waited long enough */
+  /** @param send called when a delayed notification is due */
   constructor(clock: Clock, send: () => void) {
     this.#clock = clock;
     this.#send = send;
   }
 
-  /** Whether news may be held back at this moment. */
+  /** Whether a notification may currently be delayed. */
   get mayWait(): boolean {
     return this.#clock.nowMs() >= this.#mayWaitFromMs;
   }
 
-  /** Notes after each turn whether it has held back news. */
+  /** Records whether the last iteration delayed a notification. */
   iterationEnded(isHeld: boolean): void {
     if (isHeld) {
       this.#timer ??= this.#clock.after(MAX_WAIT_MS, this.#waitedInVain);

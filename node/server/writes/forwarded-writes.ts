@@ -1,4 +1,4 @@
-/** Writes that followers have sent to this leader, and the answers for those that it does not take. */
+/** Queues the writes that followers have forwarded to this leader, and responds to those that it refuses. */
 import type { MemberId } from '../../raft/types.ts';
 import type { ForwardedProposals, Network } from '../../transport/types.ts';
 import type { ProposalRefusal } from '../observer.ts';
@@ -7,7 +7,7 @@ export type Forwarded = { readonly from: MemberId; readonly frame: ForwardedProp
 
 export class ForwardedWrites {
   readonly #network: Network;
-  /** What waits, by the member that sent it. The member whose turn is next comes first. */
+  /** The queued writes by sender, in round-robin order. */
   readonly #waiting = new Map<MemberId, ForwardedProposals[]>();
   #waitingBytes = 0;
 
@@ -15,7 +15,7 @@ export class ForwardedWrites {
     this.#network = network;
   }
 
-  /** How many members have writes that wait. */
+  /** The number of members with queued writes. */
   get waitingMembers(): number {
     return this.#waiting.size;
   }
@@ -31,7 +31,7 @@ export class ForwardedWrites {
     this.#waitingBytes += bytesOf(frame);
   }
 
-  /** Takes the oldest writes of the member whose turn it is; null when none wait. */
+  /** Takes the oldest writes of the next member in turn, or returns null if none are queued. */
   takeNext(): Forwarded | null {
     for (const [from, frames] of this.#waiting) {
       const frame = frames.shift()!;

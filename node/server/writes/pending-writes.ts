@@ -1,36 +1,36 @@
 /**
- * The requests for writes that wait for their outcome on the member that took them.
+ * Tracks the writes that wait for their outcome on the member that accepted them.
  *
- * A proposal is handed to the leader of one term and of no other. As all entries of a term come before those of any
- * later term, the first applied entry of a later term proves that what is still waiting was never committed: it is
- * handed over again, to the new leader, without the risk of applying it twice.
+ * A proposal is handed to the leader of exactly one term. All entries of a term precede those of later terms, so the
+ * first applied entry of a later term proves that a pending proposal was never committed. It can then be handed to the
+ * new leader without the risk of being applied twice.
  *
- * While a write waits for its turn it can still be given up at no cost. So it waits as long as its caller does, if only
- * others get through meanwhile.
+ * A queued write can be dropped at no cost. It therefore waits for as long as its caller does, provided that other
+ * writes make progress.
  */
 import type { Proposal, Result } from '../../store/types.ts';
 import { RequestError } from '../request-error.ts';
 
 export type Pending = {
   readonly sequence: number;
-  /** The encoded proposal; the leader writes its time into it. */
+  /** The encoded proposal, into which the leader writes its time. */
   data: Buffer;
-  /** When its caller gives up. */
+  /** The caller's deadline. */
   readonly deadlineMs: number;
-  /** How long it waits while nothing happens: no write is applied, or the leader that it was handed to does not commit it. */
+  /** How long the write waits without progress: no write is applied, or its leader does not commit it. */
   readonly timeoutMs: number;
-  /** When it came, or when it was handed to a leader. */
+  /** When the write arrived, or when it was handed to a leader. */
   sinceMs: number;
-  /** Whether its caller is still there. */
+  /** Whether the caller is still waiting. */
   readonly isWanted: () => boolean;
-  /** Whether the write may be handed over again even when its outcome is unknown: its key makes it apply only once. */
+  /** Whether the write has an idempotency key, so that it can be resubmitted even if its outcome is unknown. */
   readonly isIdempotent: boolean;
   readonly mayForward: boolean;
-  /** A change of membership is never handed over again: the leader's checks of it hold for its own term alone. */
+  /** A membership change is never resubmitted, because the leader's safety checks are valid only for its own term. */
   readonly isConfiguration: boolean;
   readonly resolve: (result: Result) => void;
   readonly reject: (error: RequestError) => void;
-  /** The term of the leader that it was handed to; 0 while it waits for one. */
+  /** The term of the leader that the write was handed to, or 0 while it waits for a leader. */
   term: number;
 };
 
@@ -43,32 +43,29 @@ export class PendingWrites {
   readonly #pending = new Map<number, Pending>();
   #waiting: Pending[] = [];
   #waitingBytes = 0;
-  /**
-   * Writes that are handed over again though an earlier leader may have committed them: a refusal does not prove that
-   * they did not happen.
-   */
+  /** Resubmitted writes that an earlier leader may have committed. A refusal does not prove that they had no effect. */
   readonly #uncertain = new Set<number>();
-  /** Writes that a leader may never have got. Their outcome is open until a later term, or until their time is over. */
+  /** Writes that may never have reached the leader. Their outcome is unknown until a later term or their timeout. */
   readonly #maybeLost = new Set<number>();
   #maybeLostBytes = 0;
-  /** The lowest term in which a write was handed over that still waits; above any term when there is none. */
+  /** The lowest term of any pending write that was handed to a leader. Above every term if there is none. */
   #lowestTerm = Number.MAX_SAFE_INTEGER;
-  /** When a write of any member was last applied: the turn of those that wait is nearer since. */
+  /** When a write from any member was last applied, which counts as progress for the queued writes. */
   lastAppliedMs: number = Number.NEGATIVE_INFINITY;
 
-  /** @param origin drawn at random for this life of the process, so that entries of an earlier one match nothing */
+  /** @param origin a random number for this process, so that entries from before a restart match no request */
   constructor(origin: number, maxCount: number, maxBytes: number) {
     this.origin = origin;
     this.#maxCount = maxCount;
     this.#maxBytes = maxBytes;
   }
 
-  /** How many bytes of writes wait for a leader to take them. */
+  /** The size of the writes that wait for a leader to accept them. */
   get waitingBytes(): number {
     return this.#waitingBytes;
   }
 
-  /** How many bytes of writes a leader was given and has not answered, but for those that may be lost. */
+  /** The size of the unresolved writes that were handed to a leader, excluding those that may be lost. */
   get handedOverBytes(): number {
     return this.#bytes - this.#waitingBytes - this.#maybeLostBytes;
   }
@@ -81,23 +78,23 @@ export class PendingWrites {
     return ++this.#lastSequence;
   }
 
-  /** @throws RequestError `overloaded` past the limits, before memory grows */
+  /** @throws RequestError `overloaded` if the write would exceed the limits */
   add(pending: Pending): void {
     this.#hold(pending);
     this.#waiting.push(pending);
     this.#waitingBytes += pending.data.length;
   }
 
-  /** Adds a write that the leader has already taken in this term. */
+  /** Adds a write that the leader has already accepted in this term. */
   addHandedOver(pending: Pending, term: number): void {
     this.#hold(pending);
     this.markHandedOver([pending], term, pending.sinceMs);
   }
 
   /**
-   * Takes writes that wait for a leader, oldest first, until they have this many bytes; the last one may go beyond. The
-   * caller hands them over, or puts them back.
-   * @param gone makes the error for a write whose caller waits no more: it is not handed over
+   * Takes queued writes, oldest first, until they reach this size. The last one may exceed it. The caller must hand
+   * them to the leader or put them back.
+   * @param gone creates the error for a write whose caller has left; such a write is dropped
    */
   takeWaiting(roomBytes: number, gone: () => RequestError): Pending[] {
     const taken: Pending[] = [];
@@ -126,7 +123,7 @@ export class PendingWrites {
   putBack(pendings: readonly Pending[]): void {
     const again = pendings.filter((pending) => !pending.isConfiguration);
     for (const pending of pendings) {
-      // The leader's time is written into the data of a proposal, and a slow disk or peer may still be given those of the
+      // Copy the data, because the next leader writes its time into it while a slow disk or peer may still be using the
       // last attempt.
       if (pending.term !== 0) pending.data = Buffer.from(pending.data);
       this.#settle(pending);
@@ -145,7 +142,7 @@ export class PendingWrites {
     if (term < this.#lowestTerm) this.#lowestTerm = term;
   }
 
-  /** Notes that what was handed over so far may have been lost on its way to the leader. */
+  /** Records that all writes handed over so far may have been lost in transit to the leader. */
   handedOverMayBeLost(): void {
     for (const { sequence, term, data } of this.#pending.values()) {
       if (term === 0 || this.#maybeLost.has(sequence)) continue;
@@ -154,7 +151,7 @@ export class PendingWrites {
     }
   }
 
-  /** Puts back writes that the leader of `term` did not take. */
+  /** Requeues the writes that the leader of `term` refused. */
   refused(sequences: readonly number[], term: number): void {
     const again: Pending[] = [];
     for (const sequence of sequences) {
@@ -172,7 +169,7 @@ export class PendingWrites {
     pending.resolve(result);
   }
 
-  /** Notes that an entry of this term was applied: see the top of the file. */
+  /** Records that an entry of this term was applied. See the comment at the top of the file. */
   reachedTerm(term: number): void {
     if (this.#lowestTerm >= term) return;
     const again: Pending[] = [];
@@ -186,7 +183,7 @@ export class PendingWrites {
     this.putBack(again);
   }
 
-  /** Notes that a snapshot took the place of entries that would have told the outcome of writes. */
+  /** Records that a snapshot replaced the entries that would have shown the outcome of pending writes. */
   entriesSkipped(): void {
     const again: Pending[] = [];
     for (const pending of [...this.#pending.values()]) {
@@ -211,20 +208,20 @@ export class PendingWrites {
   }
 
   /**
-   * Gives up a write that the leader of `term` refuses for good. A late refusal says nothing of what a later leader was
-   * given.
+   * Fails a write that the leader of `term` refused permanently. A late refusal is ignored if the write went to a later
+   * leader.
    */
   abandon(sequence: number, term: number, error: RequestError): void {
     const pending = this.#pending.get(sequence);
     if (pending?.term === term) this.reject(pending, error);
   }
 
-  /** @param noLeader makes the error for a write that was never handed to a leader: it certainly did not happen */
+  /** @param noLeader creates the error for a write that was never handed to a leader and certainly had no effect */
   expire(nowMs: number, noLeader: () => RequestError): void {
     for (const pending of this.#pending.values()) {
       const { term, sinceMs, timeoutMs, deadlineMs } = pending;
-      // A leader may have many writes to commit before this one. But a write can also be lost on its way to the leader, and
-      // then waits in vain however many others are applied.
+      // Progress extends the timeout, because the leader may have many earlier writes to commit. The extension is
+      // bounded, because a write that was lost in transit would wait in vain.
       const latestMs = term === 0 ? Number.POSITIVE_INFINITY : sinceMs + timeoutMs;
       const lastNewsMs = Math.max(sinceMs, Math.min(this.lastAppliedMs, latestMs));
       if (nowMs < Math.min(deadlineMs, lastNewsMs + timeoutMs)) continue;
@@ -248,10 +245,7 @@ export class PendingWrites {
     this.#pending.set(pending.sequence, pending);
   }
 
-  /**
-   * Removes writes that have their answer from those that wait for a leader: without one, nobody else empties the
-   * queue.
-   */
+  /** Removes completed writes from the queue, which nothing else drains while there is no leader. */
   #dropAnswered(): void {
     if (this.#waiting.every(({ sequence }) => this.#pending.has(sequence))) return;
     this.#waiting = this.#waiting.filter(({ sequence }) => this.#pending.has(sequence));
@@ -265,7 +259,7 @@ export class PendingWrites {
     this.#settle(pending);
   }
 
-  /** Notes that it is known what became of a write that was handed over. */
+  /** Records that the outcome of a handed-over write is known. */
   #settle({ sequence, data }: Pending): void {
     if (this.#maybeLost.delete(sequence)) this.#maybeLostBytes -= data.length;
   }

@@ -1,8 +1,8 @@
 /**
- * Keeps what clients write within the limits of prefixes, on the member that they ask: so a write that is refused costs the leader
- * nothing, nor those who write elsewhere. It goes by what this member has applied and by what is on its way from here. So a limit may be
- * exceeded by what other members have on their way, and by what a member lets through that has just started and does not know yet
- * what there is.
+ * Enforces prefix quotas on the member that receives a write, so that a rejected write costs the leader and other
+ * clients nothing. The check uses this member's applied state and its own writes in flight. A quota can therefore be
+ * exceeded by writes in flight on other members, and by writes accepted by a member that has not finished counting
+ * after its start.
  */
 import { namesKeys } from '../../store/commands.ts';
 import type { CountedPrefix, Usage } from '../../store/quotas/counted-prefix.ts';
@@ -17,24 +17,24 @@ export type GuardedStore = {
   newestVersions(keys: readonly Buffer[]): Promise<readonly (Version | null)[]>;
 };
 
-/** The usage of a prefix as this member knows it: null until all keys are counted. */
+/** The status of a prefix on this member. `usage` is null until all keys are counted. */
 export type PrefixStatus = {
   readonly limit: PrefixLimit;
   readonly usage: Usage | null;
   readonly puts: number;
-  /** How many writes this member has refused. */
+  /** The number of writes that this member has rejected. */
   readonly refused: number;
 };
 
-/** What a command, whichever branches its transactions take, puts below one prefix. */
+/** The puts that a command may make under one prefix, whichever branches its transactions take. */
 type Share = { readonly prefix: CountedPrefix; readonly puts: ReadonlyMap<string, Put> };
-/** What its puts add at most. */
+/** The maximum usage that a command's puts can add. */
 type Growth = Usage & { readonly prefix: CountedPrefix; readonly puts: number };
 
 type PendingUsage = { keys: number; bytes: number; puts: number; refused: number };
 
 export class QuotaGuard {
-  /** What is on its way, and what was refused. */
+  /** The usage of the writes in flight and the number of rejected writes, per prefix. */
   readonly #pendingUsages = new WeakMap<CountedPrefix, PendingUsage>();
 
   status({ prefixes }: PrefixUsage): PrefixStatus[] {
@@ -45,9 +45,9 @@ export class QuotaGuard {
   }
 
   /**
-   * Submits a command that stays within all limits.
+   * Submits a command if it stays within all quotas.
    *
-   * @param timeMs the leader time of this moment
+   * @param timeMs the current leader time
    * @throws RequestError `limit_reached`, `rate_limited`
    */
   submit(command: Command, store: GuardedStore, timeMs: number, submit: () => Promise<Result>): Promise<Result> {
@@ -62,7 +62,9 @@ export class QuotaGuard {
     return this.#submitExactly(shares, store, submit);
   }
 
-  /** Looks at what the puts would replace: at its limit, a prefix still takes what makes it no larger. */
+  /**
+   * Looks up the versions that the puts would replace, because a full prefix still accepts writes that do not grow it.
+   */
   async #submitExactly(shares: readonly Share[], store: GuardedStore, submit: () => Promise<Result>): Promise<Result> {
     const exact: Growth[] = [];
     for (const { prefix, puts } of shares) {
@@ -93,7 +95,7 @@ export class QuotaGuard {
     }
   }
 
-  /** Why this would go beyond a limit; null where it does not, or where nobody knows yet what there is. */
+  /** The error if this growth would exceed a limit. Null if it would not, or if the usage is not known yet. */
   #excess({ prefix, keys, bytes }: Growth): RequestError | null {
     const { usage, limit } = prefix;
     if (usage === null) return null;
@@ -130,14 +132,14 @@ function sharesOf(command: Command, usage: PrefixUsage): Share[] {
     if (prefix === null) continue;
     const puts = shares.get(prefix) ?? new Map<string, Put>();
     shares.set(prefix, puts);
-    // Only one branch is carried out, and both may put the same key.
+    // Both branches may put the same key, but only one of them runs.
     const other = puts.get(keyText);
     if (other === undefined || valueBytes(other) < valueBytes(put)) puts.set(keyText, put);
   }
   return [...shares].map(([prefix, puts]) => ({ prefix, puts }));
 }
 
-/** A command whose puts are missing here passes all limits. So each kind that names keys has to be here. */
+/** Every command kind that names keys must be handled here, because an omitted put would bypass all quotas. */
 function putsOf(command: Command): readonly Put[] {
   if (!namesKeys(command)) return [];
   switch (command.kind) {
@@ -145,7 +147,7 @@ function putsOf(command: Command): readonly Put[] {
       return [command];
     case 'Txn':
       return [...command.success, ...command.failure].flatMap(putsOf);
-    // What the followed cluster has taken must not be refused.
+    // A standby must not reject writes that its source has accepted.
     case 'Replay':
     case 'DeleteRange':
     case 'Range':
@@ -153,7 +155,7 @@ function putsOf(command: Command): readonly Put[] {
   }
 }
 
-/** @param replaced the versions that there are of these keys; null where that is not known: as if there were none */
+/** @param replaced the current versions of these keys, or null if they are unknown, which counts all keys as new */
 function growthOf(prefix: CountedPrefix, puts: readonly Put[], replaced: readonly (Version | null)[] | null): Growth {
   let [keys, bytes] = [0, 0];
   for (const [n, put] of puts.entries()) {

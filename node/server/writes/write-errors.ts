@@ -1,9 +1,9 @@
-/** The errors that clients get when the core, or a disk that is nearly full, does not take their writes. */
+/** The errors that clients get when the Raft core refuses a write or a disk is nearly full. */
 import type { Refusal } from '../../raft/types.ts';
 import type { ProposalRefusal } from '../observer.ts';
 import { RequestError } from '../request-error.ts';
 
-/** The error for the client; null for refusals that pass by themselves: the proposal waits and is handed over again. */
+/** The error for the client, or null for a transient refusal, after which the proposal is resubmitted. */
 export function errorFor(reason: ProposalRefusal): RequestError | null {
   if (reason === 'NoSpace') return noSpace();
   if (reason === 'UncommittedLimit') return uncommittedLimit();
@@ -52,7 +52,7 @@ export function noSpace(): RequestError {
   );
 }
 
-/** The error for a write that its own leader could not hand to the core before its time was over. */
+/** The error for a write that timed out on the leader before it could be handed to the core. */
 export function notItsTurn(): RequestError {
   return new RequestError('overloaded', 'earlier writes were not committed and applied in time: retry later');
 }

@@ -1,4 +1,6 @@
-/** A client's write from its command to its outcome: on the leader it goes to the log at once, elsewhere by way of the leader. */
+/**
+ * The path of a write from command to outcome. The leader appends it to the log directly, and other members forward it.
+ */
 import type { MemberId, RaftCore, Refusal } from '../../raft/types.ts';
 import { decodeProposal, encodeProposal, stampTime } from '../../store/codec/codec.ts';
 import { growsStore } from '../../store/commands.ts';
@@ -24,19 +26,22 @@ export type WritePathDependencies = {
   readonly network: Network;
   readonly clock: Clock;
   readonly observer: Observer;
-  /** Drawn at random at each start of the process: see `PendingWrites`. */
+  /** A random number generated at each process start. See `PendingWrites`. */
   readonly origin: number;
   readonly limits: Pick<MemberOptions['limits'], 'maxProposalsInFlight' | 'maxProposalBytesInFlight'>;
-  /** The format that the cluster speaks, as far as this member has applied. */
+  /** The cluster format according to the applied state. */
   readonly clusterFormat: () => number;
   /** Whether a voter's disk is nearly full. */
   readonly isGrowthRefused: () => boolean;
   readonly schedule: () => void;
 };
 
-/** The most bytes in one call to the core, which takes or refuses them as a whole. */
+/** The maximum size of one call to the core, which accepts or refuses it as a whole. */
 const MAX_HANDOVER_BYTES = 1 << 20;
-/** How many bytes a follower has at its leader at once. They wait there behind those of all others. */
+/**
+ * The maximum size of the writes that a follower has outstanding at the leader, where they queue with those of other
+ * members.
+ */
 const MAX_FORWARDED_BYTES = 2 << 20;
 
 export class WritePath {
@@ -44,19 +49,19 @@ export class WritePath {
   /** The writes of this member's own clients, until their outcome is known. */
   readonly #own: PendingWrites;
   /**
-   * Writes that followers have sent. They wait for the next batch: put before it, they would leave no room for those of
-   * this member's own clients.
+   * The writes that followers have forwarded. They wait for the next batch, because proposing them immediately would
+   * starve this member's own clients.
    */
   readonly #forwarded: ForwardedWrites;
   readonly #time: LeaderTime;
   /**
-   * Whether writes are held back after a refusal. They wait for the next tick or leader instead of asking as fast as
-   * the network allows.
+   * Whether writes are paused after a refusal. They wait for the next tick or leader instead of retrying in a tight
+   * loop.
    */
   #isHeld = false;
-  /** What is not yet committed and handed to the state machine. */
+  /** The batches that are not yet committed and handed to the state machine. */
   readonly #inFlight = new BatchesInFlight();
-  /** How many times other members have had their turn since this one had. */
+  /** The number of round-robin turns that other members have had since this member's last turn. */
   #turnsOfOthers = 0;
   #closed: ClosedReason | null = null;
 
@@ -68,24 +73,24 @@ export class WritePath {
     this.#time = new LeaderTime(clock);
   }
 
-  /** How many writes of this member's clients have no outcome yet. */
+  /** The number of writes from this member's clients that have no outcome yet. */
   get pendingCount(): number {
     return this.#own.count;
   }
 
-  /** When something that any member has written was last applied here. */
+  /** When this member last applied a write from any member. */
   get lastAppliedMs(): number {
     return this.#own.lastAppliedMs;
   }
 
-  /** The time that an entry would carry now. Only to be asked for while this member leads. */
+  /** The time that an entry would carry now. Valid only on the leader. */
   get leaderTimeMs(): number {
     return this.#time.nowMs();
   }
 
   /**
-   * Submits a write. This is not an async function, like everything on the way of a write that need not be: each layer
-   * costs promises and turns of their queue.
+   * Submits a write. The write path avoids async functions where it can, because each one costs promises and
+   * microtasks.
    */
   submit(command: Command, options: WriteOptions): Promise<Result> {
     return new Promise((resolve, reject) => {
@@ -102,8 +107,8 @@ export class WritePath {
   }
 
   /**
-   * Submits a change of membership as one Configuration entry. It is taken on the leader only, at once or not at all:
-   * its caller has checked the change against this leader's view.
+   * Submits a membership change as one Configuration entry. It is never forwarded or queued, because the caller has
+   * checked it against this leader's view.
    */
   submitConfiguration(command: ChangeMembership, options: WriteOptions): Promise<Result> {
     const { raft, leader, observer, schedule } = this.#with;
@@ -121,7 +126,7 @@ export class WritePath {
     });
   }
 
-  /** Gives the writes that wait to the leader, if one is known. */
+  /** Hands the queued writes to the leader, if one is known. */
   handOver(): void {
     const { leader } = this.#with;
     const hasOwn = !this.#isHeld && this.#own.hasWaiting;
@@ -130,10 +135,10 @@ export class WritePath {
       return;
     }
     if (!hasOwn && this.#forwarded.waitingMembers === 0) return;
-    // The core already leads, but the driver has not heard of it yet: it will in this turn.
+    // The core is already the leader, but the role change is processed later in this iteration.
     if (!this.#time.isRunning) return;
-    // Writes that arrive while batches are on their way are gathered for the next one, because each batch costs
-    // messages, two writes and their wake-ups, whatever is in it. An idle leader waits for nothing.
+    // While batches are in flight, collect new writes for the next one, because each batch has a fixed cost. An idle
+    // leader proposes immediately.
     const waitingBytes = this.#own.waitingBytes + this.#forwarded.waitingBytes;
     if (this.#inFlight.isFull && waitingBytes < MAX_HANDOVER_BYTES) return;
     let isAnyLeft = true;
@@ -141,21 +146,23 @@ export class WritePath {
     this.#inFlight.endBatch();
   }
 
-  /** A stream to this member has begun. What it was sent before is there by now, or was lost with an earlier stream. */
+  /**
+   * Called when a stream to this peer opens. Earlier frames have either arrived or were lost with the previous stream.
+   */
   connected(peer: MemberId): void {
     const { leader } = this.#with;
-    // A leader whose stream has broken is forgotten, and its own next heartbeat may come later than this.
+    // A leader is forgotten when its stream breaks, and its next heartbeat may arrive after this call.
     if (!leader.isKnown || peer === leader.id) this.#own.handedOverMayBeLost();
   }
 
-  /** Takes the writes that a follower sends for its clients. */
+  /** Accepts the writes that a follower forwards for its clients. */
   forwarded(from: MemberId, frame: ForwardedProposals): void {
     const { raft, leader } = this.#with;
     if (leader.isSelf && raft.term === frame.term) this.#forwarded.add({ from, frame });
     else this.#forwarded.refuse({ from, frame }, 'NotLeader');
   }
 
-  /** The leader has not taken writes that it was sent. */
+  /** Handles the leader's refusal of forwarded writes. */
   forwardRefused(frame: ForwardRefused): void {
     this.#with.observer.proposalRefused(frame.reason as ProposalRefusal);
     const error = errorFor(frame.reason as ProposalRefusal);
@@ -167,12 +174,12 @@ export class WritePath {
     }
   }
 
-  /** Everything through `index` is committed, and on its way to the state machine. */
+  /** Called when the entries up to `index` are committed and handed to the state machine. */
   committed(index: number): void {
     this.#inFlight.committed(index);
   }
 
-  /** Answers those whose writes were among these entries. */
+  /** Resolves the pending writes among these entries. */
   answerApplied(entries: readonly CommittedEntry[], results: readonly (Result | null)[]): void {
     let count = 0;
     for (let i = 0; i < entries.length; i++) {
@@ -187,14 +194,14 @@ export class WritePath {
     this.#with.observer.proposalsCommitted(count);
   }
 
-  /** Notes that a snapshot took the place of entries that would have told the outcome of writes. */
+  /** Records that a snapshot replaced the entries that would have shown the outcome of pending writes. */
   entriesSkipped(): void {
     this.#own.entriesSkipped();
   }
 
   /**
-   * Begins or ends this member's leadership. Batches that were on their way are another term's business.
-   * @param storeTimeMs the latest leader time that was applied
+   * Starts or ends this member's leadership. Batches in flight belong to an earlier term and are no longer counted.
+   * @param storeTimeMs the latest applied leader time
    */
   roleChanged(isLeader: boolean, storeTimeMs: number): void {
     this.#isHeld = false;
@@ -206,30 +213,30 @@ export class WritePath {
     else this.#time.end();
   }
 
-  /** Lets writes go on that a refusal has held back. True when there were any. */
+  /** Resumes the writes that were paused after a refusal. Returns true if they were paused. */
   release(): boolean {
     const wasHeld = this.#isHeld;
     this.#isHeld = false;
     return wasHeld;
   }
 
-  /** Gives up writes whose time is over. To be called a few times a second. */
+  /** Fails the writes that have timed out. Call a few times per second. */
   expire(nowMs: number): void {
     const { leader, network } = this.#with;
     if (leader.isSelf) this.#inFlight.adaptTo(network.peers());
     this.#own.expire(nowMs, () => (leader.isKnown ? notItsTurn() : leader.noLeader()));
   }
 
-  /** Refuses all writes that wait, which would wait in vain, and all that come later. */
+  /** Rejects all pending and future writes. */
   close(reason: ClosedReason): void {
     this.#closed = reason;
     this.#own.rejectAll(({ term }) => (term === 0 ? closed(reason) : closedBeforeOutcome(reason)));
   }
 
   /**
-   * Makes a command an entry. Every command of the log has come this way on the member that was asked, those of the leader itself
-   * and those that followers forward, too. So nothing passes by this check of the format. An older one than the cluster's may be
-   * known here, never a newer one: formats only rise, and the entry that raised this one lies before the new entry.
+   * Encodes a command as a proposal. Every command passes through here on the member that received it, including the
+   * leader's own commands and forwarded ones, so nothing bypasses the format check. The format known here can be older
+   * than the cluster's but never newer: formats only increase, and the entry that raised it precedes the new entry.
    */
   #pending(command: Command, options: WriteOptions, resolve: Pending['resolve'], reject: Pending['reject']): Pending {
     const format = this.#with.clusterFormat();
@@ -257,8 +264,8 @@ export class WritePath {
   }
 
   /**
-   * Proposes some writes of the member whose turn it is: all members have theirs in turn, this one among them. False when
-   * none wait.
+   * Proposes some writes of the next member in round-robin order, including this member. Returns false if none are
+   * queued.
    */
   #proposeNext(): boolean {
     const hasOwn = !this.#isHeld && this.#own.hasWaiting;
