@@ -380,7 +380,7 @@ spec:
                         x-kubernetes-int-or-string: true
                         pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
                     limits:
-                      description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers.
+                      description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers. Give members at least 256Mi.
                       maxProperties: 16
                       type: object
                       additionalProperties:
@@ -409,7 +409,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
                         limits:
-                          description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers.
+                          description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers. Give members at least 256Mi.
                           maxProperties: 16
                           type: object
                           additionalProperties:
@@ -434,7 +434,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
                         limits:
-                          description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers.
+                          description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers. Give members at least 256Mi.
                           maxProperties: 16
                           type: object
                           additionalProperties:
@@ -459,7 +459,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
                         limits:
-                          description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers.
+                          description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers. Give members at least 256Mi.
                           maxProperties: 16
                           type: object
                           additionalProperties:
@@ -484,7 +484,7 @@ spec:
                             x-kubernetes-int-or-string: true
                             pattern: ^[0-9]+(\.[0-9]+)?(m|[kMGTP]i?)?$
                         limits:
-                          description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers.
+                          description: Resource limits of the container. Half of the memory limit goes to the heap, and the rest to the store and buffers. Give members at least 256Mi.
                           maxProperties: 16
                           type: object
                           additionalProperties:
@@ -759,7 +759,7 @@ spec:
                           default: false
                           type: boolean
                 networkPolicy:
-                  description: Creates NetworkPolicies that allow the cluster's own traffic and the listed clients. If unset, none are created.
+                  description: Creates NetworkPolicies that allow the cluster's own traffic and the listed clients. If unset, none are created. With Linkerd, first exclude ports 2379-2381 from the proxy, or the members lose contact with each other.
                   required:
                     - clientsFrom
                   type: object
