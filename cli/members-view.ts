@@ -56,6 +56,7 @@ async function notReady(member: Client): Promise<string | null> {
 function troubleWithData(status: ApiStatus): string | null {
   if ((status.corrupt_members ?? []).length > 0)
     return 'data corruption detected: members have different keys, so writes are rejected';
+  if (status.replication?.state === 'Diverged') return 'the standby has diverged from its source';
   return status.no_space === true ? 'the disk is nearly full' : null;
 }
 

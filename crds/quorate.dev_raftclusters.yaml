@@ -1741,6 +1741,9 @@ spec:
                     snapshot_path:
                       description: Path of the snapshot to restore, inside the pods.
                       type: string
+                    standby:
+                      description: True if the cluster starts as a standby that rejects writes.
+                      type: boolean
                 restored:
                   description: The data that was restored through spec.bootstrap.
                   required:

@@ -6,7 +6,7 @@ import type { ApiFollowed } from '../client/types.ts';
 import type { Clock } from './clock.ts';
 import { changeIfSupported, clusterIdOf, replicationOf, type Standby } from './cluster.ts';
 import { copy } from './copy.ts';
-import { FollowError, HistoriesDiffer, isSessionOver, isTransient, SourceCompacted } from './error.ts';
+import { FollowError, HistoriesDiffer, isRefusal, isSessionOver, isTransient, SourceCompacted } from './error.ts';
 import { etcdFence, type Fence, quorateFence } from './fence.ts';
 import { Replicator } from './replicator.ts';
 import { Session, type SessionContext, TUNING, type Tuning } from './session.ts';
@@ -149,7 +149,12 @@ class Follower {
     if (isQuorate) warnings.quotas((await source.admin.limits().catch(() => [])).length);
     const { state } = replicationOf(own);
     if (state !== 'Fenced' && state !== 'Unverified') return;
-    const sourceState = isQuorate ? await source.admin.followed() : null;
+    // Resuming does not require the source's admin token. Without it, the stricter check by revisions applies.
+    const withoutAccess = (error: unknown): null => {
+      if (isRefusal(error)) return null;
+      throw error;
+    };
+    const sourceState = isQuorate ? await source.admin.followed().catch(withoutAccess) : null;
     const { revision: sourceRevision } = await connection.position();
     assertNoUnreplicatedWrites({ id: await clusterIdOf(standby), own, sourceRevision, source: sourceState });
   }

@@ -1,8 +1,9 @@
 /** `quorate status` */
 import type { Command } from 'commander';
 import { addConnectionOptions, type ConnectionOptions, connect } from '../connection.ts';
-import { statusHeaders, statusRows, viewMembers } from '../members-view.ts';
+import { type MemberView, statusHeaders, statusRows, viewMembers } from '../members-view.ts';
 import { printJson, printLines } from '../output.ts';
+import { replicationLine } from '../replication-line.ts';
 import { renderTable } from '../table.ts';
 
 export function define(command: Command): void {
@@ -25,6 +26,12 @@ Examples:
 async function status(options: ConnectionOptions): Promise<void> {
   const views = await viewMembers(await connect(options));
   if (options.json) printJson(views);
-  else printLines(renderTable(statusHeaders, statusRows(views)));
+  else printLines([...renderTable(statusHeaders, statusRows(views)), ...replicationLines(views)]);
   if (views.some(({ trouble }) => trouble !== null)) process.exitCode = 1;
+}
+
+function replicationLines(views: readonly MemberView[]): string[] {
+  const statuses = views.flatMap(({ status: one }) => one ?? []);
+  const line = replicationLine(statuses.find(({ role }) => role === 'Leader') ?? statuses[0] ?? {});
+  return line === null ? [] : ['', line];
 }

@@ -227,11 +227,18 @@ function anyMemberOf({ slots }: Observed): ApiStatus | undefined {
 }
 
 /** What all members of a cluster say alike. Where none runs, a cluster that has formed before is taken to be as its spec says. */
-function storeOf(said: ApiStatus | undefined, { cluster }: Observed): Pick<ApiStatus, 'auth_enabled' | 'following'> {
+function storeOf(
+  said: ApiStatus | undefined,
+  { cluster }: Observed,
+): Pick<ApiStatus, 'auth_enabled' | 'following' | 'replication'> {
   if (said === undefined)
     return { auth_enabled: cluster.status.founding === undefined && cluster.spec.authentication === 'Enabled' };
-  const { auth_enabled, following } = said;
-  return { ...(auth_enabled === undefined ? {} : { auth_enabled }), ...(following === undefined ? {} : { following }) };
+  const { auth_enabled, following, replication } = said;
+  return {
+    ...(auth_enabled === undefined ? {} : { auth_enabled }),
+    ...(following === undefined ? {} : { following }),
+    ...(replication === undefined ? {} : { replication }),
+  };
 }
 
 function identityOf(slot: Slot, said: ApiStatus | undefined, incarnation: string) {

@@ -85,3 +85,11 @@ test('a member whose status fails is an error, not a process that ends', async (
   server.watch({ member, metrics: { ...metrics, exposition } });
   assert.equal((await get('/metrics')).status, 500);
 });
+
+test("a standby's incomplete copy fails readiness on the client port, but not the supervisor's probe", async (t) => {
+  const { server, get } = await start(t);
+  const { member, request } = await startTestApi(t);
+  server.watch({ member, metrics });
+  member.readinessAnswer = { ready: false, checks: [{ name: 'standby_copy', ok: false }] };
+  assert.deepEqual([(await request('/readyz')).status, (await get('/readyz')).status], [503, 200]);
+});

@@ -179,6 +179,7 @@ export const raftClusterStatus = z.object({
       cluster_id: z.string().describe('ID of the new cluster.'),
       founders: z.array(founder).describe('The initial members of the cluster.'),
       snapshot_path: z.string().optional().describe('Path of the snapshot to restore, inside the pods.'),
+      standby: z.boolean().optional().describe('True if the cluster starts as a standby that rejects writes.'),
     })
     .optional()
     .describe('The bootstrap record: the initial configuration of the cluster.'),

@@ -8,8 +8,8 @@ import { action, externalBlocker, type Rule, skip } from './rule.ts';
 export const authentication: Rule<ConfiguredView> = (view) => {
   const { spec, leader, cluster } = view;
   if (spec.authentication === undefined || leader?.status?.role !== 'Leader') return skip;
-  // Users are those of the cluster that is followed, and so is whether they are needed.
-  if (leader.status.following !== undefined) return skip;
+  // A standby gets its users, and whether they are required, from its source.
+  if (leader.status.following !== undefined || leader.status.replication?.state === 'AwaitingSource') return skip;
   const isEnabled = spec.authentication === 'Enabled';
   if (leader.status.auth_enabled === isEnabled) return skip;
   const delay = authenticationDelay(view);

@@ -131,3 +131,22 @@ test('a founder that has not heard of the record is told by a RaftCluster that w
   const { action } = decide(viewOf(settledOf({}, {}, { slots })));
   assert.deepEqual(action, { kind: 'Bootstrap', record, slots: ['db-2'] });
 });
+
+test('a cluster that will follow another is bootstrapped as a standby if its image supports that', () => {
+  const actionWith = (format: number, status: RaftClusterStatus) => {
+    const slots = [0, 1, 2].map((ordinal): Slot => {
+      const slot = emptySlot(ordinal);
+      assert.ok(slot.report?.kind === 'Answered');
+      return { ...slot, report: { kind: 'Answered', status: { ...slot.report.status, format } } };
+    });
+    const observed = forming(slots, { ...before, founding: undefined, ...status });
+    const { spec } = clusterOf({ bootstrap: { follow: { endpoints: ['http://10.0.1.1:2379'] } } });
+    const sets = { Voters: votersSet, Readers: null };
+    return decide(viewOf({ ...observed, sets, cluster: { ...observed.cluster, spec } })).action;
+  };
+  const [current, older] = [actionWith(6, {}), actionWith(5, {})];
+  assert.ok(current?.kind === 'Record' && older?.kind === 'Record');
+  assert.deepEqual([current.status.founding?.standby, older.status.founding?.standby], [true, undefined]);
+  const sent = actionWith(6, { founding: current.status.founding });
+  assert.equal(sent?.kind === 'Bootstrap' && sent.record.standby, true);
+});

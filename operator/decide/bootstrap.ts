@@ -30,6 +30,9 @@ import { scaleSet } from './scale-statefulset.ts';
 import { sizeText } from './size-text.ts';
 import { deletePodOfTerminatingVolume } from './terminating-volumes.ts';
 
+/** The first data format whose members can be bootstrapped as a standby. */
+const STANDBY_FORMAT = 6;
+
 export const bootstrapCluster: Rule = (view) => {
   const { status } = view;
   if (status.hasFormed === true) return skip;
@@ -220,15 +223,20 @@ function newBootstrapRecord(
     incarnation: incarnation ?? '',
   }));
   const snapshot_path = snapshotPath(cluster);
+  // An older image would reject the field. Its cluster accepts writes until the follower has connected.
+  const isStandby =
+    cluster.spec.bootstrap?.follow !== undefined &&
+    instances.every(({ status }) => (status?.format ?? 0) >= STANDBY_FORMAT);
   return {
     cluster_id: digest(cluster.metadata.uid, founders),
     founders,
     ...(snapshot_path === null ? {} : { snapshot_path }),
+    ...(isStandby ? { standby: true } : {}),
   };
 }
 
 function asRecord(
-  { cluster_id, founders, snapshot_path }: NonNullable<ClusterView['status']['founding']>,
+  { cluster_id, founders, snapshot_path, standby }: NonNullable<ClusterView['status']['founding']>,
   snapshotSha256: string | null,
 ): ApiBootstrap {
   return {
@@ -236,5 +244,6 @@ function asRecord(
     founders,
     ...(snapshot_path === undefined ? {} : { snapshot_path }),
     ...(snapshotSha256 === null ? {} : { snapshot_sha256: snapshotSha256 }),
+    ...(standby ? { standby } : {}),
   };
 }

@@ -1,6 +1,7 @@
 /** Tests a cluster that follows another one, until it has taken over. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import type { ApiReplication, ApiStatus } from '../../client/types.ts';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../api/types.ts';
 import type { Deployment } from '../kube/kinds.ts';
 import { childObjects } from '../resources/child-objects.ts';
@@ -13,11 +14,12 @@ import { decide } from './decide.ts';
 const SOURCE = '00000000000000ff';
 const endpoints = ['https://10.0.1.1:2379', 'https://10.0.1.2:2379'];
 const following: RaftClusterStatus['follow'] = { clusterID: SOURCE, state: 'Following' };
+const awaiting: ApiReplication = { state: 'AwaitingSource', complete: false, epoch: 0 };
 
 type Follow = NonNullable<NonNullable<RaftClusterSpecInput['bootstrap']>['follow']>;
 
 function look(
-  told: { readonly following?: string; readonly revision: number },
+  told: Partial<ApiStatus>,
   status: Partial<RaftClusterStatus> = {},
   follow: Partial<Follow> | null = {},
   spec: RaftClusterSpecInput = {},
@@ -37,7 +39,7 @@ function look(
   return { ...decision, pods, conditions };
 }
 
-test('a pod has the cluster follow, until that has taken over; then nothing has it follow again', () => {
+test('the follower pod runs until the cluster is promoted, and never again', () => {
   const before = look({ revision: 1 });
   assert.match(before.plan.reason, /does not follow https:\/\/10\.0\.1\.1:2379, https.* yet .*deployment\/db-follower/);
   assert.deepEqual(before.pods[0]?.containers[0]?.args, ['follow', endpoints.join(',')]);
@@ -59,33 +61,34 @@ test('a pod has the cluster follow, until that has taken over; then nothing has 
   assert.deepEqual([again.action, again.pods], [null, []]);
 });
 
-test('a standby is well for as long as it follows, and says what it waits for', () => {
+test('a standby that follows is healthy, and reports what it waits for', () => {
   const { plan, conditions } = look({ revision: 9, following: SOURCE }, { follow: following });
   assert.equal(
     plan.reason,
-    `the cluster follows cluster ${SOURCE}, and takes no writes before spec.bootstrap.follow.mode is Switch`,
+    `the cluster follows cluster ${SOURCE}, and rejects writes until spec.bootstrap.follow.mode is Switch`,
   );
   const statuses = Object.fromEntries(conditions?.map(({ type, status }) => [type, status]) ?? []);
   assert.partialDeepStrictEqual(statuses, { Ready: 'True', Progressing: 'True', Degraded: 'False', Stalled: 'False' });
 });
 
-test('whether users are needed is left to the source for as long as the cluster follows', () => {
-  const actionWhile = (told: { readonly following?: string }) => {
+test('the source decides on authentication while the cluster follows', () => {
+  const actionWhile = (told: Partial<ApiStatus>) => {
     const says = { revision: 9, role: 'Leader', auth_enabled: false, ...told } as const;
     return look(says, { follow: following }, { mode: 'Switch' }, { authentication: 'Enabled' }).action;
   };
   assert.equal(actionWhile({ following: SOURCE }), null);
+  assert.equal(actionWhile({ revision: 1, replication: awaiting }), null);
   assert.equal(actionWhile({})?.kind, 'Record');
 });
 
-test('a cluster takes over once it is written down whom it follows, so that nobody misses it', () => {
+test('the switchover starts only after the source is recorded in the status', () => {
   const args = (status: Partial<RaftClusterStatus>) =>
     look({ revision: 1 }, status, { mode: 'Switch' }).pods[0]?.containers[0]?.args;
   assert.deepEqual(args({}), ['follow', endpoints.join(',')]);
   assert.deepEqual(args({ follow: following }), ['follow', endpoints.join(','), '--switch']);
 });
 
-test('the mode and the Secret say how it takes over', () => {
+test('the mode and the Secret determine the arguments of the follower', () => {
   const args = (follow: Partial<Follow>) =>
     look({ revision: 9, following: SOURCE }, { follow: following }, follow).pods[0]?.containers[0]?.args?.slice(2);
   assert.deepEqual(args({ mode: 'Switch' }), ['--switch']);
@@ -96,9 +99,61 @@ test('the mode and the Secret say how it takes over', () => {
   ]);
 });
 
-test('a cluster with keys of its own is told that it cannot follow, and one that follows though nobody asked, that it does', () => {
-  assert.match(look({ revision: 9 }).plan.reason, /keys of its own/);
+test('the plan reports a cluster that cannot follow, and one that follows without the spec', () => {
+  assert.match(look({ revision: 9 }).plan.reason, /has its own keys/);
   const byHand = look({ revision: 9, following: SOURCE }, {}, null);
-  assert.match(byHand.plan.reason, /follows cluster 00000000000000ff, and takes no writes/);
+  assert.match(byHand.plan.reason, /follows cluster 00000000000000ff, and rejects writes/);
   assert.deepEqual(byHand.pods, []);
+});
+
+/** The reasons of Ready and Degraded, and the message of Degraded. */
+function conditionsOf(told: Partial<ApiStatus>, status: Partial<RaftClusterStatus> = {}) {
+  const { conditions = [] } = look(told, status);
+  const [ready, degraded] = ['Ready', 'Degraded'].map((type) => conditions.find((one) => one.type === type)!);
+  return {
+    reasons: [`${ready!.status} ${ready!.reason}`, `${degraded!.status} ${degraded!.reason}`],
+    message: degraded!.message,
+  };
+}
+
+const secondsAgo = (seconds: number): string => new Date(settledOf({}, {}).nowMs - seconds * 1000).toISOString();
+
+function standbyConditions(replication: Partial<ApiReplication>) {
+  const base = { state: 'Following', complete: true, epoch: 1, active_at: secondsAgo(1) } as const;
+  return conditionsOf(
+    { revision: 9, following: SOURCE, replication: { ...base, ...replication } },
+    { follow: following },
+  );
+}
+
+test('a standby is not Ready until it has a complete copy', () => {
+  assert.deepEqual(conditionsOf({ revision: 1, replication: awaiting }).reasons, [
+    'False AwaitingSource',
+    'False AsExpected',
+  ]);
+  assert.equal(conditionsOf({ revision: 1 }).reasons[0], 'False AwaitingSource', 'members of an older image');
+  assert.deepEqual(standbyConditions({ state: 'Copying', complete: false }).reasons, [
+    'False CopyingSource',
+    'False AsExpected',
+  ]);
+  assert.deepEqual(standbyConditions({}).reasons, ['True Healthy', 'False AsExpected']);
+  assert.deepEqual(standbyConditions({ state: 'Diverged', reason: 'key "a" differs' }).reasons, [
+    'False StandbyDiverged',
+    'True StandbyDiverged',
+  ]);
+});
+
+test('a standby is Degraded while its follower fails or does not run, but not during a short outage', () => {
+  const problem = 'the source rejected the user name or password';
+  const first = conditionsOf({ revision: 1, replication: { ...awaiting, problem } });
+  assert.equal(first.reasons[1], 'True FollowerFailing');
+  assert.match(first.message, /rejected the user name or password.*kubectl logs deployment\/db-follower/);
+  const syncedAgo = (seconds: number) => ({ synced: { revision: 9, time: secondsAgo(seconds) } });
+  assert.equal(standbyConditions({ problem, ...syncedAgo(10) }).reasons[1], 'False AsExpected');
+  assert.equal(standbyConditions({ problem, ...syncedAgo(70) }).reasons[1], 'True FollowerFailing');
+  assert.equal(
+    standbyConditions({ active_at: secondsAgo(130), ...syncedAgo(130) }).reasons[1],
+    'True FollowerNotRunning',
+  );
+  assert.equal(conditionsOf({ revision: 9 }).reasons[1], 'True CannotFollow');
 });

@@ -1,13 +1,13 @@
 /**
- * Writes down whom the cluster follows, and that it has taken over: from then on nothing has it follow again, whatever the spec goes on
- * saying. The pod of `quorate follow` does the work, and the members tell how far it is.
+ * Records which cluster this one follows, and when it has been promoted. After that, `spec.bootstrap.follow` has no effect. The follower
+ * pod does the work, and the members report its progress.
  */
 import type { SourceToFollow } from '../api/follow.ts';
 import { follower } from '../api/names.ts';
 import type { ConfiguredView } from './cluster-view.ts';
 import { externalBlocker, note, type Rule, record, skip } from './rule.ts';
 
-/** The members send no events when they begin to follow, or take over. */
+/** Members send no event when their replication state changes. */
 const LATER_MS = 5_000;
 
 export const follow: Rule<ConfiguredView> = ({ cluster, spec, status, leader }) => {
@@ -19,22 +19,27 @@ export const follow: Rule<ConfiguredView> = ({ cluster, spec, status, leader }) 
   const known = status.follow;
   if (clusterID !== undefined) {
     if (asked === null || known?.state === 'TakenOver')
-      return externalBlocker(`the cluster follows cluster ${clusterID}, and takes no writes before it has taken over`);
+      return externalBlocker(`the cluster follows cluster ${clusterID}, and rejects writes until it is promoted`);
     if (known?.clusterID !== clusterID) {
-      const message = `The cluster follows cluster ${clusterID}, and takes no writes before it has taken over`;
+      const message = `The cluster follows cluster ${clusterID}, and rejects writes until it is promoted`;
       return record({ follow: { clusterID, state: 'Following' } }, 'Normal', 'Following', message, name);
     }
     return externalBlocker(stateOf(asked.mode, clusterID, name), LATER_MS);
   }
-  // A new leader that has not applied yet what its predecessor had knows of no revision either.
+  // A new leader that has not applied its predecessor's entries yet is still at revision 1.
   if (known?.state === 'Following' && revision > 1) {
-    const message = `The cluster has taken over from cluster ${known.clusterID}, and takes writes`;
+    const message = `The cluster has taken over from cluster ${known.clusterID}, and accepts writes`;
     return record({ follow: { ...known, state: 'TakenOver' } }, 'Normal', 'TakenOver', message, name);
+  }
+  if (asked === null && answer.replication?.state === 'AwaitingSource') {
+    return externalBlocker(
+      'the cluster was bootstrapped as a standby and rejects writes: restore spec.bootstrap.follow, or recreate the cluster',
+    );
   }
   if (asked === null || known !== undefined) return skip;
   if (revision > 1) {
     return externalBlocker(
-      'the cluster has keys of its own, and only an empty one can begin to follow: take spec.bootstrap out to go on with them',
+      'the cluster has its own keys, and only an empty cluster can become a standby: remove spec.bootstrap to keep them',
     );
   }
   return note(`the cluster does not follow ${asked.endpoints.join(', ')} yet${logOf(name)}`, LATER_MS);
@@ -42,10 +47,10 @@ export const follow: Rule<ConfiguredView> = ({ cluster, spec, status, leader }) 
 
 function stateOf(mode: SourceToFollow['mode'], clusterId: string, name: string): string {
   return mode === 'Follow'
-    ? `the cluster follows cluster ${clusterId}, and takes no writes before spec.bootstrap.follow.mode is Switch`
-    : `the cluster takes over from cluster ${clusterId}${logOf(name)}`;
+    ? `the cluster follows cluster ${clusterId}, and rejects writes until spec.bootstrap.follow.mode is Switch`
+    : `the cluster is switching over from cluster ${clusterId}${logOf(name)}`;
 }
 
 function logOf(name: string): string {
-  return ` (if it stays so, kubectl logs deployment/${follower(name)} says why)`;
+  return ` (see kubectl logs deployment/${follower(name)})`;
 }

@@ -8,7 +8,8 @@ export type Readiness = { readonly reason: UserReason; readonly message: string 
 
 /** A standby replicates the users of its source, so the operator must not change them. */
 export function isStandby({ status }: RaftCluster): boolean {
-  return status.follow !== undefined && status.follow.state !== 'TakenOver';
+  if (status.follow !== undefined) return status.follow.state !== 'TakenOver';
+  return status.conditions?.some(({ reason }) => reason === 'AwaitingSource') ?? false;
 }
 
 /** @param watchedNamespace the only namespace that the operator watches; null if it watches all */

@@ -1,6 +1,7 @@
 /** A standby: one cluster follows another, takes over as planned, and once more when that one is lost. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { foundingRecord } from '../../client/bootstrap.ts';
 import { LocalCluster } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
 import { run, start } from './testing/program.ts';
@@ -46,4 +47,23 @@ test('two regions change places without loss, and the former one takes no writes
   await alone.printed(/the former source is back, and accepts no more writes\. 1 of its revisions/);
   assert.equal((await alone.ended).code, 0);
   await assert.rejects(theirs.put('a', 'stale'), { code: 'follower' });
+});
+
+test('a cluster that is bootstrapped as a standby refuses writes and is not ready until it has a copy', async (t) => {
+  const cluster = await LocalCluster.form(1);
+  t.after(() => cluster.remove());
+  const sourceUrl = cluster.members[0]!.url;
+  await cluster.client().put('a', '1');
+  const member = await cluster.add();
+  const standby = cluster.client([member]);
+  await standby.bootstrap({ ...(await foundingRecord([await cluster.answerOf(member)])), standby: true });
+  await assert.rejects(standby.put('early', 'x'), { code: 'follower' });
+  assert.equal((await fetch(`${member.url}/readyz`)).status, 503);
+  const waiting = await run(['status', `--endpoints=${member.url}`]);
+  assert.equal(waiting.code, 1);
+  assert.match(waiting.stdout, /no complete copy.*Replication: read-only standby that has not reached its source/s);
+
+  await using _following = start(['follow', sourceUrl, `--endpoints=${member.url}`]);
+  await until('the standby to be ready', async () => (await standby.readiness()).ready);
+  assert.equal((await standby.get('a'))?.value, '1');
 });

@@ -25,6 +25,11 @@ test('a cluster follows another one under writes, and takes over with all that w
   const follow = { endpoints: [`http://db.${kubectl.namespace}.svc:2379`], secretName: 'db-admin-token' };
   await kubectl.apply(manifest('standby', { replicas: 1, bootstrap: { follow } }));
   await untilCluster(standby, 'it to follow', ({ status }) => status?.follow?.state === 'Following');
+  await untilCluster(standby, 'its copy to be complete', ({ status }) =>
+    status.conditions.some(
+      ({ type, status: is }: { type: string; status: string }) => type === 'Ready' && is === 'True',
+    ),
+  );
   const written = await countWrites(first);
   await eventually('later writes to arrive', 60_000, async () => (await countWrites(standby)) > written);
   assert.equal(await put(standby), 409);

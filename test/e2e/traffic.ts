@@ -105,7 +105,7 @@ export class Traffic {
     const report = await eventually('the writes to be refused', 120_000, async () =>
       (await this.#told()).find((news) => news.kind === 'Ended'),
     );
-    assert.match(report.why ?? '', /^this cluster follows cluster /);
+    assert.match(report.why ?? '', /^(?:lease \d+: )?this cluster follows cluster /);
     return report.writes;
   }
 

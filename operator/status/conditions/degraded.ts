@@ -11,6 +11,7 @@ import { becauseOf, type Finder, type Finding, no, yes } from './finding.ts';
 import { oomKills } from './memory.ts';
 import { progressing } from './progressing.ts';
 import { restoreFailed } from './restore.ts';
+import { standbyDegraded } from './standby.ts';
 import { storageReady } from './storage-ready.ts';
 
 /** A member that just restarts is away for some seconds, which must not raise an alert. */
@@ -34,7 +35,8 @@ function damage(facts: Facts): Finding | null {
     restoreFailed(facts) ??
     becauseOf(dataConsistent(facts), ['MembersDiffer', 'NoQuorumAgrees']) ??
     brokenMembers(facts) ??
-    becauseOf(storageReady(facts), ['VolumeLost', 'NoSpace', 'CannotGrow', 'GrowthFailed'])
+    becauseOf(storageReady(facts), ['VolumeLost', 'NoSpace', 'CannotGrow', 'GrowthFailed']) ??
+    standbyDegraded(facts)
   );
 }
 

@@ -10,6 +10,7 @@ import { dataConsistent } from './data-consistent.ts';
 import { type Finder, type Finding, no, yes } from './finding.ts';
 import { progressing } from './progressing.ts';
 import { restoreFailed } from './restore.ts';
+import { standbyNotReady } from './standby.ts';
 import { storageReady } from './storage-ready.ts';
 import { membersUpToDate, versionReasons } from './up-to-date.ts';
 
@@ -22,6 +23,7 @@ export const ready: Finder = (facts) =>
   recovering(facts) ??
   unavailable(facts) ??
   falseOf(dataConsistent(facts)) ??
+  standbyNotReady(facts) ??
   falseOf(progressing(facts)) ??
   replacing(facts) ??
   scaling(facts) ??

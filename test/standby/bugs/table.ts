@@ -9,7 +9,7 @@ export const bugs: readonly Bug[] = [
     replace: 'await connection.range({ ...FIRST_KEY, revision });',
     finds: /never had these keys|lacks keys/,
     seeds: 500,
-    lastFoundBy: 1,
+    lastFoundBy: 9,
   },
   {
     name: 'reports a resumed copy as in sync without comparing it',
@@ -18,7 +18,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /never had these keys|lacks keys/,
     seeds: 2000,
-    lastFoundBy: 1,
+    lastFoundBy: 135,
   },
   {
     name: 'keeps reporting a complete copy while it copies compacted history',
@@ -27,7 +27,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /never had these keys/,
     seeds: 500,
-    lastFoundBy: 1,
+    lastFoundBy: 12,
   },
   {
     name: 'fails over with an incomplete copy',
@@ -36,7 +36,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /incomplete copy, without consent/,
     seeds: 1000,
-    lastFoundBy: 1,
+    lastFoundBy: 168,
   },
   {
     name: 'fences whichever cluster has the address',
@@ -45,7 +45,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /unrelated cluster was fenced/,
     seeds: 500,
-    lastFoundBy: 1,
+    lastFoundBy: 28,
   },
   {
     name: 'lets a former primary follow although it has unreplicated writes',
@@ -54,7 +54,7 @@ export const bugs: readonly Bug[] = [
     replace: 'if (false) {',
     finds: /erases acknowledged writes/,
     seeds: 500,
-    lastFoundBy: 1,
+    lastFoundBy: 35,
   },
   {
     name: 'lifts the fence although the promotion may have happened',
@@ -63,7 +63,7 @@ export const bugs: readonly Bug[] = [
     replace: "'Canceled' as string",
     finds: /both clusters accept writes|in a switchover/,
     seeds: 1000,
-    lastFoundBy: 1,
+    lastFoundBy: 110,
   },
   {
     name: 'lifts the fence of a later switchover',
@@ -72,7 +72,7 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /both clusters accept writes|in a switchover/,
     seeds: 2000,
-    lastFoundBy: 1,
+    lastFoundBy: 211,
   },
   {
     name: 'forgets the staged deletes of a large revision',
@@ -89,8 +89,8 @@ export const bugs: readonly Bug[] = [
     find: 'connection.watch(revision, signal)',
     replace: 'connection.watch(revision + 1, signal)',
     finds: /never had these keys|lacks keys|divergence that did not happen|failed without faults/,
-    seeds: 2000,
-    lastFoundBy: 1,
+    seeds: 4000,
+    lastFoundBy: 1105,
   },
   {
     name: 'promotes the standby without the last leases',
@@ -99,6 +99,6 @@ export const bugs: readonly Bug[] = [
     replace: '',
     finds: /lost lease/,
     seeds: 500,
-    lastFoundBy: 1,
+    lastFoundBy: 10,
   },
 ];

@@ -1,0 +1,81 @@
+/** How replication from another cluster (`spec.bootstrap.follow`) affects the Ready and Degraded conditions. */
+import type { ApiReplication, ApiStatus } from '../../../client/types.ts';
+import { sourceToFollow } from '../../api/follow.ts';
+import { follower } from '../../api/names.ts';
+import type { Facts } from '../facts.ts';
+import { type Finding, no, yes } from './finding.ts';
+
+/** A follower that reports an error counts as failing once the standby is this far behind. Shorter outages must not raise an alert. */
+const FAILING_AFTER_MS = 60_000;
+/** A running follower reports every five seconds. This leaves time to schedule its pod and pull the image. */
+const SILENT_AFTER_MS = 120_000;
+
+const NOT_READY_REASONS: readonly string[] = ['AwaitingSource', 'CopyingSource', 'StandbyDiverged'];
+
+/** Ready is False until the cluster holds a complete copy, so that tools which wait for Ready do not start applications too early. */
+export function standbyNotReady(facts: Facts): Finding | null {
+  const status = memberStatusOf(facts);
+  if (status === null) {
+    const previous = facts.previous.conditions?.find(({ type }) => type === 'Ready');
+    return previous !== undefined && NOT_READY_REASONS.includes(previous.reason)
+      ? no(previous.reason, previous.message)
+      : null;
+  }
+  const { replication, following } = status;
+  if (replication?.state === 'Diverged') return no('StandbyDiverged', divergence(replication));
+  if (replication?.state === 'Copying')
+    return no('CopyingSource', `The cluster is copying cluster ${following}, and its keys are incomplete.`);
+  if (replication?.state === 'AwaitingSource' || (hasNotStarted(facts, status) && status.revision === 1)) {
+    return no('AwaitingSource', 'The cluster is a standby that has not reached its source yet.');
+  }
+  return null;
+}
+
+export function standbyDegraded(facts: Facts): Finding | null {
+  const status = memberStatusOf(facts);
+  const replication = status?.replication;
+  if (replication?.state === 'Diverged') return yes('StandbyDiverged', divergence(replication));
+  if (status === null || sourceToFollow(facts.cluster) === null) return null;
+  if (hasNotStarted(facts, status) && (status.revision ?? 1) > 1) {
+    return yes(
+      'CannotFollow',
+      'The cluster has its own keys, and only an empty cluster can become a standby. Remove spec.bootstrap, or recreate the cluster.',
+    );
+  }
+  if (replication === undefined || replication.state === 'Primary' || replication.state === 'Promoted') return null;
+  const { problem, synced, active_at: activeAt } = replication;
+  const isOlder = (time: string, ageMs: number): boolean => facts.observed.nowMs - Date.parse(time) >= ageMs;
+  const deployment = `deployment/${follower(facts.cluster.metadata.name)}`;
+  const lastSync = synced === undefined ? '' : ` The standby was last in sync at ${synced.time}.`;
+  if (problem !== undefined && (synced === undefined || isOlder(synced.time, FAILING_AFTER_MS))) {
+    return yes('FollowerFailing', `The follower fails: ${problem}.${lastSync} See kubectl logs ${deployment}.`);
+  }
+  // Before the first report, the time counts from when the members became available.
+  const available = facts.previous.conditions?.find(({ type, status: is }) => type === 'Available' && is === 'True');
+  const since = [activeAt, available?.lastTransitionTime].filter((time) => time !== undefined);
+  if (since.length === 0 || !since.every((time) => isOlder(time, SILENT_AFTER_MS))) return null;
+  return yes(
+    'FollowerNotRunning',
+    `The follower does not report.${lastSync} Check the pod of ${deployment} and its events.`,
+  );
+}
+
+/** Whether the spec asks for a standby that members without data format 6 cannot announce. */
+function hasNotStarted({ cluster, previous }: Facts, { following, replication }: ApiStatus): boolean {
+  return (
+    sourceToFollow(cluster) !== null &&
+    previous.follow === undefined &&
+    following === undefined &&
+    replication === undefined
+  );
+}
+
+function divergence({ reason }: ApiReplication): string {
+  return `The standby has diverged from its source: ${reason}. Save the keys that you need, and create a new standby.`;
+}
+
+/** The leader's view. During an election, any member's view keeps the conditions from flapping. */
+function memberStatusOf({ view }: Facts): ApiStatus | null {
+  const answers = [view.leader, ...view.instances].map((instance) => instance?.answer ?? null);
+  return answers.find((answer) => answer?.revision !== undefined) ?? null;
+}
