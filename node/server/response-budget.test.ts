@@ -4,7 +4,7 @@ import { ResponseBudget } from './response-budget.ts';
 
 const overloaded = { code: 'overloaded' };
 
-test('reads are refused while as much is held as may be', () => {
+test('reads are rejected while the budget is exhausted', () => {
   const answers = new ResponseBudget(() => 0, 100);
   const held = answers.hold(60, assert.fail, { isWhole: false });
   answers.assertCapacity();
@@ -20,12 +20,12 @@ test('reads are refused while as much is held as may be', () => {
   answers.assertCapacity();
 });
 
-test('at the limit what was left lying is broken off, the oldest first and no more than has to be', () => {
+test('at the limit, overdue responses are aborted oldest first and only as needed', () => {
   const MIB = 1 << 20;
   let nowMs = 0;
   const answers = new ResponseBudget(() => nowMs, 100 * MIB);
   const broken: string[] = [];
-  // Nobody calls `end`, because the end of a connection that is broken off is heard of only later.
+  // `end` is not called here, because an aborted connection reports its close only later.
   const hold = (name: string, mebibytes: number, isWhole = false) =>
     answers.hold(mebibytes * MIB, () => broken.push(name), { isWhole });
   hold('slow, but large', 10, true);

@@ -20,7 +20,7 @@ function logged(index: number, command: Command): Entry {
   return { term: 1, index, kind: EntryKind.Normal, data };
 }
 
-test('a survivor applies its whole log, also where the answers in it are larger than one batch may hold', async () => {
+test('a survivor applies its whole log even if the results exceed the batch limit', async () => {
   const engine = await bootstrappedEngine();
   const readAll: Command = { kind: 'Txn', compares: [], success: [range('k', 'l')], failure: [] };
   const values = Array.from({ length: 9 }, (_, n) => put(`k${n}`, 'x'.repeat(1 << 20)));
@@ -36,7 +36,7 @@ test('a survivor applies its whole log, also where the answers in it are larger 
   assert.equal((await store.range(range('last'))).count, 1);
 });
 
-test('a state tells the header of its snapshot, but not amid a large delete', async () => {
+test('a state has a snapshot header except during a large delete', async () => {
   const subject = await StoreUnderTest.found({ ...STORE_OPTIONS, maxHeldEvents: 10 });
   const { store, engine } = subject;
   await subject.applyAll([...Array.from({ length: 30 }, (_, n) => put(`k${n}`, 'x')), del('k', 'l')]);

@@ -11,12 +11,12 @@ const txn = (success: readonly TxnOperation[], failure: readonly TxnOperation[] 
   failure,
 });
 
-test('a transaction makes the store grow where something in it does, however deep and in whichever branch', () => {
+test('a transaction grows the store if any nested operation in any branch does', () => {
   assert.equal(growsStore(txn([del('a'), range('b')])), false);
   assert.equal(growsStore(txn([del('a')], [txn([], [put('b', '1')])])), true);
 });
 
-test('a transaction carries the keys and values of all that it holds', () => {
+test('the payload of a transaction includes the keys and values of all its operations', () => {
   const compare = { key: Buffer.from('ab'), rangeEnd: Buffer.from('ac'), comparison: 'Equal' } as const;
   const compares = [{ ...compare, target: 'Value', value: Buffer.from('xyz') } as const];
   const inner = txn([put('k', 'vw'), put('k', '', { value: 'Keep' })], [del('a', 'b')]);

@@ -8,11 +8,14 @@ setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 
 const MIB = 1 << 20;
-/** What docs/reference/configuration.md says of the store's caches. The test has few newest versions, and few keys that are not there. */
+/**
+ * The cache sizes documented in docs/reference/configuration.md. The test keeps the version cache and the filter of
+ * absent keys small.
+ */
 const MAX_BYTES = { ranges: 4 * MIB, keysOfLeases: 16 * MIB, others: MIB };
 
 async function bufferBytes(): Promise<number> {
-  // Buffers are freed once their finalizers have run, in a later turn.
+  // Buffers are freed once their finalizers have run, in a later event loop iteration.
   for (let n = 0; n < 3; n += 1) {
     collectGarbage();
     await new Promise(setImmediate);
@@ -20,7 +23,7 @@ async function bufferBytes(): Promise<number> {
   return process.memoryUsage().arrayBuffers;
 }
 
-test('the caches of a store hold no more than their limits, whatever comes and goes', async () => {
+test("the store's caches stay within their limits as keys are created and deleted", async () => {
   const subject = await StoreUnderTest.found({
     ...STORE_OPTIONS,
     recentVersions: { keysPerGeneration: 256, valueBytes: 64 * 1024 },

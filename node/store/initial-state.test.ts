@@ -54,7 +54,7 @@ async function assertCarriedOn(subject: StoreUnderTest, before: number): Promise
   assert.deepEqual([result.revision, result.previous?.modRevision], [before + REVISION_GAP + 1, 3]);
 }
 
-test('a survivor is the only voter of a new cluster, its revisions far above any it may have lost', async () => {
+test('a survivor is the only voter of a new cluster, with a revision far above any that it may have lost', async () => {
   const subject = await usedStore();
   const { revision, appliedIndex } = subject.store;
   await subject.engine.write(await recoveryOperations(subject.engine, { clusterId: 'c2', survivorId: 2 }));
@@ -76,7 +76,7 @@ test('a survivor must be a member', async () => {
   await assert.rejects(recoveryOperations(engine, { clusterId: 'c2', survivorId: 9 }), /member 9/);
 });
 
-test('a snapshot restored begins a new cluster with the same keys and leases', async () => {
+test('a restored snapshot starts a new cluster with the same keys and leases', async () => {
   const subject = await usedStore();
   const { revision } = subject.store;
   const membership = { ...INITIAL_MEMBERS, members: INITIAL_MEMBERS.members.slice(0, 1), voters: [1], lastMemberId: 1 };
@@ -88,7 +88,7 @@ test('a snapshot restored begins a new cluster with the same keys and leases', a
   await assertCarriedOn(subject, revision);
 });
 
-test('founders of two versions come to the same revision', async () => {
+test('initial members of two versions reach the same revision', async () => {
   const engine = await bootstrappedEngine(3);
   const { revision } = await Store.open(engine, STORE_OPTIONS);
   await engine.write(await restoredRows(engine, { clusterId: 'c3', membership: INITIAL_MEMBERS }));

@@ -11,7 +11,7 @@ const bytes = fc.oneof(
 );
 const ranges = fc.record({ key: bytes, rangeEnd: fc.option(bytes) });
 
-test('a range that is a prefix holds exactly the keys that begin with it', () => {
+test('a prefix range contains exactly the keys with that prefix', () => {
   fc.assert(
     fc.property(ranges, bytes, (range, key) => {
       const prefix = prefixOf(range);
@@ -23,7 +23,7 @@ test('a range that is a prefix holds exactly the keys that begin with it', () =>
   assert.deepEqual(prefixOf({ key: Buffer.from([0]), rangeEnd: Buffer.from([0]) }), Buffer.alloc(0));
 });
 
-test('ranges overlap where a key is in both', () => {
+test('ranges overlap if they have a key in common', () => {
   fc.assert(
     fc.property(ranges, ranges, bytes, (one, other, key) => {
       const isApart = isEmpty(one) || isEmpty(other) || !overlap(one, other);
@@ -34,7 +34,7 @@ test('ranges overlap where a key is in both', () => {
   );
 });
 
-test('the index of watches finds those whose range holds a key, and no others', () => {
+test('the watch index finds exactly the watches whose range contains a key', () => {
   fc.assert(
     fc.property(fc.array(ranges, { maxLength: 20 }), fc.array(fc.boolean()), bytes, (all, removals, key) => {
       const index = new WatchIndex<{ keys: (typeof all)[number] }>();

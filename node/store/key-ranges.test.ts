@@ -11,7 +11,7 @@ const bytes = fc.oneof(
 );
 const ranges = fc.record({ key: bytes, rangeEnd: fc.option(bytes) });
 
-test('ranges together have each key that one of them has', () => {
+test('a union of ranges contains every key of each range', () => {
   fc.assert(
     fc.property(fc.array(ranges, { maxLength: 6 }), bytes, (all, key) => {
       const together = new KeyRanges(all);
@@ -25,7 +25,7 @@ test('ranges together have each key that one of them has', () => {
   );
 });
 
-test('what is left of a range without others has each other key once, in order', () => {
+test('subtracting ranges leaves each remaining key exactly once, in order', () => {
   fc.assert(
     fc.property(ranges, fc.array(ranges, { maxLength: 6 }), bytes, (range, others, key) => {
       const without = new KeyRanges(others);
@@ -40,7 +40,7 @@ test('what is left of a range without others has each other key once, in order',
   );
 });
 
-test('a range that touches others overlaps none of them', () => {
+test('adjacent ranges do not overlap', () => {
   const [a, b, c, d] = ['a', 'b', 'c', 'd'].map((key) => Buffer.from(key)) as [Buffer, Buffer, Buffer, Buffer];
   const apart = new KeyRanges([
     { key: c, rangeEnd: d },

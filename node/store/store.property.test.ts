@@ -45,10 +45,10 @@ const steps: fc.Arbitrary<Step[]> = fc.array(
   { minLength: 1, maxLength: 14 },
 );
 
-/** How many events a batch holds in memory: with so few, most deletes of ranges are larger than memory. */
+/** The number of events that a batch holds in memory. With so few, most range deletes are large deletes. */
 const heldEvents = fc.constantFrom(undefined, 1, 2, 4);
 
-/** A result without its message, which is for people: only the code of a refusal is compared. */
+/** Strips the message from a result, so that only the code of a failure is compared. */
 function withoutMessages(result: Result | null): unknown {
   if (result?.kind !== 'Failed') return result;
   return { kind: 'Failed', code: result.code };
@@ -63,7 +63,7 @@ async function rangeOrRefusal(store: Store, range: Range): Promise<RangeResult |
   }
 }
 
-test('the store answers as a naive one does, through compaction and restarts', async () => {
+test('the store matches a naive model across compaction and restarts', async () => {
   const reads = fc.array(rangesAt(fc.integer({ min: 0, max: 40 })), { minLength: 1, maxLength: 12 });
   await fc.assert(
     fc.asyncProperty(steps, reads, heldEvents, async (plan, ranges, maxHeldEvents) => {
@@ -105,10 +105,7 @@ test('the store answers as a naive one does, through compaction and restarts', a
   );
 });
 
-/**
- * @param crashes the batches after which a crash loses what is not written out, so that it is applied again from the
- * log
- */
+/** @param crashes the batches after which a crash loses the unwritten changes, which are then reapplied from the log */
 async function applyIn(
   engine: MemoryEngine,
   entries: readonly CommittedEntry[],
@@ -133,7 +130,7 @@ async function applyIn(
   return results;
 }
 
-test('however entries are split into batches and written, lost and applied again, results and rows are the same', async () => {
+test('results and rows are the same however entries are batched, written, lost and reapplied', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 20 }), { minLength: 1, maxLength: 5 });
   const crashes = fc.array(fc.boolean(), { maxLength: 15 });
   const times = fc.array(fc.integer({ min: 0, max: 3_000_000 }), { minLength: 30, maxLength: 30 });
@@ -155,7 +152,7 @@ test('however entries are split into batches and written, lost and applied again
   );
 });
 
-test('compaction changes nothing that can be read, and leaves no row behind that nobody needs', async () => {
+test('compaction changes nothing readable and leaves no obsolete row', async () => {
   const commands = fc.array(keyProposals, { minLength: 10, maxLength: 40 });
   const targets = fc.array(fc.nat(), { minLength: 1, maxLength: 3 });
   await fc.assert(
@@ -275,7 +272,10 @@ type OpenWatch = {
   readonly options: WatchOptions;
 };
 
-/** Takes some batches from a watch. It always ends: a mark is asked for, or comes when a slow watch has caught up. */
+/**
+ * Pulls some batches from a watch. It always returns, because a progress mark is either requested or sent on catching
+ * up.
+ */
 async function pullSome(
   { watch, iterator, got }: OpenWatch,
   limit: { through: number; count?: number },
@@ -284,7 +284,7 @@ async function pullSome(
   got.push(...(await pullFrom(iterator, limit)));
 }
 
-/** Joins the batches of each revision. Nothing may come between them. */
+/** Joins the batches of each revision, which must be consecutive. */
 function wholeRevisions(got: readonly WatchBatch[]): WatchBatch[] {
   const whole: WatchBatch[] = [];
   let begun: WatchBatch | null = null;
@@ -305,7 +305,7 @@ function eventful(got: readonly WatchBatch[]): WatchBatch[] {
   return got.filter(({ events }) => events.length > 0);
 }
 
-/** A mark at a revision comes after everything through it and before everything later. */
+/** A progress mark must follow all events up to its revision and precede all later ones. */
 function assertMarksTrue(got: readonly WatchBatch[], expected: readonly WatchBatch[]): void {
   let delivered = 0;
   for (const { revision, events } of got) {

@@ -25,7 +25,7 @@ test('the empty store has revision 1, and a first put makes it 2', async () => {
   assert.equal(subject.engine.openSnapshots, 0);
 });
 
-test('entries must follow each other', async () => {
+test('entries must be consecutive', async () => {
   const { store } = await StoreUnderTest.found();
   await store.apply([entry(2, null)]);
   assert.equal(store.appliedIndex, 2);
@@ -36,7 +36,7 @@ test('entries must follow each other', async () => {
   assert.deepEqual(await store.apply([]), []);
 });
 
-test('an engine without a state, or with a damaged one, does not open', async () => {
+test('opening an uninitialized or corrupt engine fails', async () => {
   const engine = new MemoryEngine();
   await assert.rejects(Store.open(engine, STORE_OPTIONS), DamagedRecord);
   const { engine: bootstrapped } = await StoreUnderTest.found();
@@ -46,7 +46,7 @@ test('an engine without a state, or with a damaged one, does not open', async ()
   await assert.rejects(Store.open(bootstrapped, STORE_OPTIONS), DamagedRecord);
 });
 
-test('what is applied is read, watched and counted before the engine has it', async () => {
+test('applied changes can be read, watched and counted before they reach the engine', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll([put('a', '0'), put('b', '0')]);
   const watch = subject.store.watch({ ...span('a', 'c'), startRevision: 0, returnPrevious: false });
@@ -68,7 +68,7 @@ test('what is applied is read, watched and counted before the engine has it', as
   assert.equal(writes, 1);
 });
 
-test('a key is overwritten with what memory alone knows of it, also while that is on its way to the engine', async () => {
+test('a key is overwritten using only in-memory state, even while that state is being written', async () => {
   const subject = await StoreUnderTest.found();
   const large = 'x'.repeat(5000);
   await subject.apply(put('a', large));
@@ -87,7 +87,7 @@ test('a key is overwritten with what memory alone knows of it, also while that i
   assert.deepEqual(await subject.values(range('a')), ['a=3']);
 });
 
-test('a store whose engine is slow holds only so much', async () => {
+test('a store with a slow engine buffers a bounded amount', async () => {
   const subject = await StoreUnderTest.found();
   const inEngine = Promise.withResolvers<void>();
   subject.engine.beforeWrite = () => inEngine.promise;
@@ -105,7 +105,7 @@ test('a store whose engine is slow holds only so much', async () => {
   assert.equal(applied, 8);
 });
 
-test('when a write to the engine has failed, nothing is applied or read from it any more', async () => {
+test('after an engine write fails, nothing more is applied or read from the engine', async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply(put('a', '1'));
   subject.engine.write = async () => {
@@ -116,7 +116,7 @@ test('when a write to the engine has failed, nothing is applied or read from it 
   await assert.rejects(subject.values(range('a', 'b')), /no space left/);
 });
 
-test('reads of single keys go to the engine together, and those of hot keys not at all', async () => {
+test('point reads are batched, and reads of hot keys skip the engine', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll([put('a', '1'), put('b', 'x'.repeat(5000))]);
   await subject.reopen();
@@ -138,7 +138,7 @@ test('reads of single keys go to the engine together, and those of hot keys not 
   assert.equal(trips, 2);
 });
 
-test('pages at one revision count what follows once, whatever is written meanwhile', async () => {
+test('pages at one revision count the remaining keys once, despite concurrent writes', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll(Array.from({ length: 20 }, (_, n) => put(`k${10 + n}`, 'v')));
   const read: string[] = [];
@@ -156,7 +156,7 @@ test('pages at one revision count what follows once, whatever is written meanwhi
   assert.deepEqual(read, ['6 of 20', '6 of 14', '6 of 8', '2 of 2']);
 });
 
-test('the revision told with a key is not newer than the value', async () => {
+test('the revision reported with a key is not newer than its value', async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply(put('a', '1'));
   const { getMany } = subject.engine;
@@ -170,7 +170,7 @@ test('the revision told with a key is not newer than the value', async () => {
   assert.deepEqual([`${items[0]?.value}`, revision], ['1', 2]);
 });
 
-test('a failed trip rejects its reads and no others', async () => {
+test('a failed round trip rejects only its own reads', async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply(put('a', '1'));
   await subject.reopen();
@@ -181,7 +181,7 @@ test('a failed trip rejects its reads and no others', async () => {
   assert.equal((await subject.store.range(range('a'))).count, 1);
 });
 
-test('a small value that only history has is read there once, alone or in a range', async () => {
+test('a small value stored only in history is read once, by a point read or a range read', async () => {
   const subject = await StoreUnderTest.found();
   const value = 'x'.repeat(1000);
   await subject.apply(put('a', value));
@@ -196,7 +196,7 @@ test('a small value that only history has is read there once, alone or in a rang
   }
 });
 
-test('a large value that goes between two trips is read anew', async () => {
+test('a large value that disappears between two round trips is read again', async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply(put('a', 'x'.repeat(2000)));
   const { getMany } = subject.engine;
@@ -211,7 +211,7 @@ test('a large value that goes between two trips is read anew', async () => {
   assert.deepEqual([`${items[0]?.value}`, revision], ['new', 3]);
 });
 
-test('compaction at the boundary: that revision reads, the one before does not, the next is to come', async () => {
+test('after compaction, its revision is readable, the previous one is compacted, and the next is in the future', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll([put('a', '1'), del('a'), put('a', '2')]);
   const compact = async (revision: number): Promise<string> => {
@@ -233,7 +233,7 @@ test('compaction at the boundary: that revision reads, the one before does not, 
   await assert.rejects(subject.store.hash(2), { code: 'compacted' });
 });
 
-test('compaction runs beside apply without two writes at once', async () => {
+test('compaction runs concurrently with apply without overlapping writes', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll(Array.from({ length: 50 }, (_, n) => put('a', `${n}`)));
   await subject.apply({ kind: 'Compact', revision: 40 });
@@ -275,7 +275,7 @@ test('revoking and expiring leases deletes their keys in one revision, in order'
   assert.equal(subject.store.lease(1n), null);
 });
 
-test('a lease granted anew is safe from the expiry of the old one', async () => {
+test('a lease that is granted again is unaffected by the expiry of the old one', async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply({ kind: 'LeaseGrant', id: 1n, ttlSeconds: 60 });
   const { epoch } = subject.store.lease(1n)!;
@@ -287,7 +287,7 @@ test('a lease granted anew is safe from the expiry of the old one', async () => 
   assert.notEqual(subject.store.lease(1n), null);
 });
 
-test('the format rises and never falls', async () => {
+test('the format can increase but never decreases', async () => {
   const subject = await StoreUnderTest.found();
   assert.deepEqual(await subject.apply({ kind: 'RaiseFormat', format: 6 }), { kind: 'Format', format: 6 });
   assert.deepEqual(await subject.apply({ kind: 'RaiseFormat', format: 5 }), { kind: 'Format', format: 6 });
@@ -295,7 +295,7 @@ test('the format rises and never falls', async () => {
   assert.equal(subject.store.format, 6);
 });
 
-test('a joint change is left by an entry without a command, and is there after a restart', async () => {
+test('a joint configuration survives a restart and is left by an entry without a command', async () => {
   const subject = await StoreUnderTest.found();
   const { store } = subject;
   const change = (expectedConfigIndex: number, voters: number[]) =>
@@ -313,7 +313,7 @@ test('a joint change is left by an entry without a command, and is there after a
   assert.deepEqual(again, left);
 });
 
-test('after a restart the count of a page of the past is that of the past', async () => {
+test("after a restart, a page at a past revision reports that revision's count", async () => {
   const subject = await StoreUnderTest.found();
   for (const key of ['a1', 'a2', 'a3', 'a4']) await subject.apply(put(key, 'x'));
   await subject.reopen();

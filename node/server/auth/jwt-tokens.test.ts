@@ -35,7 +35,7 @@ function outcome(tokens: JwtTokens, token: string, concernsKeys = true, nowMs = 
 
 const methods = Object.keys(jwtMethods) as JwtMethodName[];
 
-test('each method takes what another one has signed by it, and nothing else', () => {
+test('each method accepts tokens that an independent implementation signed with it, and no others', () => {
   assert.equal(methods.length, 13);
   for (const method of methods) {
     const tokens = verifier(method);
@@ -64,7 +64,7 @@ test('each method takes what another one has signed by it, and nothing else', ()
   }
 });
 
-test('the method is the configured one, whatever the token says', () => {
+test('the configured method is used regardless of the token header', () => {
   for (const configured of methods) {
     const tokens = verifier(configured);
     const own = signatureBy(configured, pairOf(configured).privateKey);
@@ -75,7 +75,7 @@ test('the method is the configured one, whatever the token says', () => {
       configured.toLowerCase(),
       ...methods.filter((name) => name !== configured),
     ]) {
-      // The signature is good once by the configured method, and once by the method that the token names.
+      // Sign once with the configured method and once with the method that the token names.
       assert.equal(outcome(tokens, jwt({ alg }, good, own)), 'unauthenticated', `${configured}, ${alg}`);
     }
     for (const alg of methods.filter((name) => name !== configured)) {
@@ -93,19 +93,19 @@ test('the method is the configured one, whatever the token says', () => {
   }
 });
 
-test('a public key is not a secret', () => {
+test('a public key is not accepted as an HMAC secret', () => {
   const pem = createSecretKey(rsaPair.publicKey.export({ type: 'spki', format: 'pem' }) as string, 'utf8');
   for (const alg of ['HS256', 'RS256']) {
     assert.equal(outcome(verifier('RS256'), jwt({ alg }, good, signatureBy('HS256', pem))), 'unauthenticated');
   }
 });
 
-test('of the same method, another key', () => {
+test('a token signed with a different key is rejected', () => {
   const token = jwt({ alg: 'RS256' }, good, signatureBy('RS256', otherRsaPair.privateKey));
   assert.equal(outcome(verifier('RS256'), token), 'unauthenticated');
 });
 
-test('what it claims: time, user, revision', () => {
+test('the time, user and revision claims are validated', () => {
   const tokens = verifier('ES256');
   const by = signatureBy('ES256', ecPairs.ES256.privateKey);
   const cases: readonly [claims: object, ofKeys: string, ofOthers: string][] = [
@@ -140,7 +140,7 @@ test('what it claims: time, user, revision', () => {
   }
 });
 
-test('one that was good before is looked at again: its time, and the revision of users', () => {
+test('a cached token is checked again for expiry and auth revision', () => {
   const tokens = verifier('EdDSA', edPair.privateKey);
   const token = tokens.issue(state, state.users[0]!, NOW_MS)!;
   assert.equal(outcome(tokens, token), 'app');
@@ -152,7 +152,7 @@ test('one that was good before is looked at again: its time, and the revision of
   }
 });
 
-test('what a member gives has the claims that etcd gives, and one without a private key gives none', () => {
+test("issued tokens have etcd's claims, and a member without a private key issues none", () => {
   for (const method of methods) {
     const { privateKey } = pairOf(method);
     const token = verifier(method, privateKey).issue(state, state.users[0]!, NOW_MS)!;

@@ -11,13 +11,13 @@ const state: AuthState = { ...NO_AUTH, isEnabled: true, revision: 9, tokenKey: k
 const invalid = { code: 'unauthenticated' };
 const YEAR_MS = 365 * 86_400_000;
 
-test('every member takes it, whatever time its clock shows, however often it is shown', () => {
+test('every member accepts a simple token, repeatedly and regardless of its clock', () => {
   const token = new SimpleTokens().issue(state, user);
   const other = new SimpleTokens();
   for (const nowMs of [0, Date.now(), Date.now() + 20 * YEAR_MS]) assert.equal(other.userOf(state, token, nowMs), user);
 });
 
-test('one that a member of release 0.1.0 has given is good for the time that it names', () => {
+test('a token from release 0.1.0 is valid until its expiry', () => {
   const by = signatureBy('HS256', createSecretKey(state.tokenKey, 'base64'));
   const token = jwt({ alg: 'HS256', typ: 'JWT' }, { username: 'u', revision: 3, exp: 300 }, by);
   const tokens = new SimpleTokens();
@@ -25,14 +25,14 @@ test('one that a member of release 0.1.0 has given is good for the time that it 
   assert.throws(() => tokens.userOf(state, token, 300_000), invalid);
 });
 
-test('a role that its user is given or loses does not end it', () => {
+test('granting or revoking a role does not invalidate a token', () => {
   const tokens = new SimpleTokens();
   const token = tokens.issue(state, user);
   const changed = { ...user, roles: [], changedAt: 9 };
   assert.equal(tokens.userOf({ ...state, users: [changed] }, token, 0), changed);
 });
 
-test('it is void when its user has another password or is gone, and when users were enabled anew', () => {
+test('a password change, user deletion or re-enabling authentication invalidates a token', () => {
   const tokens = new SimpleTokens();
   const token = tokens.issue(state, user);
   assert.equal(tokens.userOf(state, token, 0), user);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { VerifiedTokens } from './verified-tokens.ts';
 
-test('the newest are kept, up to a bound', () => {
+test('the cache keeps the newest tokens up to its limit', () => {
   const tokens = new VerifiedTokens<number>();
   for (let i = 0; i < 3000; i++) tokens.add(`t${i}`, i);
   assert.equal(tokens.claimsOf('t2999'), 2999);

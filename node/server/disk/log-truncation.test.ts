@@ -4,10 +4,10 @@ import { type Entry, EntryKind, type PeerProgress, type RaftCore } from '../../r
 import type { LogPosition } from '../../storage/types.ts';
 import { LogTruncator } from './log-truncation.ts';
 
-/** With what is counted beside the data, an entry weighs 1,000 bytes. */
+/** Including the overhead, an entry counts as 1,000 bytes. */
 const DATA_BYTES = 872;
 
-/** A cutter of a log that is cut above 64,000 bytes and keeps 16,000, and where it was cut. */
+/** A truncator with a limit of 64,000 bytes and a tail of 16,000, and the truncations that it made. */
 function truncatorOf(restored = 0, applied = 0) {
   const at = { firstIndex: 1, applied, covered: Number.POSITIVE_INFINITY, awaitedFrom: Number.POSITIVE_INFINITY };
   const leading = {
@@ -60,7 +60,7 @@ function truncatorOf(restored = 0, applied = 0) {
   return { at, leading, truncations, flushes, apply, tick };
 }
 
-test('a log that is too long is cut down to its tail, again and again', async () => {
+test('an oversized log is repeatedly truncated to its tail', async () => {
   const { truncations, apply } = truncatorOf();
   await apply(64);
   assert.deepEqual(truncations, []);
@@ -72,7 +72,7 @@ test('a log that is too long is cut down to its tail, again and again', async ()
   assert.deepEqual(truncations[1], { index: 98, term: 3 });
 });
 
-test('a cut waits until a follower has what it would take away', async () => {
+test('truncation waits until a follower has the entries that it would remove', async () => {
   const { at, truncations, flushes, apply } = truncatorOf();
   at.awaitedFrom = 30;
   await apply(100);
@@ -82,7 +82,7 @@ test('a cut waits until a follower has what it would take away', async () => {
   assert.deepEqual(truncations, [{ index: 85, term: 3 }]);
 });
 
-test('a cut that was put off is made though no entry comes any more, and once', async () => {
+test('a postponed truncation runs exactly once, even without new entries', async () => {
   const { at, truncations, flushes, apply, tick } = truncatorOf();
   at.awaitedFrom = 30;
   await apply(100);
@@ -95,7 +95,7 @@ test('a cut that was put off is made though no entry comes any more, and once', 
   assert.deepEqual(truncations, [{ index: 84, term: 3 }]);
 });
 
-test('it waits for no follower once the log has all the memory that it may have', async () => {
+test('truncation stops waiting for followers once the log reaches its memory limit', async () => {
   const { at, truncations, apply } = truncatorOf();
   at.awaitedFrom = 30;
   await apply(200);
@@ -104,7 +104,7 @@ test('it waits for no follower once the log has all the memory that it may have'
   assert.deepEqual(truncations, [{ index: 185, term: 3 }]);
 });
 
-test('it waits for no snapshot when the disk is low', async () => {
+test('truncation does not wait for a snapshot when disk space is low', async () => {
   const { at, leading, truncations, apply, tick } = truncatorOf();
   at.awaitedFrom = 30;
   await apply(100);
@@ -113,7 +113,7 @@ test('it waits for no snapshot when the disk is low', async () => {
   assert.deepEqual(truncations, [{ index: 84, term: 3 }]);
 });
 
-test('the log of a large store is kept for a follower that is away, until that lacks a quarter of the store', async () => {
+test('the log of a large store is kept for an unavailable follower until it lags by a quarter of the store', async () => {
   const { leading, truncations, flushes, apply } = truncatorOf();
   leading.storeBytes = 400_000;
   leading.peers = [{ id: 2, state: 'Replicate', match: 30, next: 50 }];
@@ -125,7 +125,7 @@ test('the log of a large store is kept for a follower that is away, until that l
   assert.equal(truncations.length, 2, 'it is not kept for one that needs a snapshot anyway');
 });
 
-test('it is given up when the disk is low or the store has shrunk, though no entry comes any more', async () => {
+test('a lagging follower is abandoned when disk space is low or the store shrinks, even without new entries', async () => {
   for (const change of [{ isSpaceLow: true }, { storeBytes: 100_000 }]) {
     const { leading, truncations, apply, tick } = truncatorOf();
     leading.storeBytes = 400_000;
@@ -139,7 +139,7 @@ test('it is given up when the disk is low or the store has shrunk, though no ent
   }
 });
 
-test('it is not kept beyond the memory that it may have, however large the store', async () => {
+test('the log is not kept beyond its memory limit, however large the store', async () => {
   const { leading, truncations, apply } = truncatorOf();
   leading.storeBytes = 1e12;
   leading.peers = [{ id: 2, state: 'Probe', match: 0, next: 31 }];
@@ -149,7 +149,7 @@ test('it is not kept beyond the memory that it may have, however large the store
   assert.deepEqual(truncations, [{ index: 215, term: 3 }]);
 });
 
-test('a follower that always lags loses no entry, though another one is given up, and the log is cut no more often', async () => {
+test('a follower that always lags loses no entries and causes no extra truncations while another is abandoned', async () => {
   const { at, leading, truncations, apply } = truncatorOf();
   leading.storeBytes = 1e12;
   for (let entries = 0; entries < 1000; entries++) {
@@ -164,14 +164,14 @@ test('a follower that always lags loses no entry, though another one is given up
   assert.ok(truncations.length > 10 && truncations.length <= 1000 / 48, `${truncations.length} cuts`);
 });
 
-test('it is not cut above what a flush covers', async () => {
+test('log truncation stops at the last flushed index', async () => {
   const { at, truncations, apply } = truncatorOf();
   at.covered = 20;
   await apply(65);
   assert.deepEqual(truncations, [{ index: 20, term: 3 }]);
 });
 
-test('what the log held at start counts, and what is applied again counts once', async () => {
+test('entries restored at startup count toward the log size, and reapplied entries count once', async () => {
   const { truncations, apply } = truncatorOf(60, 40);
   await apply(24);
   assert.deepEqual(truncations, []);
@@ -179,7 +179,7 @@ test('what the log held at start counts, and what is applied again counts once',
   assert.deepEqual(truncations, [{ index: 49, term: 3 }]);
 });
 
-test('a snapshot that took the place of the log’s beginning leaves less to cut', async () => {
+test('a snapshot that replaced the start of the log leaves less to truncate', async () => {
   const { at, truncations, apply } = truncatorOf();
   await apply(60);
   at.firstIndex = 61;
@@ -189,7 +189,7 @@ test('a snapshot that took the place of the log’s beginning leaves less to cut
   assert.deepEqual(truncations, [{ index: 109, term: 3 }]);
 });
 
-test('nothing is flushed as long as an entry larger than the limit leaves nothing to cut', async () => {
+test('nothing is flushed while an oversized entry leaves nothing to truncate', async () => {
   const { truncations, flushes, apply } = truncatorOf();
   await apply(1, 100_000);
   await apply(15);

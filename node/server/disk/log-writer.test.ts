@@ -25,7 +25,7 @@ const append = (entries: readonly Entry[], snapshot: SnapshotMetadata | null = n
   token: { lastIndex: 0, lastTerm: 0, snapshotIndex: 0, sequence: ++lastSequence },
 });
 
-/** A log whose writes wait until the test lets the oldest of them finish. */
+/** A log whose writes block until the test completes the oldest one. */
 class SlowLog implements Pick<RaftLog, 'append' | 'truncatePrefix'> {
   readonly batches: LogBatch[] = [];
   readonly calls: string[] = [];
@@ -60,7 +60,7 @@ function setUp() {
   return { log, writer, durable };
 }
 
-test('what arrives during a write shares the next one, and nothing is acknowledged before its own is durable', async () => {
+test('appends during a write share the next write, and none is acknowledged before it is durable', async () => {
   const { log, writer, durable } = setUp();
   const appends = [append([entry(1, 1)]), append([entry(2, 1)]), append([entry(3, 1)])] as const;
   for (const one of appends) writer.append(one);
@@ -76,7 +76,7 @@ test('what arrives during a write shares the next one, and nothing is acknowledg
   );
 });
 
-test('entries that replace a tail still waiting to be written take its place in the batch', async () => {
+test('entries that overwrite an unwritten tail replace it in the batch', async () => {
   const { log, writer } = setUp();
   writer.append(append([entry(1, 1)]));
   writer.append(append([entry(2, 1), entry(3, 1), entry(4, 1)]));
@@ -85,7 +85,7 @@ test('entries that replace a tail still waiting to be written take its place in 
   assert.equal(log.calls.at(-1), 'append 2/1 3/2');
 });
 
-test('a batch that would leave a hole in the log is a broken invariant', async () => {
+test('a batch that would leave a hole in the log violates an invariant', async () => {
   const log = new SlowLog();
   let failure: unknown = null;
   const writer = new LogWriter(log, NO_HARD_STATE, new ManualClock(), silentObserver, {
@@ -102,7 +102,7 @@ test('a batch that would leave a hole in the log is a broken invariant', async (
   assert.match(String(failure), /hole before index 4/);
 });
 
-test('a snapshot is installed after what came before it and before what came after', async () => {
+test('a snapshot is installed in order with the surrounding writes', async () => {
   const { log, writer } = setUp();
   const snapshot = { index: 9, term: 2, configuration: { voters: [1], leaving: null, learners: [] } };
   writer.append(append([entry(1, 1)]));
@@ -112,7 +112,7 @@ test('a snapshot is installed after what came before it and before what came aft
   assert.deepEqual(log.calls, ['append 1/1', 'install 9', 'append 10/2']);
 });
 
-test('a snapshot is recorded with the hard state of its own time, not with the commit of entries after it', async () => {
+test('a snapshot is recorded with the hard state at its submission, not with a later commit index', async () => {
   const log = new SlowLog();
   const recorded: HardState[] = [];
   const writer = new LogWriter(log, NO_HARD_STATE, new ManualClock(), silentObserver, {
@@ -128,7 +128,7 @@ test('a snapshot is recorded with the hard state of its own time, not with the c
   assert.deepEqual(recorded, [{ term: 2, vote: 0, commit: 9 }]);
 });
 
-test('a stop lets the write in flight finish and frees whoever waits for one that has not begun', async () => {
+test('stopping completes the write in flight and releases the callers of queued writes', async () => {
   const { log, writer } = setUp();
   writer.append(append([entry(1, 1)]));
   const recorded = writer.recordConfiguration({ membership: {} as Membership, commit: 1 });
@@ -143,7 +143,7 @@ test('a stop lets the write in flight finish and frees whoever waits for one tha
   assert.deepEqual(log.calls, ['append 1/1']);
 });
 
-test('whoever comes after the stop is not kept waiting', async () => {
+test('calls after a stop do not block', async () => {
   const { log, writer } = setUp();
   await writer.stop();
   await writer.recordConfiguration({ membership: {} as Membership, commit: 1 });
@@ -151,7 +151,7 @@ test('whoever comes after the stop is not kept waiting', async () => {
   assert.deepEqual(log.calls, []);
 });
 
-test('a failed write can be stopped', async () => {
+test('the writer can be stopped after a failed write', async () => {
   const failures: unknown[] = [];
   const log = { append: () => Promise.reject(new Error('no disk')) } as unknown as RaftLog;
   const writer = new LogWriter(log, NO_HARD_STATE, new ManualClock(), silentObserver, {

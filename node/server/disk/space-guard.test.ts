@@ -5,7 +5,7 @@ import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { silentObserver } from '../observer.ts';
 import { SpaceGuard } from './space-guard.ts';
 
-/** A disk on which growth is refused below 100 free bytes, and allowed again from 150 on. */
+/** A guard that rejects growth below 100 free bytes and allows it again at 150. */
 function startGuard(disk: { freeBytes: number; archiveBytes: number }) {
   const clock = new ManualClock();
   const guard = new SpaceGuard({
@@ -30,7 +30,7 @@ function startGuard(disk: { freeBytes: number; archiveBytes: number }) {
   };
 }
 
-test('the archive of the log goes before any write is refused', async () => {
+test('the log archive is trimmed before any write is rejected', async () => {
   const disk = { freeBytes: 500, archiveBytes: 200 };
   const isGrowthRefused = startGuard(disk);
   assert.equal(await isGrowthRefused(), false);

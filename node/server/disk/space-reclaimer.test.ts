@@ -10,7 +10,7 @@ import { SpaceReclaimer } from './space-reclaimer.ts';
 const PIECES = 4;
 const PIECE_MS = 1000;
 
-/** A reclaimer whose engine has several pieces of work, each of which takes its time. */
+/** A reclaimer whose engine needs several steps, each of which takes time. */
 function start({ missingBytes = 0, areMergesStopped = false } = {}) {
   const clock = new ManualClock();
   const pieces: number[] = [];
@@ -45,7 +45,7 @@ function start({ missingBytes = 0, areMergesStopped = false } = {}) {
   return { pieces, reclaimer, pass, fatal };
 }
 
-test('what was erased is given back at leisure, and then nothing is done until more is erased', async () => {
+test('erased space is reclaimed with throttling, and not again until more is erased', async () => {
   const { pieces, reclaimer, pass } = start();
   await pass(5);
   assert.equal(pieces.length, 0, 'nothing was erased');
@@ -60,7 +60,7 @@ test('what was erased is given back at leisure, and then nothing is done until m
   assert.equal(pieces.length, 2 * PIECES);
 });
 
-test('where space is low it is done at once, also for what an earlier process has erased', async () => {
+test('low space triggers immediate reclamation, including rows erased before a restart', async () => {
   const { pieces, pass } = start();
   await pass(6, true);
   assert.equal(pieces.length, PIECES);
@@ -68,7 +68,7 @@ test('where space is low it is done at once, also for what an earlier process ha
   assert.equal(pieces.length, PIECES, 'nothing was erased since');
 });
 
-test('where space is low it is done once more after a snapshot, whose files bring what the leader has erased', async () => {
+test('low space triggers another reclamation after a snapshot, whose files include rows that the leader erased', async () => {
   const { pieces, reclaimer, pass } = start();
   await pass(6, true);
   await reclaimer.hold();
@@ -79,13 +79,13 @@ test('where space is low it is done once more after a snapshot, whose files brin
   assert.equal(pieces.length, 2 * PIECES);
 });
 
-test('what found no room is tried again', async () => {
+test('reclamation that lacked free space is retried', async () => {
   const { pieces, pass } = start({ missingBytes: 5 });
   await pass(30, true);
   assert.ok(pieces.length >= 2 * PIECES, `${pieces}`);
 });
 
-test('whoever asks does not wait at leisure, and who wants to close the engine for one piece only', async () => {
+test('a requested reclamation is not throttled, and closing the engine waits for only one step', async () => {
   const { pieces, reclaimer, pass } = start();
   reclaimer.erased();
   await pass(2);
@@ -105,7 +105,7 @@ test('whoever asks does not wait at leisure, and who wants to close the engine f
   assert.equal(pieces.length, done + PIECES);
 });
 
-test('a member whose engine has given up on a full disk starts again once something was deleted, and not before', async () => {
+test('a member whose engine stopped compacting on a full disk restarts only after something was deleted', async () => {
   const { fatal, reclaimer, pass } = start({ areMergesStopped: true });
   await pass(60, true);
   assert.equal(fatal.length, 0);

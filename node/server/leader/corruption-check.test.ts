@@ -15,7 +15,7 @@ const THREE: Membership = {
   leaving: null,
 };
 
-/** A check of three members whose hashes are equal, until a test changes `hashOf`. */
+/** A check of three members whose hashes are equal until a test changes `hashOf`. */
 function subject() {
   const clock = new ManualClock();
   const store = { compactedRevision: 5, format: COMMANDS.MarkCorrupt.since, corrupt: [] as readonly number[] };
@@ -45,7 +45,7 @@ function subject() {
   return { ...world, world, tick };
 }
 
-test('members are compared at each compaction, once, and not at those of earlier leaders', async () => {
+test('members are compared once per compaction, except for compactions by earlier leaders', async () => {
   const { tick, store, asked, proposed } = subject();
   await tick();
   assert.deepEqual(asked, []);
@@ -60,7 +60,7 @@ test('members are compared at each compaction, once, and not at those of earlier
   assert.deepEqual(proposed, []);
 });
 
-test('who differs is marked, and nobody is compared any more while someone is', async () => {
+test('a diverged member is marked, and checks pause while a mark exists', async () => {
   const { world, tick, store, asked, proposed } = subject();
   world.hashOf = async (member) => (member === 2 ? 'other' : 'same');
   store.compactedRevision = 9;
@@ -75,7 +75,7 @@ test('who differs is marked, and nobody is compared any more while someone is', 
   assert.equal(asked.length, 6);
 });
 
-test('who could not answer is asked again, at the latest revision', async () => {
+test('a member that did not respond is asked again at the latest revision', async () => {
   const { world, tick, store, asked, clock } = subject();
   world.hashOf = async (member) => {
     if (member === 3) throw new Error('not now');
@@ -95,7 +95,7 @@ test('who could not answer is asked again, at the latest revision', async () => 
   ]);
 });
 
-test('it rests ten times as long as it worked, however often one compacts', async () => {
+test('the check pauses for ten times its duration, however often history is compacted', async () => {
   const { world, tick, store, asked, clock } = subject();
   const { promise, resolve } = Promise.withResolvers<string>();
   world.hashOf = () => promise;
@@ -115,7 +115,7 @@ test('it rests ten times as long as it worked, however often one compacts', asyn
   assert.equal(asked.length, 6);
 });
 
-test('not while the cluster speaks an older format, nor between two sets of voters', async () => {
+test('the check does not run under an older cluster format or in a joint configuration', async () => {
   const { world, tick, store, asked } = subject();
   store.compactedRevision = 9;
   store.format -= 1;

@@ -19,7 +19,7 @@ const cases: readonly (readonly [what: string, hashes: Record<number, string>, v
   ];
 
 for (const [what, hashes, voters, differ] of cases) {
-  test(`members that differ: ${what}`, () => {
+  test(`diverged members: ${what}`, () => {
     const byMember = new Map(Object.entries(hashes).map(([id, hash]) => [Number(id), hash]));
     assert.deepEqual(divergedMembers(byMember, voters), differ);
   });

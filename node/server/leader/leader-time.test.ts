@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import { LeaderTime } from './leader-time.ts';
 
-test('time goes on from where the store is, whatever the clock says, and stands still where nobody led', () => {
+test("leader time continues from the store's time regardless of the clock, and stands still without a leader", () => {
   const clock = new ManualClock();
   clock.advance(1_000_000.7);
   const time = new LeaderTime(clock);

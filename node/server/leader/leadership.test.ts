@@ -16,7 +16,7 @@ import { Leadership, type LeadershipDependencies } from './leadership.ts';
 
 const lease: Lease = { id: 7n, ttlSeconds: 10, remainingSeconds: 10, epoch: 1 };
 
-/** A member that leads whenever a test says so, and applies nothing but the first entry of each of its terms. */
+/** A member whose leadership the test controls, and that applies only the first entry of each of its terms. */
 function setUp() {
   const proposed: string[] = [];
   const core = {
@@ -76,7 +76,7 @@ function setUp() {
   };
 }
 
-test('an expiry that waits for its turn ends no lease in a later term, in which the same leader may have renewed it', async () => {
+test('a queued expiry is dropped in a later term, in which the same leader may have renewed the lease', async () => {
   const { clock, writes, leadership, proposed, lead } = setUp();
   lead(3);
   clock.advance(10_000);
@@ -91,7 +91,7 @@ test('an expiry that waits for its turn ends no lease in a later term, in which 
   assert.deepEqual(proposed, ['LeaseExpire']);
 });
 
-test('what older members do not know stays out of the log, even where a duty of the leader forgets to ask for the format', async () => {
+test('a command unknown to older members stays out of the log even if a leader duty omits the format check', async () => {
   const { world, store, writes, leadership, proposed, lead } = setUp();
   lead(3);
   store.format = FORMAT;

@@ -12,7 +12,7 @@ const leases: readonly Lease[] = Array.from({ length: 2500 }, (_, index) => ({
   epoch: 1,
 }));
 
-test('leases that are renewed in one turn after a change of leader share a few entries', async () => {
+test('leases renewed in one iteration after a leader change share a few entries', async () => {
   const proposed: Command[] = [];
   const manager = new LeaseManager(leases, new ManualClock(), async (command) => {
     proposed.push(command);
@@ -30,12 +30,12 @@ test('leases that are renewed in one turn after a change of leader share a few e
   assert.equal(proposed.length, 3, 'the log has the whole time of each now');
 });
 
-test('a renewal is not answered when its entry was not taken', async () => {
+test('a renewal is not acknowledged if its entry was refused', async () => {
   const manager = new LeaseManager(leases, new ManualClock(), () => Promise.reject(new Error('refused')));
   await assert.rejects(manager.renew(leases[0]!), /refused/);
 });
 
-/** A keeper whose leases are over, with the entries that it proposes. */
+/** A manager whose leases are overdue, and the entries that it proposes. */
 function ending(): { manager: LeaseManager; entries: { ids: bigint[]; reject: (error: Error) => void }[] } {
   const clock = new ManualClock();
   const entries: { ids: bigint[]; reject: (error: Error) => void }[] = [];
@@ -47,7 +47,7 @@ function ending(): { manager: LeaseManager; entries: { ids: bigint[]; reject: (e
   return { manager, entries };
 }
 
-test('leases that end together are expired by one entry at a time, each once, however late its outcome is', async () => {
+test('leases that are due together are expired one entry at a time and only once, however late the outcome', async () => {
   const { manager, entries } = ending();
   const expired: bigint[] = [];
   while (expired.length < leases.length) {
@@ -66,7 +66,7 @@ test('leases that end together are expired by one entry at a time, each once, ho
   assert.equal(new Set(expired).size, leases.length);
 });
 
-test('leases are expired again when the entry was not taken, and when it changed nothing', async () => {
+test('an expiry is retried if its entry was refused or had no effect', async () => {
   const { manager, entries } = ending();
   manager.tick();
   entries[0]!.reject(new RequestError('overloaded', 'many writes wait'));

@@ -17,7 +17,7 @@ function start(answer: (asked: Asked) => Promise<unknown>) {
   return { clock, asked, renewals };
 }
 
-test('what arrives in one turn is one question, and each hears of its own lease', async () => {
+test('keep-alives in one iteration share one call, and each gets the result for its own lease', async () => {
   const { clock, asked, renewals } = start(async () => [60, null, 5]);
   const waiting = [7n, 8n, 9n].map((id) => renewals.renew(id, 1000));
   const settled = Promise.allSettled(waiting);
@@ -34,7 +34,7 @@ test('what arrives in one turn is one question, and each hears of its own lease'
   assert.deepEqual(await later, { ttlSeconds: 60 });
 });
 
-test('nobody waits longer than asked to because of others', async () => {
+test("batching does not extend a caller's timeout", async () => {
   const { clock, asked, renewals } = start(async () => [1, 1]);
   const waiting = [500, 1000, 500].map((timeoutMs, n) => renewals.renew(BigInt(n + 1), timeoutMs));
   clock.advance(0);
@@ -48,7 +48,7 @@ test('nobody waits longer than asked to because of others', async () => {
   );
 });
 
-test('a leader of an older version is asked for one at a time', async () => {
+test('an older leader gets one call per lease', async () => {
   const { clock, asked, renewals } = start(async ({ method, body }) => {
     if (method === 'keepAlives') throw new UnknownCall(2, method);
     if ((body as { lease: string }).lease === '2') throw new RequestError('lease_not_found', 'gone');
@@ -65,7 +65,7 @@ test('a leader of an older version is asked for one at a time', async () => {
   );
 });
 
-test('what goes wrong with the question is told to all, and is no sign of an older version', async () => {
+test('a failed call rejects all keep-alives and is not mistaken for an older leader', async () => {
   for (const code of ['no_leader', 'invalid_request'] as const) {
     const { clock, asked, renewals } = start(async () => {
       throw new RequestError(code, 'no');

@@ -45,7 +45,7 @@ const leaderOf = (peers: PeerProgress[]): RaftStatus => ({
   peers,
 });
 
-test('a learner is promoted only when it is close to the leader and heard of', () => {
+test('a learner is promoted only if it is caught up and recently active', () => {
   const membership = membershipOf([1, 2, 3], [4]);
   const rejection = (learner: Partial<PeerProgress>) =>
     rejectionOf(
@@ -60,14 +60,14 @@ test('a learner is promoted only when it is close to the leader and heard of', (
   assert.equal(rejection({ isRecentlyActive: false }), 'learner_not_in_sync');
 });
 
-test('a voter is not removed when those that stay could not agree on anything', () => {
+test('a voter is not removed if the remaining voters would have no quorum', () => {
   const membership = membershipOf([1, 2, 3]);
   const leader = leaderOf([peer(2), peer(3, { isRecentlyActive: false })]);
   assert.equal(rejectionOf({ kind: 'Remove', id: 2 }, membership, leader)?.code, 'quorum_at_risk');
   assert.equal(rejectionOf({ kind: 'Remove', id: 3 }, membership, leader), null);
 });
 
-test('an id that no member has is named, and not counted as a voter that cannot be reached', () => {
+test('an unknown member ID is reported instead of counted as an unreachable voter', () => {
   const alone = membershipOf([1]);
   const leader = leaderOf([]);
   assert.equal(rejectionOf({ kind: 'Promote', id: 9 }, alone, leader)?.code, 'member_not_found');
@@ -77,7 +77,7 @@ test('an id that no member has is named, and not counted as a voter that cannot 
   });
 });
 
-test('one voter grows to three only with both learners caught up', () => {
+test('a single voter grows to three only when both learners are caught up', () => {
   const membership = membershipOf([1], [2, 3]);
   const change = { kind: 'ReplaceVoters', voters: [1, 2, 3] } as const;
   const learners = (last: Partial<PeerProgress>) =>
@@ -86,7 +86,7 @@ test('one voter grows to three only with both learners caught up', () => {
   assert.equal(rejectionOf(change, membership, learners({ match: 0 }))?.code, 'learner_not_in_sync');
 });
 
-test('a member is quorum-critical when the others alone would be no quorum, in either half of a joint configuration', () => {
+test('a member is quorum-critical if the others form no quorum in either voter set of a joint configuration', () => {
   const alive =
     (...ids: number[]) =>
     (id: number) =>

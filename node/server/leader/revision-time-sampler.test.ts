@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RevisionTimeSampler } from './revision-time-sampler.ts';
 
-test('the time is noted when a leadership begins, and at most every ten seconds while something is written', () => {
+test('the time is recorded when leadership starts, and at most every ten seconds during writes', () => {
   const sampler = new RevisionTimeSampler();
   assert.ok(sampler.isDue(0, 7));
   sampler.noted(0, 7);

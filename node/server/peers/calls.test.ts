@@ -24,7 +24,7 @@ async function answerTo(method: string, body: unknown): Promise<unknown> {
   return reply.body;
 }
 
-/** What becomes of a question that another member answers so. */
+/** The outcome of a call to which another member sends this reply. */
 function outcomeOf(reply: unknown): Promise<unknown> {
   const sent: Call[] = [];
   const calls = new Calls(Math.random, (_to, frame) => void sent.push(frame as Call), handlers);
@@ -33,7 +33,7 @@ function outcomeOf(reply: unknown): Promise<unknown> {
   return answer;
 }
 
-test('every question has an answer, whatever becomes of it', async () => {
+test('every call gets a response, whatever its outcome', async () => {
   assert.deepEqual(await answerTo('transferLeader', { to: 21, timeoutMs: 1 }), { ok: 42 });
   assert.deepEqual(await answerTo('leaseRemaining', { lease: '5' }), {
     error: { code: 'lease_not_found', message: 'gone' },
@@ -44,7 +44,7 @@ test('every question has an answer, whatever becomes of it', async () => {
   }
 });
 
-test('a call that a member does not know is told from one that it refuses, whatever its version', async () => {
+test('an unknown call is distinguished from a rejected one, whatever the version of the called member', async () => {
   const { error } = (await answerTo('triple', 1)) as { error: object };
   const released = {
     code: 'invalid_request',
@@ -59,7 +59,7 @@ test('a call that a member does not know is told from one that it refuses, whate
   });
 });
 
-test('an answer meant for the life before a restart is taken for no other', async () => {
+test('a response to a call from before a restart is not matched to a new call', async () => {
   const sent: Call[] = [];
   const live = (random: number) =>
     new Calls(
@@ -76,7 +76,7 @@ test('an answer meant for the life before a restart is taken for no other', asyn
   assert.equal(await answer, 5);
 });
 
-test('a question is refused once nothing sends it any more, and those that are open fail', async () => {
+test('closing fails pending calls and rejects new ones', async () => {
   const calls = new Calls(Math.random, () => {}, handlers);
   const open = calls.ask(PEER, 'hash', { revision: 1 }, 1000);
   calls.close('Stopping');
@@ -84,7 +84,7 @@ test('a question is refused once nothing sends it any more, and those that are o
   await assert.rejects(calls.ask(PEER, 'hash', { revision: 1 }, 1000), { code: 'stopping' });
 });
 
-test('a question or an answer that the other version words differently costs an answer, and not the member', async () => {
+test('a request or response that cannot be parsed fails the call without crashing the member', async () => {
   const answer = (await answerTo('keepAlive', { lease: 'no number' })) as { error: { code: string; message: string } };
   assert.equal(answer.error.code, 'internal');
   assert.match(answer.error.message, /'keepAlive' of member 2 is invalid at lease/);

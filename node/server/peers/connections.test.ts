@@ -18,14 +18,14 @@ async function warningsOf(listed: string): Promise<unknown[]> {
   return logged;
 }
 
-test('a member that starts under another address than its cluster lists says so: when all have moved nobody else can', async () => {
+test("a member logs a warning if its address differs from the membership's", async () => {
   assert.deepEqual(await warningsOf('10.0.0.3:2380'), []);
   const [{ event, listed, advertised, remedy }] = (await warningsOf('10.0.0.2:2380')) as [Record<string, string>];
   assert.deepEqual([event, listed, advertised], ['own_address_differs', '10.0.0.2:2380', '10.0.0.3:2380']);
   assert.match(remedy!, /member update 2 --peer-urls=http:\/\/10\.0\.0\.3:2380/);
 });
 
-/** A member that has started, with the campaigns that it begins. None of them is won. */
+/** A started member and the campaigns that it begins, none of which succeeds. */
 async function started() {
   const clock = new ManualClock();
   const campaigns: string[] = [];
@@ -45,7 +45,7 @@ async function started() {
   return { clock, raft, campaigns, connect };
 }
 
-test('a member that has started asks for votes again and again, until its election timeout takes over for good', async () => {
+test('a newly started member campaigns repeatedly until its election timeout takes over', async () => {
   const { clock, campaigns, connect } = await started();
   clock.advance(5000);
   connect(1);
@@ -61,7 +61,7 @@ test('a member that has started asks for votes again and again, until its electi
   assert.equal(campaigns.length, 10);
 });
 
-test('it asks no more once it has a leader, or somebody has begun a term', async () => {
+test('early campaigns stop once there is a leader or a new term', async () => {
   for (const change of [{ leader: 1 }, { term: 5 }]) {
     const { clock, raft, campaigns, connect } = await started();
     connect(1);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { silentObserver } from '../observer.ts';
 import { RefusalLog } from './refusal-log.ts';
 
-test('a refusal is worth a line when it is another one than before, of one address or of all callers', () => {
+test('a refusal is logged only when it changes, per dialed address or for all incoming connections', () => {
   const lines: unknown[] = [];
   const log = new RefusalLog({ ...silentObserver, log: (_level, event, fields) => lines.push([event, fields]) });
   const other = { code: 'ClusterIdMismatch', message: 'another cluster' } as const;

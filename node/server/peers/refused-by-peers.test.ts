@@ -21,7 +21,7 @@ function start() {
   return { clock, left, at, peers };
 }
 
-test('peers that refuse are believed when nobody else was there for three election timeouts', () => {
+test('a member accepts a refusal after being isolated for three election timeouts', () => {
   const { clock, left, peers } = start();
   peers.refused(removed);
   clock.advance(LIMIT_MS - 1);
@@ -30,7 +30,7 @@ test('peers that refuse are believed when nobody else was there for three electi
   assert.deepEqual(left, ['Removed: member 3 was removed']);
 });
 
-test('each kind of refusal that says that we do not belong has its reason, others say nothing', () => {
+test('each refusal that denies membership maps to its parked reason, and other refusals are ignored', () => {
   const { clock, left, peers } = start();
   for (const code of ['NotReady', 'UnknownMember', 'FormatTooNew', 'MemberIdMismatch'] as const) {
     peers.refused({ code, message: code });
@@ -44,7 +44,7 @@ test('each kind of refusal that says that we do not belong has its reason, other
   assert.deepEqual(left, ['ForeignCluster: ClusterIdMismatch', 'NotAMember: IncarnationMismatch']);
 });
 
-test('it goes on while another peer is there, and is asked anew later', () => {
+test('a member keeps running while another peer is connected, and checks again later', () => {
   const { clock, left, at, peers } = start();
   at.isAlone = false;
   peers.refused(removed);
@@ -58,7 +58,7 @@ test('it goes on while another peer is there, and is asked anew later', () => {
   assert.equal(left.length, 1);
 });
 
-test('a leader that is known makes what was said before void', () => {
+test('a known leader cancels an earlier refusal', () => {
   const { clock, left, peers } = start();
   peers.refused(removed);
   clock.advance(10);
@@ -67,7 +67,7 @@ test('a leader that is known makes what was said before void', () => {
   assert.deepEqual(left, []);
 });
 
-test('a refusal waits its own time, also when an earlier one was void', () => {
+test('a refusal waits for its full time even after an earlier one was canceled', () => {
   const { clock, left, peers } = start();
   peers.refused(removed);
   clock.advance(10);

@@ -6,7 +6,7 @@ import { type Entry, EntryKind, type RaftStatus } from '../../raft/types.ts';
 import { readPieces } from '../../storage/log/piece-codec.ts';
 import { CommittedLog } from './committed-log.ts';
 
-/** A log with entries of 100 kB, of which some are applied: some on disk, some in memory, some in both. */
+/** A partly applied log of 100 kB entries, which are on disk, in memory, or both. */
 function startLog() {
   const at = { firstStored: 3, lastStored: 6, firstIndex: 5, applied: 10, lastIndex: 12, leader: 1 };
   const clock = new ManualClock();
@@ -53,7 +53,7 @@ const entry = (index: number): Entry => ({
   data: Buffer.alloc(100_000, index),
 });
 
-test('applied entries come in order, in pieces, and more as they are applied', async () => {
+test('applied entries are streamed in order and in pieces, followed by newly applied ones', async () => {
   const { at, read } = startLog();
   const next = await read(7);
   assert.deepEqual(
@@ -67,7 +67,7 @@ test('applied entries come in order, in pieces, and more as they are applied', a
   assert.deepEqual(await next(), [11]);
 });
 
-test('where nothing is written an empty piece every five seconds shows that the stream is alive', async () => {
+test('an idle stream sends an empty piece every five seconds', async () => {
   const { clock, read } = startLog();
   const next = await read(11);
   assert.deepEqual(await next(), []);
@@ -76,7 +76,7 @@ test('where nothing is written an empty piece every five seconds shows that the 
   assert.equal(clock.nowMs() - beforeMs, 5000);
 });
 
-test('without a leader no piece says that nothing was written', async () => {
+test('no empty piece is sent without a leader', async () => {
   const { at, clock, read } = startLog();
   const next = await read(11);
   assert.deepEqual(await next(), []);
@@ -89,14 +89,14 @@ test('without a leader no piece says that nothing was written', async () => {
   assert.ok(clock.nowMs() >= beforeMs + 20_000);
 });
 
-test('what memory has no longer comes from disk, as far as it is there', async () => {
+test('entries that are no longer in memory are read from disk', async () => {
   const { read } = startLog();
   const next = await read(3);
   assert.deepEqual([await next(), await next(), await next(), await next()], [[3], [4], [5], [6]]);
   assert.deepEqual(await next(), [7, 8]);
 });
 
-test('an entry that is gone is refused with the first that is there, also under a reader that is too slow', async () => {
+test('a truncated entry fails with the first available index, also for a reader that falls behind', async () => {
   const { at, read } = startLog();
   await assert.rejects(read(2), { code: 'entries_gone', detail: { first_index: 3 } });
   const next = await read(5);
@@ -105,7 +105,7 @@ test('an entry that is gone is refused with the first that is there, also under 
   await assert.rejects(next(), { code: 'entries_gone', detail: { first_index: 9 } });
 });
 
-test('it ends when the member stops, and when nobody wants it any more', async () => {
+test('the stream ends when the member stops or the reader aborts', async () => {
   const one = startLog();
   const next = await one.read(11);
   await next();

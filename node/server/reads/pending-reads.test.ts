@@ -7,7 +7,7 @@ const RETRY_AFTER_MS = 100;
 const noLeader = (): RequestError => new RequestError('no_leader', 'none');
 const notApplied = (): RequestError => new RequestError('not_ready', 'behind');
 
-/** Resolves to 'ready', or to the code with which the read was refused. */
+/** Resolves to 'ready', or to the error code of a rejected read. */
 const outcomeOf = (read: Promise<void>): Promise<string> =>
   read.then(
     () => 'ready',
@@ -18,7 +18,7 @@ async function isWaiting(outcome: Promise<string>): Promise<boolean> {
   return (await Promise.race([outcome, Promise.resolve('waiting')])) === 'waiting';
 }
 
-test('all reads of a turn share one round and are ready when its index is applied', async () => {
+test('all reads of an iteration share one round and complete when its index is applied', async () => {
   const reads = new PendingReads(RETRY_AFTER_MS);
   const first = outcomeOf(reads.wait(1000, true));
   const second = outcomeOf(reads.wait(1000, true));
@@ -30,7 +30,7 @@ test('all reads of a turn share one round and are ready when its index is applie
   assert.deepEqual(await Promise.all([first, second]), ['ready', 'ready']);
 });
 
-test('a read that arrives after a round was asked for does not join it', async () => {
+test('a read does not join a round that was already requested', async () => {
   const reads = new PendingReads(RETRY_AFTER_MS);
   void reads.wait(1000, true);
   const id = reads.startRound(0);
@@ -40,7 +40,7 @@ test('a read that arrives after a round was asked for does not join it', async (
   assert.notEqual(reads.startRound(0), 0);
 });
 
-test('a dropped round and one without an answer are asked again, under a new id', async () => {
+test('a dropped or unanswered round is retried under a new ID', async () => {
   const reads = new PendingReads(RETRY_AFTER_MS);
   const read = outcomeOf(reads.wait(10_000, true));
   const first = reads.startRound(0);
@@ -57,7 +57,7 @@ test('a dropped round and one without an answer are asked again, under a new id'
   assert.equal(await read, 'ready');
 });
 
-test('past its deadline a read is refused wherever it waits', async () => {
+test('a read is rejected at its deadline in every stage', async () => {
   const reads = new PendingReads(RETRY_AFTER_MS);
   const unapplied = outcomeOf(reads.wait(50, true));
   reads.confirmed(reads.startRound(0), 9, 1);
@@ -69,7 +69,7 @@ test('past its deadline a read is refused wherever it waits', async () => {
   assert.equal(reads.count, 0);
 });
 
-test('a read that insists on the leader is refused elsewhere, others stay', async () => {
+test('only reads that must not be forwarded are rejected on a follower', async () => {
   const reads = new PendingReads(RETRY_AFTER_MS);
   const insists = outcomeOf(reads.wait(1000, false));
   void reads.wait(1000, true);

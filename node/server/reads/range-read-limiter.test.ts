@@ -6,7 +6,7 @@ import { RangeReadLimiter } from './range-read-limiter.ts';
 
 const MIB = 1 << 20;
 
-/** Starts reads whose answers have a given size, and which the test ends. */
+/** Starts reads with a given result size, which the test completes. */
 function readers(clock: ManualClock, mayHoldMore = () => true) {
   const turns = new RangeReadLimiter(clock, mayHoldMore);
   const begun: number[] = [];
@@ -23,7 +23,7 @@ function readers(clock: ManualClock, mayHoldMore = () => true) {
   return { begun, read, end: (n: number) => ends[n]!() };
 }
 
-test('large ones go a few at a time, in order, and the loop goes round between them', async () => {
+test('large reads run a few at a time, in order, and yield to the event loop', async () => {
   const clock = new ManualClock();
   const { begun, read, end } = readers(clock);
   const results = Array.from({ length: 40 }, (_, n) => read(n, 20 * MIB));
@@ -45,7 +45,7 @@ test('large ones go a few at a time, in order, and the loop goes round between t
   assert.equal((await Promise.all(results)).length, 40);
 });
 
-test('small ones follow one another at once', async () => {
+test('small reads follow each other immediately', async () => {
   const clock = new ManualClock();
   const { begun, read, end } = readers(clock);
   for (let n = 0; n < 40; n += 1) void read(n, 100);
@@ -56,7 +56,7 @@ test('small ones follow one another at once', async () => {
   assert.equal(begun.length, 40);
 });
 
-test('one whose turn does not come in time is refused, also while others hang', async () => {
+test('a read that cannot start in time is rejected, even while others hang', async () => {
   const clock = new ManualClock();
   const { begun, read } = readers(clock);
   for (let n = 0; n < 16; n += 1) void read(n, 1);
@@ -68,13 +68,13 @@ test('one whose turn does not come in time is refused, also while others hang', 
   assert.equal(begun.length, 16);
 });
 
-test('one that fails makes room, too', async () => {
+test('a failed read frees its slot', async () => {
   const turns = new RangeReadLimiter(new ManualClock(), () => true);
   const fail = (): Promise<number> => Promise.reject(new Error('no'));
   for (let n = 0; n < 40; n += 1) await assert.rejects(turns.run(fail, Number, 1), /no/);
 });
 
-test('one that nobody waits for any more takes no turn', async () => {
+test('a read whose caller is gone is skipped', async () => {
   const clock = new ManualClock();
   const turns = new RangeReadLimiter(clock, () => true);
   const first = Promise.withResolvers<number>();
@@ -99,7 +99,7 @@ test('one that nobody waits for any more takes no turn', async () => {
   assert.deepEqual(given, ['waiting']);
 });
 
-test('one whose caller waits for ever is not refused at once, as a timer for so long would have it', () => {
+test('a read with an unlimited deadline is not rejected by a timer overflow', () => {
   const delays: number[] = [];
   const clock = Object.assign(new ManualClock(), {
     after: (delayMs: number) => {
@@ -112,7 +112,7 @@ test('one whose caller waits for ever is not refused at once, as a timer for so 
   assert.deepEqual(delays, [2 ** 31 - 1]);
 });
 
-test('where no more answers fit into memory, reads wait until clients have taken some', async () => {
+test('reads wait while the response budget is exhausted', async () => {
   const clock = new ManualClock();
   let mayHoldMore = true;
   const { begun, read, end } = readers(clock, () => mayHoldMore);

@@ -33,7 +33,7 @@ class Leader {
     return { id, header: {} as SnapshotHeader, chunks: async function* () {}, close };
   }
 
-  /** Tells what was offered, and what has come of it. */
+  /** Returns what was offered and the outcome. */
   async send(): Promise<string> {
     this.#offered = 'nothing';
     const outcome = await new Promise<string>((resolve) => {
@@ -55,7 +55,7 @@ class Leader {
   }
 }
 
-test('files go to a peer that says that it reads them, where there are some; rows go otherwise', async () => {
+test('files are sent if they are available and the peer supports them, and rows otherwise', async () => {
   const leader = new Leader();
   assert.equal(await leader.send(), 'files: Installed');
   leader.messageFormat = SNAPSHOT_FILES_FORMAT - 1;
@@ -65,7 +65,7 @@ test('files go to a peer that says that it reads them, where there are some; row
   assert.equal(await leader.send(), 'rows: Installed');
 });
 
-test('where files have failed, rows are sent until they are installed', async () => {
+test('after a transfer of files fails, rows are sent until a snapshot is installed', async () => {
   const leader = new Leader();
   leader.isRefused = true;
   assert.deepEqual([await leader.send(), await leader.send()], ['files: Failed', 'rows: Failed']);
@@ -75,7 +75,7 @@ test('where files have failed, rows are sent until they are installed', async ()
   assert.deepEqual([await leader.send(), await leader.send()], ['nothing: Failed', 'rows: Installed']);
 });
 
-test('a member that has lost its leadership while it opened a snapshot offers none', async () => {
+test('a member that loses leadership while opening a snapshot does not offer it', async () => {
   const leader = new Leader();
   leader.openFiles = async () => {
     leader.term = null;

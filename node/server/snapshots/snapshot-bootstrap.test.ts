@@ -30,7 +30,7 @@ function start() {
 
 const reads = 'reading the initial snapshot https://backups.example/one.snapshot';
 
-test('the record is taken with the checksum of what was brought, and without secrets', async () => {
+test("the record is stored with the fetched snapshot's checksum and without secrets", async () => {
   const { snapshotBootstrap, did, bring } = start();
   const outcome = snapshotBootstrap.take(given, source);
   bring(0);
@@ -38,7 +38,7 @@ test('the record is taken with the checksum of what was brought, and without sec
   assert.deepEqual(did, [reads, 'founds with /file', 'released']);
 });
 
-test('whoever asks again meanwhile waits for the same outcome, but not with another record', async () => {
+test('a repeated request waits for the same outcome, and a different record is rejected', async () => {
   const { snapshotBootstrap, fetched, bring } = start();
   const first = snapshotBootstrap.take(given, source);
   const second = snapshotBootstrap.take({ ...given }, source);
@@ -48,7 +48,7 @@ test('whoever asks again meanwhile waits for the same outcome, but not with anot
   assert.equal(fetched.length, 1);
 });
 
-test('another snapshot than the one that was named is refused, given up again, and may be tried anew', async () => {
+test('a snapshot with the wrong checksum is rejected and released, and the request can be retried', async () => {
   const { snapshotBootstrap, did, bring } = start();
   const named = { ...given, snapshotSha256: 'abc' };
   const refused = snapshotBootstrap.take(named, source);
@@ -61,7 +61,7 @@ test('another snapshot than the one that was named is refused, given up again, a
   assert.deepEqual(await again, taken);
 });
 
-test('a stop breaks off what is being brought', () => {
+test('stopping aborts the download', () => {
   const { snapshotBootstrap, fetched } = start();
   void snapshotBootstrap.take(given, source);
   assert.equal(fetched[0]!.signal.aborted, false);

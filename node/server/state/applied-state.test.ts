@@ -45,7 +45,7 @@ async function bootstrapped(
   return { engine, store, clock, state };
 }
 
-/** The engine of a snapshot that was taken at this index. */
+/** The engine of a snapshot taken at this index. */
 async function stateAt(index: number): Promise<Engine> {
   const engine = await bootstrappedEngine();
   const store = await Store.open(engine, STORE_OPTIONS);
@@ -54,7 +54,7 @@ async function stateAt(index: number): Promise<Engine> {
   return engine;
 }
 
-/** An entry as the log has it, with a value of this size. */
+/** An encoded log entry with a value of this size. */
 function logged(index: number, sizeBytes: number): Entry {
   const proposal = {
     origin: 1,
@@ -66,7 +66,7 @@ function logged(index: number, sizeBytes: number): Entry {
   return { term: 1, index, kind: EntryKind.Normal, data: encodeProposal(proposal) };
 }
 
-test('an engine that takes long for a write is timed once, however often it is asked for meanwhile', async () => {
+test('a slow engine write is timed once, however often a write is requested meanwhile', async () => {
   const took: number[] = [];
   const { engine, store, clock, state } = await bootstrapped({ wroteOut: (seconds) => void took.push(seconds) });
   const stalled = Promise.withResolvers<void>();
@@ -82,7 +82,7 @@ test('an engine that takes long for a write is timed once, however often it is a
   assert.deepEqual(took, [1]);
 });
 
-test('history is erased only once that of a large delete is, too', async () => {
+test('erasing history completes only once the history of a large delete is erased too', async () => {
   const { engine, store, state } = await bootstrapped();
   const keys = Array.from({ length: 30 }, (_, n) => put(`k${n}`, 'x'));
   const commands = [...keys, del('k', 'l'), put('a', '1'), { kind: 'Compact' as const, revision: 33 }];
@@ -103,7 +103,7 @@ function ticksUntilStalled(state: AppliedState, most: number): number {
   return Number.POSITIVE_INFINITY;
 }
 
-test('it is stalled once nothing was applied for so long because the engine takes nothing, and no longer once it does', async () => {
+test('the state is stalled after the engine blocks applying for the limit, and recovers when the engine does', async () => {
   const { engine, store, state } = await bootstrapped();
   const stalled = Promise.withResolvers<void>();
   engine.beforeWrite = () => stalled.promise;
@@ -129,7 +129,7 @@ test('it is stalled once nothing was applied for so long because the engine take
   await state.stop();
 });
 
-test('a large write may take longer than a small one', async () => {
+test('a large write has a longer stall limit than a small one', async () => {
   const { engine, store, state } = await bootstrapped();
   const stalled = Promise.withResolvers<void>();
   engine.beforeWrite = () => stalled.promise;
@@ -145,7 +145,7 @@ test('a large write may take longer than a small one', async () => {
   await state.stop();
 });
 
-test('a snapshot is installed though a change of membership was being applied when it was accepted', async () => {
+test('a snapshot is installed even if it was accepted while a membership change was being applied', async () => {
   const { state } = await bootstrapped({}, (configuration) => writer.recordConfiguration(configuration));
   const staged = { index: 9, installed: () => {} } as unknown as StagedSnapshot;
   const log = { append: async () => {} } as unknown as RaftLog;

@@ -10,7 +10,7 @@ import type { Txn } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';
 import { Applier } from './applier.ts';
 
-test('after an entry that cannot be applied nothing runs any more, and nobody waits', async () => {
+test('after an entry fails to apply, nothing else runs and no caller blocks', async () => {
   const failures: unknown[] = [];
   const store = await Store.open(await bootstrappedEngine(), STORE_OPTIONS);
   const applier = new Applier(store, new ManualClock(), silentObserver, {
@@ -29,7 +29,7 @@ test('after an entry that cannot be applied nothing runs any more, and nobody wa
   await applier.stop();
 });
 
-test('answers of one batch stay within bounds: what follows waits for the next, and all are answered in order', async () => {
+test('the results of a batch are limited in size, and the remaining entries follow in order', async () => {
   const subject = await StoreUnderTest.found();
   const value = 'x'.repeat(1 << 20);
   for (let n = 0; n < 10; n += 1) await subject.apply(put(`k${n}`, value));

@@ -7,7 +7,7 @@ import type { Command } from '../../store/types.ts';
 import { silentObserver } from '../observer.ts';
 import { Housekeeping } from './housekeeping.ts';
 
-/** How often disk space was given back after these commands and a compaction of all that was. */
+/** The number of reclamations after these commands and a compaction of all history. */
 async function reclaimsAfter(commands: readonly Command[]): Promise<number> {
   const subject = await StoreUnderTest.found();
   await subject.applyAll(commands);
@@ -32,7 +32,7 @@ async function reclaimsAfter(commands: readonly Command[]): Promise<number> {
   return reclaims;
 }
 
-test('disk space is given back after a compaction that has erased something, and only then', async () => {
+test('disk space is reclaimed only after a compaction that erased rows', async () => {
   const added = [put('a', '1'), put('b', '1'), put('c', '1')];
   assert.equal(await reclaimsAfter(added), 0);
   assert.equal(await reclaimsAfter([...added, put('a', '2')]), 1);

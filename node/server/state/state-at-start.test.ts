@@ -20,7 +20,7 @@ const log = (overrides: Partial<RestoredLog> = {}): RestoredLog => ({
   ...overrides,
 });
 
-test('a configuration that the log knows is used though the state has not re-applied it yet', () => {
+test('a configuration in the log is used even before the state has reapplied it', () => {
   const durable = { membership: membershipAt(30, [1, 2]), commit: 30 };
   const { raft, membership } = stateAtStart(
     log({ configuration: durable, hardState: { term: 5, vote: 2, commit: 20 } }),
@@ -35,7 +35,7 @@ test('a configuration that the log knows is used though the state has not re-app
   assert.equal(raft.mustReapplyThrough, 30);
 });
 
-test('a state that is ahead of the durable configuration wins, and what it applied counts as committed', () => {
+test('a state that is ahead of the durable configuration takes precedence, and its entries count as committed', () => {
   const { raft, membership } = stateAtStart(
     log({
       configuration: { membership: membershipAt(12, [1, 2, 3]), commit: 12 },
@@ -47,7 +47,7 @@ test('a state that is ahead of the durable configuration wins, and what it appli
   assert.equal(raft.hardState.commit, 35);
 });
 
-test('a founder begins in the term of its founding, without a vote', () => {
+test('an initial member starts in the bootstrap term without a vote', () => {
   const { raft } = stateAtStart(log({ hardState: { term: 0, vote: 0, commit: 0 }, base: { index: 1, term: 1 } }), {
     appliedIndex: 1,
     membership: membershipAt(1, [1, 2, 3]),
@@ -55,7 +55,7 @@ test('a founder begins in the term of its founding, without a vote', () => {
   assert.deepEqual(raft.hardState, { term: 1, vote: 0, commit: 1 });
 });
 
-test('a joiner without state is nobody yet', () => {
+test('a joining member without state has no membership', () => {
   const { raft, membership } = stateAtStart(
     log({ hardState: { term: 0, vote: 0, commit: 0 }, base: { index: 0, term: 0 } }),
     null,

@@ -4,7 +4,7 @@ import { batchesFor } from './batches-in-flight.ts';
 
 const peersAt = (...roundTripsMs: (number | null)[]) => roundTripsMs.map((leastRoundTripMs) => ({ leastRoundTripMs }));
 
-test('far members have more batches on their way, and the nearest majority says how far they are', () => {
+test('a longer round trip to the nearest majority allows more batches in flight', () => {
   assert.equal(batchesFor([]), 2);
   assert.equal(batchesFor(peersAt(0.1, 0.2)), 2);
   assert.equal(batchesFor(peersAt(50, 50)), 10);
@@ -13,7 +13,7 @@ test('far members have more batches on their way, and the nearest majority says 
   assert.equal(batchesFor(peersAt(3000)), 16);
 });
 
-test('members whose distance is not known yet count as near', () => {
+test('members with an unknown round-trip time count as near', () => {
   assert.equal(batchesFor(peersAt(null, null)), 2);
   assert.equal(batchesFor(peersAt(null, 50)), 10);
 });

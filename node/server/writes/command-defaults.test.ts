@@ -6,12 +6,12 @@ import { withDefaults } from './command-defaults.ts';
 const grant = (id: bigint, ttlSeconds: number): Command => ({ kind: 'LeaseGrant', id, ttlSeconds });
 const half = (): number => 0.5;
 
-test('a lease lasts longer than an election, and as long as was asked for where that is more', () => {
+test('a lease gets the requested TTL, but at least enough to outlast an election', () => {
   assert.deepEqual(withDefaults(grant(7n, 1), 3000, half), grant(7n, 5));
   assert.deepEqual(withDefaults(grant(7n, 60), 3000, half), grant(7n, 60));
 });
 
-test('a lease without an id gets one above 0 that a double holds exactly, whatever was drawn', () => {
+test('a generated lease ID is always positive and exactly representable as a double', () => {
   const drawn = (random: number): bigint => {
     const command = withDefaults(grant(0n, 60), 1000, () => random);
     assert.equal(command.kind, 'LeaseGrant');
@@ -22,7 +22,7 @@ test('a lease without an id gets one above 0 that a double holds exactly, whatev
   assert.equal(drawn(1 - 2 ** -53), 2n ** 53n - 1n);
 });
 
-test('other commands stay as they are', () => {
+test('other commands are unchanged', () => {
   const command: Command = { kind: 'LeaseRevoke', id: 0n };
   assert.equal(withDefaults(command, 1000, half), command);
 });

@@ -10,7 +10,7 @@ function start() {
   return { clock, sentAtMs, news };
 }
 
-test('what is held back goes by itself after a millisecond, however many turns hold it back meanwhile', () => {
+test('a delayed notification is sent after one millisecond, however many iterations delay it', () => {
   const { clock, sentAtMs, news } = start();
   assert.equal(news.mayWait, true);
   news.iterationEnded(true);
@@ -21,7 +21,7 @@ test('what is held back goes by itself after a millisecond, however many turns h
   assert.deepEqual(sentAtMs, [1]);
 });
 
-test('what has gone with entries is not sent again, and the next waits its own time', () => {
+test('a piggybacked notification is not sent again, and the next one gets its own delay', () => {
   const { clock, sentAtMs, news } = start();
   news.iterationEnded(true);
   clock.advance(0.5);
@@ -34,7 +34,7 @@ test('what has gone with entries is not sent again, and the next waits its own t
   assert.deepEqual(sentAtMs, [6.5]);
 });
 
-test('after a wait in vain nothing waits for a while', () => {
+test('after a wait without new entries, notifications are sent immediately for a while', () => {
   const { clock, news } = start();
   news.iterationEnded(true);
   clock.advance(1);

@@ -1,4 +1,4 @@
-/** Tests that no member of an older version is given an entry that it does not know, at which it would stop. */
+/** Tests that an older member never receives an entry that it does not know, which would stop it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
@@ -20,7 +20,7 @@ const commands: readonly Command[] = [...everyCommand, { kind: 'Txn', compares: 
 
 const OPTIONS = { timeoutMs: 1000 };
 
-/** The write path of a leader, and what it has proposed to the core. */
+/** The write path of a leader, and its proposals to the core. */
 function leaderIn(clusterFormat: number): { readonly path: WritePath; readonly proposed: Proposal[] } {
   const proposed: Proposal[] = [];
   const take = (data: readonly Uint8Array[]) => {
@@ -49,7 +49,7 @@ function leaderIn(clusterFormat: number): { readonly path: WritePath; readonly p
 }
 
 for (let format = OLDEST_FORMAT; format <= NEWEST_FORMAT; format += 1) {
-  test(`a cluster of format ${format} gets the commands that this format has, and no other`, async () => {
+  test(`a cluster of format ${format} accepts exactly the commands of that format`, async () => {
     const { path, proposed } = leaderIn(format);
     const refusals: Promise<void>[] = [];
     for (const command of commands) {
@@ -68,7 +68,7 @@ for (let format = OLDEST_FORMAT; format <= NEWEST_FORMAT; format += 1) {
   });
 }
 
-test('an entry names its user where all members know of users, and nowhere else', () => {
+test('an entry records its user only if all members support authors', () => {
   for (const [format, user] of [
     [AUTHORS_FORMAT - 1, undefined],
     [AUTHORS_FORMAT, 'ann'],

@@ -40,7 +40,7 @@ function setUp(maxCount = 100, maxBytes = 1000) {
 
 const gone = () => new RequestError('overloaded', 'its client has gone');
 
-/** Takes everything that waits for a leader. */
+/** Takes all queued writes. */
 const take = (proposals: PendingWrites): Pending[] => proposals.takeWaiting(Number.POSITIVE_INFINITY, gone);
 
 const proposalOf = (origin: number, sequence: number): Proposal => ({
@@ -60,14 +60,14 @@ test('a proposal gets the result of the entry that carries its origin and sequen
   assert.equal(proposals.count, 0);
 });
 
-test('an entry of another process life does not answer a proposal with the same sequence', () => {
+test('an entry from an earlier process does not resolve a proposal with the same sequence', () => {
   const { proposals, add } = setUp();
   const { pending, outcome } = add();
   proposals.answer(proposalOf(ORIGIN + 1, pending.sequence), done);
   assert.equal(outcome.result, null);
 });
 
-test('what the leader of an earlier term has not committed is handed over again once a later term applies', () => {
+test('an uncommitted write of an earlier term is resubmitted once a later term is applied', () => {
   const { proposals, add } = setUp();
   const { pending } = add();
   proposals.markHandedOver(take(proposals), 3, 0);
@@ -77,7 +77,7 @@ test('what the leader of an earlier term has not committed is handed over again 
   assert.deepEqual(take(proposals), [pending]);
 });
 
-test('what was handed to the leader of the new term is not handed over twice', () => {
+test('a write handed to the leader of the new term is not resubmitted', () => {
   const { proposals, add } = setUp();
   add();
   proposals.markHandedOver(take(proposals), 5, 0);
@@ -85,7 +85,7 @@ test('what was handed to the leader of the new term is not handed over twice', (
   assert.equal(proposals.hasWaiting, false);
 });
 
-test('a refusal of another term is ignored: the proposal is in the hands of a newer leader', () => {
+test('a refusal from an earlier term is ignored once a newer leader has the proposal', () => {
   const { proposals, add } = setUp();
   const { pending } = add();
   proposals.markHandedOver(take(proposals), 4, 0);
@@ -95,7 +95,7 @@ test('a refusal of another term is ignored: the proposal is in the hands of a ne
   assert.equal(proposals.hasWaiting, true);
 });
 
-test('a change of membership that was lost is refused instead of handed over again', () => {
+test('a lost membership change is rejected instead of resubmitted', () => {
   const { proposals, add } = setUp();
   const { outcome } = add({ isConfiguration: true });
   proposals.markHandedOver(take(proposals), 3, 0);
@@ -104,7 +104,7 @@ test('a change of membership that was lost is refused instead of handed over aga
   assert.equal(proposals.hasWaiting, false);
 });
 
-test('after a snapshot only a keyed write is tried again; of another the outcome is unknown', () => {
+test('after a snapshot, only idempotent writes are retried, and others fail with an unknown outcome', () => {
   const { proposals, add } = setUp();
   const keyed = add({ isIdempotent: true });
   const plain = add();
@@ -116,7 +116,7 @@ test('after a snapshot only a keyed write is tried again; of another the outcome
   assert.deepEqual(new Set(take(proposals)), new Set([keyed.pending, waiting.pending]));
 });
 
-test('a keyed write that a snapshot may have brought is never refused for certain, whatever comes after', () => {
+test('an idempotent write that a snapshot may include never fails with a definite error', () => {
   const { proposals, add } = setUp();
   const keyed = add({ isIdempotent: true });
   proposals.markHandedOver(take(proposals), 3, 0);
@@ -125,7 +125,7 @@ test('a keyed write that a snapshot may have brought is never refused for certai
   assert.equal(keyed.outcome.error?.code, 'outcome_unknown');
 });
 
-test('a refusal that comes late does not end what a later leader was given', () => {
+test('a late refusal does not fail a write that went to a later leader', () => {
   const { proposals, add } = setUp();
   const { pending, outcome } = add();
   proposals.markHandedOver(take(proposals), 3, 0);
@@ -137,7 +137,7 @@ test('a refusal that comes late does not end what a later leader was given', () 
   assert.equal(outcome.error?.code, 'no_space');
 });
 
-test('past its deadline a write that no leader took did not happen, one that a leader took may have', () => {
+test('an expired write fails definitely if no leader took it, and with an unknown outcome otherwise', () => {
   const { proposals, add } = setUp();
   const taken = add();
   proposals.markHandedOver(take(proposals), 3, 0);
@@ -152,7 +152,7 @@ test('past its deadline a write that no leader took did not happen, one that a l
   assert.equal(take(proposals).length, 0);
 });
 
-test('past the limits a write is refused before it is held', () => {
+test('a write that exceeds the limits is rejected before it is queued', () => {
   const byCount = setUp(2);
   byCount.add();
   byCount.add();
@@ -165,7 +165,7 @@ test('past the limits a write is refused before it is held', () => {
   bySize.add();
 });
 
-test('what has expired waits no longer for a leader: it would fill memory while there is none', () => {
+test('expired writes leave the queue even while there is no leader', () => {
   const { proposals, add } = setUp();
   const { outcome } = add();
   const { pending: patient } = add({ deadlineMs: 2000 });
@@ -175,7 +175,7 @@ test('what has expired waits no longer for a leader: it would fill memory while 
   assert.deepEqual(take(proposals), [patient]);
 });
 
-test('a write waits for its turn as long as its caller does, if others get through, and no longer than its timeout if none does', () => {
+test('a queued write waits until its deadline while others make progress, and until its timeout otherwise', () => {
   const { proposals, add } = setUp();
   const patient = add({ deadlineMs: 5000, timeoutMs: 1000 });
   const impatient = add({ deadlineMs: 1500, timeoutMs: 1000 });
@@ -188,7 +188,7 @@ test('a write waits for its turn as long as its caller does, if others get throu
   assert.equal(patient.outcome.error?.code, 'overloaded');
 });
 
-test('a leader that commits others has twice the time for a write, and no more: it may be lost', () => {
+test('progress on other writes extends the timeout of a handed-over write to at most twice its length', () => {
   const { proposals, add } = setUp();
   const { outcome } = add({ deadlineMs: 5000, timeoutMs: 1000 });
   proposals.markHandedOver(take(proposals), 3, 0);
@@ -199,7 +199,7 @@ test('a leader that commits others has twice the time for a write, and no more: 
   assert.equal(outcome.error?.code, 'outcome_unknown');
 });
 
-test('the time that a leader has for a write begins when it gets it', () => {
+test('the timeout of a write restarts when it is handed to a leader', () => {
   const { proposals, add } = setUp();
   const { outcome } = add({ deadlineMs: 5000, timeoutMs: 1000 });
   proposals.markHandedOver(take(proposals), 3, 900);
@@ -209,7 +209,7 @@ test('the time that a leader has for a write begins when it gets it', () => {
   assert.equal(outcome.error?.code, 'outcome_unknown');
 });
 
-test('a write that is handed over again is a copy: its first attempt may still be on its way to a disk or a peer', () => {
+test('a resubmitted write is copied, because a disk or peer may still be using the first attempt', () => {
   const { proposals, add } = setUp();
   const { data } = add().pending;
   proposals.markHandedOver(take(proposals), 3, 0);

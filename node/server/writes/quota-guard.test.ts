@@ -4,7 +4,7 @@ import { del, put, StoreUnderTest } from '../../store/testing/store-under-test.t
 import type { Command, PrefixLimit, Result } from '../../store/types.ts';
 import { QuotaGuard } from './quota-guard.ts';
 
-/** A store whose prefix `t/` has limits, and a door before it. */
+/** A store with a quota on the prefix `t/`, and a guard in front of it. */
 async function setUp(limits: Partial<PrefixLimit>) {
   const subject = await StoreUnderTest.found();
   const prefix = Buffer.from('t/');
@@ -34,7 +34,7 @@ async function setUp(limits: Partial<PrefixLimit>) {
 const either = (success: Command, failure: Command) =>
   ({ kind: 'Txn', compares: [], success: [success], failure: [failure] }) as Command;
 
-test('at its limit of keys a prefix takes new values of the keys that it has, and deletes', async () => {
+test('a prefix at its key limit accepts updates of existing keys and deletes', async () => {
   const { write, guard, subject } = await setUp({ keys: 2 });
   assert.deepEqual([await write(put('t/a', '1')), await write(put('t/b', '1'))], ['Put', 'Put']);
   assert.equal(await write(put('t/c', '1')), 'limit_reached');
@@ -48,7 +48,7 @@ test('at its limit of keys a prefix takes new values of the keys that it has, an
   assert.deepEqual([usage?.keys, puts, refused], [2, 5, 2]);
 });
 
-test('at its limit of bytes a prefix takes what makes it no larger', async () => {
+test('a prefix at its byte limit accepts writes that do not grow it', async () => {
   const { write } = await setUp({ bytes: 10 });
   assert.equal(await write(put('t/a', '1234567')), 'Put');
   assert.equal(await write(put('t/a', '12345678')), 'limit_reached');
@@ -59,13 +59,13 @@ test('at its limit of bytes a prefix takes what makes it no larger', async () =>
   assert.equal(await write(put('t/b', '1')), 'Put');
 });
 
-test('what is on its way counts', async () => {
+test('writes in flight count toward the quota', async () => {
   const { write } = await setUp({ keys: 2 });
   const outcomes = await Promise.all(['a', 'b', 'c', 'd'].map((key) => write(put(`t/${key}`, '1'))));
   assert.deepEqual(outcomes, ['Put', 'Put', 'limit_reached', 'limit_reached']);
 });
 
-test('a second takes as many puts as it may, and what was too much is waited for', async () => {
+test('the rate limit allows a burst of one second, and any excess delays later puts', async () => {
   const { write } = await setUp({ writesPerSecond: 2 });
   assert.deepEqual([await write(put('t/a', '1')), await write(put('t/a', '2'))], ['Put', 'Put']);
   assert.equal(await write(put('t/a', '3')), 'rate_limited');
@@ -84,7 +84,7 @@ test('a second takes as many puts as it may, and what was too much is waited for
   assert.equal(await write(put('t/a', '6'), 9000), 'rate_limited');
 });
 
-test('nothing is refused before it is known what there is', async () => {
+test('no write is rejected before the usage is known', async () => {
   const { write, subject, countAll } = await setUp({ keys: 1 });
   assert.equal(await write(put('t/a', '1')), 'Put');
   await subject.reopen();

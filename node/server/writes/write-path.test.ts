@@ -26,9 +26,9 @@ const put = (key: string, valueBytes = 1): Command => ({
 const LARGE_BYTES = 1_500_000;
 
 /**
- * A write path whose core takes everything that a leader is given. Nothing is committed before a test says so.
- * @param leaderId who leads
- * @param leastRoundTripMs how far the other members are
+ * A write path whose core accepts every proposal on the leader. Nothing is committed until the test commits it.
+ * @param leaderId the current leader
+ * @param leastRoundTripMs the round-trip time to the other members
  */
 function setUp(leaderId = OWN, leastRoundTripMs = 0.1) {
   const batches: string[][] = [];
@@ -79,7 +79,7 @@ function setUp(leaderId = OWN, leastRoundTripMs = 0.1) {
       const data = encodeProposal({ origin: from, sequence, timeMs: 0, idempotency: null, command });
       path.forwarded(from, { kind: 'ForwardedProposals', term: TERM, proposals: [{ sequence, data }] });
     },
-    /** Hands over, and returns what is proposed by that. */
+    /** Hands over the queued writes and returns the resulting proposals. */
     handOver: (): string[] => {
       batches.push([]);
       path.handOver();
@@ -88,7 +88,7 @@ function setUp(leaderId = OWN, leastRoundTripMs = 0.1) {
   };
 }
 
-test('while batches are on their way, what followers forward gathers with what this member was asked, and keeps nobody out', () => {
+test('while batches are in flight, forwarded and local writes join the next batch and neither starves', () => {
   const { path, submit, forward, handOver } = setUp();
   for (const key of ['f1', 'f2']) {
     forward(key);
@@ -103,7 +103,7 @@ test('while batches are on their way, what followers forward gathers with what t
   assert.deepEqual(handOver(), []);
 });
 
-test('a write does not wait long for its batch to begin where batches travel long', () => {
+test('with a long round trip, a write does not wait long for its batch to start', () => {
   const { path, submit, handOver } = setUp(OWN, 50);
   path.expire(0);
   const batches: string[][] = [];
@@ -116,7 +116,7 @@ test('a write does not wait long for its batch to begin where batches travel lon
   assert.deepEqual(handOver(), ['11', '12']);
 });
 
-test('what followers have forwarded to a leader that is none any more goes back to them', () => {
+test('a former leader refuses the forwarded writes that it had queued', () => {
   const { path, sent, forward, handOver } = setUp();
   for (const key of ['f1', 'f2', 'f3']) {
     forward(key);
@@ -128,7 +128,7 @@ test('what followers have forwarded to a leader that is none any more goes back 
   assert.deepEqual(handOver(), []);
 });
 
-test('large writes wait in front of the log, and one whose client has gone meanwhile is never proposed', () => {
+test('large writes wait outside the log, and are never proposed if their client leaves', () => {
   const { path, submitLarge, handOver } = setUp();
   let isFourthWanted = true;
   for (const key of ['1', '2', '3']) submitLarge(key);
@@ -142,7 +142,7 @@ test('large writes wait in front of the log, and one whose client has gone meanw
   assert.equal(path.pendingCount, 4);
 });
 
-test('members have their turn one after the other, whoever of them has more large writes', () => {
+test('members are served round-robin, whichever has more large writes', () => {
   const { path, submitLarge, forward, handOver } = setUp();
   for (const key of ['1', '2', '3', '4', '5', '6']) submitLarge(key);
   for (const key of ['a1', 'a2', 'a3', 'a4']) forward(key, LARGE_BYTES);
@@ -161,7 +161,7 @@ test('members have their turn one after the other, whoever of them has more larg
   ]);
 });
 
-test('a follower sends its leader a few large writes at a time, and those of clients that have gone not at all', () => {
+test('a follower forwards a few large writes at a time, and none whose client has left', () => {
   const { path, sent, submitLarge, handOver } = setUp(FOLLOWER);
   const sequences = () =>
     sent
@@ -176,7 +176,7 @@ test('a follower sends its leader a few large writes at a time, and those of cli
   assert.deepEqual(sequences(), [1, 2, 4]);
 });
 
-test('what may be lost with a broken connection to the leader keeps no other write from it', () => {
+test('writes that may be lost on a broken connection to the leader do not block other writes', () => {
   const { path, leader, sent, submitLarge, handOver } = setUp(FOLLOWER);
   for (const key of ['1', '2', '3', '4', '5', '6']) submitLarge(key);
   handOver();

@@ -27,7 +27,7 @@ const need = (right: Need['right'], key: string, end: string | null = null): Nee
   rangeEnd: end === null ? null : Buffer.from(end),
 });
 
-test('a range must be covered whole, by one grant or by several without a gap', () => {
+test('a range must be fully covered by one permission or by several without a gap', () => {
   const state = stateWith(grant('Read', 'a', 'c'), grant('ReadWrite', 'c', 'f'), grant('Read', 'x', null));
   assert.ok(permits(state, 'u', need('Read', 'a', 'f')));
   assert.ok(permits(state, 'u', need('Read', 'b')));
@@ -48,7 +48,7 @@ test('a range must be covered whole, by one grant or by several without a gap', 
   assert.ok(permits(stateWith(grant('Read', 'a', '\0')), 'u', need('Read', 'zz', '\0')));
 });
 
-test('a right to a range is a right to each of its keys, and to no other', () => {
+test('a permission for a range applies to exactly the keys in it', () => {
   const letters = 'abcdefgh';
   const ends = fc.option(fc.constantFrom(...letters.split(''), '\0'), { nil: null });
   const keys = fc.tuple(fc.constantFrom(...letters.split('')), ends);
@@ -65,7 +65,7 @@ test('a right to a range is a right to each of its keys, and to no other', () =>
   );
 });
 
-test('a transaction needs what all that it nests needs, whichever way it goes', () => {
+test('a transaction needs the permissions of all nested operations in both branches', () => {
   const put = (key: string, lease = 0n) =>
     ({
       kind: 'Put',

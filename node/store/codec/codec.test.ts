@@ -15,11 +15,11 @@ const example: Proposal = {
   command: put('a', 'b', { lease: 7n }),
 };
 
-test('a proposal is decoded as it was encoded', () => {
+test('a proposal survives an encoding round trip', () => {
   fc.assert(fc.property(proposals, (proposal) => assert.deepEqual(decodeProposal(encodeProposal(proposal)), proposal)));
 });
 
-test('a proposal cut short at any byte, or with a byte too many, is refused', () => {
+test('a proposal that is truncated at any byte or has a trailing byte is rejected', () => {
   fc.assert(
     fc.property(proposals, (proposal) => {
       const data = encodeProposal(proposal);
@@ -33,7 +33,7 @@ test('a proposal cut short at any byte, or with a byte too many, is refused', ()
   );
 });
 
-test('damaged bytes are refused with a typed error or decode to something, but never crash otherwise', () => {
+test('corrupt bytes either decode or fail with a typed error', () => {
   fc.assert(
     fc.property(proposals, fc.nat(), fc.integer({ min: 1, max: 255 }), (proposal, at, change) => {
       const data = encodeProposal(proposal);
@@ -47,7 +47,7 @@ test('damaged bytes are refused with a typed error or decode to something, but n
   );
 });
 
-test('a version, a flag or a kind of command of a later build is told apart from damage', () => {
+test('a version, flag or command kind from a later build is distinguished from corruption', () => {
   for (const [at, value] of [
     [0, 2],
     [1, 2],
@@ -59,14 +59,14 @@ test('a version, a flag or a kind of command of a later build is told apart from
   }
 });
 
-test('the bytes of an entry do not change between builds', () => {
+test('the encoding of an entry is stable across builds', () => {
   const fingerprint = '09'.repeat(32);
   const command = `0101${'0000000000000007'}01610162`;
   const expected = `0101${'0000000003e8'}${'0000000000ab'}${'000000000003'}016b${fingerprint}${command}`;
   assert.equal(encodeProposal(example).toString('hex'), expected);
 });
 
-test('the leader stamps its time into an encoded proposal, wherever its bytes lie', () => {
+test('the leader stamps its time into an encoded proposal at any buffer offset', () => {
   fc.assert(
     fc.property(proposals, fc.integer({ min: 0, max: 2 ** 48 - 1 }), (proposal, timeMs) => {
       const wire = Buffer.concat([Buffer.from('xyz'), encodeProposal(proposal)]);
@@ -77,7 +77,7 @@ test('the leader stamps its time into an encoded proposal, wherever its bytes li
   );
 });
 
-test('decoding copies no value', () => {
+test('decoding does not copy values', () => {
   const data = encodeProposal({ ...example, idempotency: null });
   const { command } = decodeProposal(data);
   assert.ok(command.kind === 'Put' && command.value !== 'Keep');

@@ -7,7 +7,7 @@ import { ByteReader } from './byte-reader.ts';
 import { ByteWriter } from './byte-writer.ts';
 import { readCommand, writeCommand } from './command-codec.ts';
 
-/** Lines as release 0.1.0 and its successors write and read them. A new command adds a line; none may ever change. */
+/** The encodings used by release 0.1.0 and later. A new command adds a line, and existing lines must never change. */
 const RELEASED = `
 Put 01030000000000000007016b0176
 Put 010c016b00
@@ -48,13 +48,13 @@ Replicate Attach 12d00f297b226b696e64223a22417474616368222c22736f75726365223a226
 SetLimit 11057465616d2f6400c801
 `;
 
-test('the bytes of each command stay as they are in the logs of released versions, and are read back', () => {
+test('each command encodes and decodes as in the logs of released versions', () => {
   const lines = everyCommand.map((command) => `${nameOf(command)} ${bytesOf(command).toString('hex')}`);
   assert.deepEqual(lines, RELEASED.trim().split('\n'));
   for (const command of everyCommand) assert.deepEqual(readCommand(new ByteReader(bytesOf(command))), command);
 });
 
-test('a put that both keeps a value and brings one is damage, and so it is with the lease', () => {
+test('a put that both keeps and sets its value or lease is rejected as corrupt', () => {
   const [keepsValue, keepsLease, lease] = ['04', '09', '0000000000000007'];
   for (const bytes of [`01${keepsValue}016b0176`, `01${keepsLease}${lease}016b0176`]) {
     assert.throws(() => readCommand(new ByteReader(Buffer.from(bytes, 'hex'))), DamagedRecord);

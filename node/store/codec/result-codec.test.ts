@@ -16,7 +16,7 @@ function assertRoundTrip(result: Result): void {
   }
 }
 
-test('an answer is decoded as it was encoded, and not at all when cut short', () => {
+test('a result survives an encoding round trip, and a truncated one is rejected', () => {
   fc.assert(
     fc.property(fc.array(keyProposals, { minLength: 1, maxLength: 12 }), (proposals) => {
       const model = new Model();

@@ -10,7 +10,7 @@ import type { Command, Result } from '../types.ts';
 const SOURCE = 'another cluster';
 const everything = rangeOf({ key: Buffer.from([0]), rangeEnd: Buffer.from([0]) });
 
-/** What happens between two batches of the store that follows. */
+/** An event between two batches of the standby. */
 type Trouble = 'None' | 'Restart' | 'Crash' | 'Repeat' | 'Settle' | 'Compact';
 
 const plans = fc.record({
@@ -25,7 +25,7 @@ const plans = fc.record({
   maxHeldEvents: fc.constantFrom(undefined, 1, 2, 4),
 });
 
-test('a store that repeats another one is the same at each revision, and goes on as that one would', async () => {
+test('a standby matches its source at every revision and behaves the same afterwards', async () => {
   await fc.assert(
     fc.asyncProperty(plans, async ({ before, after, compactAt, sizes, troubles, maxHeldEvents }) => {
       const options = { ...STORE_OPTIONS, maxHeldEvents };
@@ -45,7 +45,7 @@ test('a store that repeats another one is the same at each revision, and goes on
         const drawn = troubles[n % troubles.length]!;
         const trouble = drawn === 'Crash' && crashesLeft-- <= 0 ? 'None' : drawn;
         const end = start + sizes[n % sizes.length]!;
-        // A crash is survived by what was written out alone, and the rest is repeated.
+        // Only the changes written to the engine survive a crash. The rest is replayed.
         const kept = trouble === 'Crash' ? await copyOf(follower.engine) : null;
         const from = trouble === 'Repeat' ? Math.max(0, start - 3) : start;
         const results = await follower.applyAll(replays.slice(from, end));
@@ -87,7 +87,9 @@ async function itemsAt({ store }: StoreUnderTest, revision: number): Promise<unk
   return (await store.range({ ...everything, revision })).items;
 }
 
-/** Leases end by the entry that granted them, which is another one here, and history may be shorter. */
+/**
+ * Excludes commands whose results may differ on the standby, which has other lease epochs and possibly less history.
+ */
 function isAlike(command: Command): boolean {
   if (command.kind === 'LeaseExpire' || command.kind === 'Compact') return false;
   const text = JSON.stringify(command, (_, value) => (typeof value === 'bigint' ? String(value) : value));

@@ -45,7 +45,7 @@ async function follower(): Promise<StoreUnderTest> {
 
 const codeOf = (result: Result): string | null => (result.kind === 'Failed' ? result.code : null);
 
-test('while a store follows another one, nobody else changes its keys and leases', async () => {
+test('a standby rejects all other changes to its keys and leases', async () => {
   const subject = await follower();
   await subject.apply({ ...replay(1, 5, putEvent('a', 5)), leases: [{ id: 7n, ttlSeconds: 60 }] });
   await subject.reopen();
@@ -67,7 +67,7 @@ test('while a store follows another one, nobody else changes its keys and leases
   assert.equal(codeOf(await subject.apply(replay(5, 7, putEvent('b', 7)))), 'follower');
 });
 
-test('what is not the next revision of the very store that is followed is refused, and what is known is passed over', async () => {
+test('a standby accepts only the next revision of its own source, and skips revisions that it already has', async () => {
   const subject = await follower();
   const first = replay(1, 4, putEvent('a', 4, { createRevision: 2, version: 3 }));
   assert.deepEqual(await subject.apply(first), { kind: 'Follow', revision: 4 });
@@ -86,7 +86,7 @@ test('what is not the next revision of the very store that is followed is refuse
   });
 });
 
-test('a transaction of etcd may delete a key and put it again', async () => {
+test('a replayed etcd transaction may delete a key and put it again', async () => {
   const subject = await follower();
   await subject.apply(replay(1, 2, putEvent('a', 2)));
   await subject.apply(replay(2, 3, deletionOf(Buffer.from('a'), 3), putEvent('a', 3)));
@@ -104,7 +104,7 @@ test('a transaction of etcd may delete a key and put it again', async () => {
   assert.deepEqual([await versionAt(3), await versionAt(4)], [[3, 3, 1], undefined]);
 });
 
-test('a revision that deletes very many keys is repeated in little memory, and a watch is told of each', async () => {
+test('a large delete is replayed in little memory, and a watch gets every event', async () => {
   const subject = await follower();
   const keys = Array.from({ length: 2500 }, (_, n) => `k${String(n).padStart(4, '0')}`);
   await subject.apply(replay(1, 2, ...keys.map((key) => putEvent(key, 2)), putEvent('k0500x', 2)));
@@ -126,7 +126,7 @@ test('a revision that deletes very many keys is repeated in little memory, and a
   );
 });
 
-test('a lease that has ended there ends here once it has no keys', async () => {
+test('a lease that ended on the source ends on the standby once it has no keys', async () => {
   const subject = await follower();
   const leases = [{ id: 7n, ttlSeconds: 60 }];
   await subject.apply({ ...replay(1, 2, putEvent('a', 2, { lease: 7n }), putEvent('b', 2, { lease: 8n })), leases });
@@ -141,11 +141,11 @@ test('a lease that has ended there ends here once it has no keys', async () => {
   assert.equal(subject.store.stats().leaseCount, 0);
 });
 
-test('a lease ends with the revision that deletes its many keys, whether or not rows of earlier deletes lie between them', async () => {
+test('a lease ends with the revision that deletes its many keys, even with tombstoned rows between them', async () => {
   const keys = Array.from({ length: 1001 }, (_, n) => `k${1000 + n}`);
   const deletions = (gone: readonly string[], revision: number): KeyEvent[] =>
     gone.map((key) => deletionOf(Buffer.from(key), revision));
-  // How far a member has come with these rows is its own affair, and decides in which way it deletes the keys.
+  // Each member converts tombstoned rows at its own pace, which determines how it deletes the keys.
   for (const isSettled of [false, true]) {
     const subject = await follower();
     const between = keys.map((key) => `k1999${key}`);
@@ -159,7 +159,7 @@ test('a lease ends with the revision that deletes its many keys, whether or not 
   }
 });
 
-test('a store that is switched to gives each lease its whole time, and no revision twice where it may lack some', async () => {
+test('promotion resets every lease to its full TTL, and reuses no revision if some may be missing', async () => {
   const subject = await follower();
   await subject.apply({ ...replay(1, 2, putEvent('a', 2)), leases: [{ id: 7n, ttlSeconds: 60 }] });
   await subject.apply({ kind: 'LeaseCheckpoint', leases: [{ id: 7n, remainingSeconds: 5 }] });
@@ -174,7 +174,7 @@ test('a store that is switched to gives each lease its whole time, and no revisi
   assert.deepEqual(await subject.apply(put('a', 'y')), { kind: 'Put', revision: REVISION_GAP + 3, previous: null });
 });
 
-test('users and roles of the store that is followed take the place of those that were here', async () => {
+test("the source's users and roles replace those of the standby", async () => {
   const subject = await StoreUnderTest.found();
   const auth: AuthState = { ...NO_AUTH, revision: 9, roles: [{ name: 'r', permissions: [] }] };
   await subject.apply(follow(SOURCE, 1, { auth }));

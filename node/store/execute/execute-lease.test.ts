@@ -19,7 +19,7 @@ import type { Command } from '../types.ts';
 const OPTIONS = { ...STORE_OPTIONS, maxHeldEvents: 10 };
 const REVOKE: Command = { kind: 'LeaseRevoke', id: 7n };
 
-/** A store with 1500 keys of a lease. Others lie between the last of them. */
+/** A store with 1500 keys on one lease. The last of them are interleaved with other keys. */
 async function leased(): Promise<StoreUnderTest> {
   const subject = await StoreUnderTest.found(OPTIONS);
   await subject.apply({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
@@ -30,7 +30,7 @@ async function leased(): Promise<StoreUnderTest> {
   return subject;
 }
 
-test('a lease with very many keys ends in one revision, and its keys are written in pieces', async () => {
+test('a lease with very many keys ends in one revision, and its deletes are written in chunks', async () => {
   const subject = await leased();
   const { engine, store } = subject;
   const { revision } = store;
@@ -41,7 +41,7 @@ test('a lease with very many keys ends in one revision, and its keys are written
     return write(operations);
   };
   const watch = store.watch({ ...range('k00998', 'k01001'), startRevision: 0, returnPrevious: false });
-  // The second put moves the lease's first key, and the third makes a new one among the others.
+  // The second put moves the lease's first key, and the third creates a new key among the others.
   const results = await subject.applyAll([
     put('k00000', 'y'),
     put('k00999+', 'y', { lease: 7n }),
@@ -63,7 +63,7 @@ test('a lease with very many keys ends in one revision, and its keys are written
   assert.equal(store.stats().keyCount, 5);
 });
 
-test('a lease whose keys lie together ends with as little as one with a few keys: their events follow in small steps', async () => {
+test('a lease with many contiguous keys ends as cheaply as a small one, and its events follow in small steps', async () => {
   const subject = await StoreUnderTest.found(OPTIONS);
   await subject.apply({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
   const numbered = Array.from({ length: 2500 }, (_, n) => `k${String(n).padStart(5, '0')}`);
@@ -82,7 +82,7 @@ test('a lease whose keys lie together ends with as little as one with a few keys
   assert.deepEqual(result, { kind: 'Leases', revision: store.revision, affected: [7n] });
   assert.ok(sizes.length === 1 && sizes[0]! < 10, `${sizes} rows were written`);
   assert.deepEqual(await subject.values(range('a', 'zz')), ['j=1', 'l=1']);
-  // The lease may be granted anew, and has none of these keys then.
+  // If the lease is granted again, it has none of these keys.
   await subject.apply({ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 });
   await subject.apply(put('k01000', 'y', { lease: 7n }));
   assert.deepEqual((await store.leaseKeys(7n)).map(String), ['k01000']);
@@ -95,7 +95,7 @@ test('a lease whose keys lie together ends with as little as one with a few keys
   );
 });
 
-test('a crash while a lease with very many keys ends leaves nothing, and the entry is carried out again', async () => {
+test('a crash while a large lease ends is rolled back, and the entry is applied again', async () => {
   for (let failing = 0; ; failing += 1) {
     const { engine, store } = await leased();
     const before = engine.rows;
@@ -120,7 +120,7 @@ test('a crash while a lease with very many keys ends leaves nothing, and the ent
   }
 });
 
-test('a crash while a lease ends beside a range that is being cleared brings back nothing of that range', async () => {
+test('a crash while a lease ends does not restore keys under a pending range tombstone', async () => {
   const subject = await leased();
   const { engine, store } = subject;
   await subject.apply({ kind: 'LeaseGrant', id: 8n, ttlSeconds: 60 });
@@ -136,7 +136,7 @@ test('a crash while a lease ends beside a range that is being cleared brings bac
   assert.deepEqual([await reopened.leaseKeys(7n), reopened.stats().leaseCount], [[], 0]);
 });
 
-test('earlier releases refuse what a crash leaves of a lease that was about to end', async () => {
+test('earlier releases refuse the state left by a crash while a lease ends', async () => {
   const { engine, store } = await leased();
   const left = await crashAfterPiece(engine, () => store.apply([entry(store.appliedIndex + 1, REVOKE)]));
   assert.equal((await left.get(appliedRowKey))![0], 2);
@@ -144,7 +144,7 @@ test('earlier releases refuse what a crash leaves of a lease that was about to e
   assert.equal((await left.get(appliedRowKey))![0], 1);
 });
 
-/** What is left where the process ends once the first piece is written. */
+/** The engine's state if the process crashes after the first chunk is written. */
 async function crashAfterPiece(engine: MemoryEngine, apply: () => Promise<unknown>): Promise<MemoryEngine> {
   let hasPiece = false;
   engine.beforeWrite = async () => {

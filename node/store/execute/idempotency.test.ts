@@ -13,7 +13,7 @@ async function answerRows({ engine, store }: StoreUnderTest): Promise<number> {
   return engine.rows.filter(({ key }) => key[0] === 0x64).length;
 }
 
-test('a repeated request gets the first answer and changes nothing, also after a restart', async () => {
+test('a retry gets the original result and changes nothing, even after a restart', async () => {
   const subject = await StoreUnderTest.found();
   const first = await subject.apply(put('a', '1', { returnPrevious: true }), keyed('k'));
   await subject.apply(put('a', '2'));
@@ -24,7 +24,7 @@ test('a repeated request gets the first answer and changes nothing, also after a
   assert.equal(subject.store.revision, 3);
 });
 
-test('a repeated request gets the first answer before the engine has it, and nothing is written for that', async () => {
+test('a retry gets the original result before it reaches the engine, without forcing a write', async () => {
   const subject = await StoreUnderTest.found();
   subject.engine.beforeWrite = () => assert.fail('a write was asked for');
   const first = await subject.apply(put('a', '1'), keyed('k'));
@@ -33,14 +33,14 @@ test('a repeated request gets the first answer before the engine has it, and not
   assert.equal(subject.store.revision, 3);
 });
 
-test('a repeat within one batch is answered once', async () => {
+test('a retry within the same batch is executed only once', async () => {
   const subject = await StoreUnderTest.found();
   const [first, second] = await subject.applyAll([put('a', '1'), put('a', '1')], keyed('k'));
   assert.deepEqual(second, first);
   assert.equal(subject.store.revision, 2);
 });
 
-test('the same key with another request is refused', async () => {
+test('reusing an idempotency key for a different request is rejected', async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply(put('a', '1'), keyed('k'));
   const other = { idempotency: { key: 'k', fingerprint: Buffer.alloc(32, 2) } };
@@ -48,7 +48,7 @@ test('the same key with another request is refused', async () => {
   assert.equal(result.kind === 'Failed' && result.code, 'idempotency_key_reused');
 });
 
-test('a refusal that the state decided is remembered, one that the request alone decides need not be', async () => {
+test('a failure that depends on the state is stored, and one that depends only on the request is not required to be', async () => {
   const subject = await StoreUnderTest.found();
   const refused = await subject.apply({ kind: 'LeaseRevoke', id: 5n }, keyed('k'));
   await subject.apply({ kind: 'LeaseGrant', id: 5n, ttlSeconds: 10 });
@@ -57,7 +57,7 @@ test('a refusal that the state decided is remembered, one that the request alone
   assert.equal(subject.store.stats().answerCount, 1);
 });
 
-test('every kind of command is answered again', async () => {
+test('the result of every command kind is returned again on a retry', async () => {
   const subject = await StoreUnderTest.found();
   const commands = [
     put('a', 'x'.repeat(3000)),
@@ -81,7 +81,7 @@ test('every kind of command is answered again', async () => {
   }
 });
 
-test('answers are kept for ten minutes of leader time, gone after twenty, and time never goes back', async () => {
+test('results are kept for ten minutes of leader time and gone after twenty, and leader time never goes backward', async () => {
   const subject = await StoreUnderTest.found();
   const startMs = 7 * PERIOD + PERIOD - 1;
   const first = await subject.apply(put('a', '1'), keyed('k', startMs));
@@ -95,7 +95,7 @@ test('answers are kept for ten minutes of leader time, gone after twenty, and ti
   assert.notDeepEqual(second, first);
 });
 
-test('an answer is never dropped early nor kept past two periods', () => {
+test('a result is never dropped early or kept for more than two periods', () => {
   fc.assert(
     fc.property(fc.array(fc.nat(PERIOD / 2), { maxLength: 80 }), (gapsMs) => {
       const answers = new IdempotentResults(
@@ -126,7 +126,7 @@ test('an answer is never dropped early nor kept past two periods', () => {
   );
 });
 
-test('over the limit new keys are refused and old ones still answered, until a period has gone', () => {
+test('at the limit, new keys are rejected and existing ones are still served until a period expires', () => {
   const empty = { keys: 0, sizeBytes: 0 };
   for (const limits of [
     { keys: 2, sizeBytes: 1e9 },
@@ -142,7 +142,7 @@ test('over the limit new keys are refused and old ones still answered, until a p
   }
 });
 
-test('a leader time far ahead empties the window without counting through it', () => {
+test('a large jump in leader time empties the window without iterating over each period', () => {
   const window = {
     generation: 3,
     answers: [

@@ -44,11 +44,11 @@ const commands: fc.Arbitrary<Command> = fc.oneof(
   },
   { weight: 2, arbitrary: ids.map((id) => ({ kind: 'LeaseGrant' as const, id, ttlSeconds: 60 })) },
   { weight: 2, arbitrary: ids.map((id) => ({ kind: 'LeaseRevoke' as const, id })) },
-  // Together they have all keys, with which a range is cleared.
+  // Together, these leases hold all keys, which creates a range tombstone.
   { weight: 1, arbitrary: fc.constant({ kind: 'LeaseExpire' as const, leases: FIRST_LEASES }) },
 );
 
-test('wherever the process ends between two writes of large deletes, the log leads to the same rows', async () => {
+test('after a crash between any two writes of large deletes, replaying the log produces the same rows', async () => {
   const sizes = fc.array(fc.integer({ min: 1, max: 5 }), { minLength: 1, maxLength: 4 });
   const writesUntilCrash = fc.array(fc.nat(9), { maxLength: 9 });
   await fc.assert(
@@ -91,7 +91,7 @@ function endAfter(engine: MemoryEngine, writes: number): void {
   };
 }
 
-/** Applies what the store lacks, in batches of these sizes, and settles a little after most of them. */
+/** Applies the missing entries in batches of these sizes, with a few tombstone steps after most batches. */
 async function applyIn(store: Store, entries: readonly CommittedEntry[], sizes: readonly number[]): Promise<void> {
   for (let n = 0; store.appliedIndex <= entries.length; n += 1) {
     const start = store.appliedIndex - 1;

@@ -33,7 +33,7 @@ async function filled(keys: number, lease = 0n): Promise<StoreUnderTest> {
   return subject;
 }
 
-test('a delete of many keys takes as little as one of a few: their events follow in small steps', async () => {
+test('a large delete is as cheap as a small one, and its events follow in small steps', async () => {
   const subject = await filled(2500);
   const { engine, store } = subject;
   const sizes: number[] = [];
@@ -48,7 +48,7 @@ test('a delete of many keys takes as little as one of a few: their events follow
   assert.ok(sizes.length === 1 && sizes[0]! < 10, `${sizes} rows were written`);
   assert.deepEqual(await subject.values(range('a', 'zz')), ['a=1', 'z=1']);
   assert.equal(store.stats().keyCount, 2);
-  // Earlier releases refuse a state of version 2. They would take the rows that are still there for keys.
+  // Earlier releases refuse metadata version 2, because they would mistake the tombstoned rows for live keys.
   assert.equal((await engine.get(appliedRowKey))![0], 2);
   let steps = 0;
   while (await store.settleStep(100)) steps += 1;
@@ -56,7 +56,7 @@ test('a delete of many keys takes as little as one of a few: their events follow
   assert.ok(steps >= 25 && Math.max(...sizes) < 310, `${steps} steps, at most ${Math.max(...sizes)} rows`);
 });
 
-test('a large delete leaves the same rows as one whose events were held, wherever a crash interrupts it', async () => {
+test('a large delete produces the same rows as an in-memory delete, wherever a crash interrupts it', async () => {
   const held = await filled(30, 7n);
   held.store = await Store.open(held.engine, STORE_OPTIONS);
   await held.apply(del('k', 'l'));
@@ -90,7 +90,7 @@ test('a large delete leaves the same rows as one whose events were held, whereve
   }
 });
 
-test('a key is put again into a range that is being cleared, after the event of its delete and long before that of the last', async () => {
+test('a put under a range tombstone waits for the delete event of its own key, but not for the whole range', async () => {
   const subject = await filled(300);
   const { revision } = subject.store;
   const watch = subject.store.watch({ ...span('k00002', null), startRevision: 0, returnPrevious: true });
@@ -115,7 +115,7 @@ test('a key is put again into a range that is being cleared, after the event of 
   assert.equal(subject.store.isSettled, false);
 });
 
-test('puts into a range that is being cleared do as little as a few keys take, wherever they are', async () => {
+test('a put anywhere under a range tombstone converts only a few keys', async () => {
   const subject = await filled(2500, 7n);
   await subject.reopen(OPTIONS);
   while (await subject.store.learnKeysStep(1000));
@@ -139,11 +139,11 @@ test('puts into a range that is being cleared do as little as a few keys take, w
   assert.equal((await subject.store.leaseKeys(7n)).length, 6);
 });
 
-test('keys are counted right after two large deletes in one transaction, whenever their blocks are cut meanwhile', async () => {
+test('key counts are correct after two large deletes in one transaction, whenever their blocks are split', async () => {
   for (let cutAt = 0; ; cutAt += 1) {
     const subject = await StoreUnderTest.found(OPTIONS);
     const { engine, store } = subject;
-    // Keys that come in descending order stay in one block until it is cut.
+    // Keys inserted in descending order stay in one block until it is split.
     const keys = ['k', 'm', 'z'].flatMap((letter) => Array.from({ length: 15 }, (_, n) => `${letter}${10 + n}`));
     await subject.applyAll(keys.toReversed().map((key) => put(key, 'x')));
     const learnKeys = async (): Promise<void> => {
@@ -166,7 +166,7 @@ test('keys are counted right after two large deletes in one transaction, wheneve
   }
 });
 
-test('what follows a large delete in its transaction sees it', async () => {
+test('later operations of a transaction see its large delete', async () => {
   const subject = await filled(30);
   const { revision } = subject.store;
   const result = await subject.apply(
@@ -189,7 +189,7 @@ test('what follows a large delete in its transaction sees it', async () => {
   assert.equal(subject.store.revision, revision + 1);
 });
 
-test('the versions that a large delete returns are those that were there', async () => {
+test('a large delete returns the previous versions of its keys', async () => {
   const subject = await filled(30);
   const result = await subject.apply({ ...del('k', 'l'), returnPrevious: true });
   assert.ok(result.kind === 'DeleteRange');
@@ -199,7 +199,7 @@ test('the versions that a large delete returns are those that were there', async
   );
 });
 
-test('entries after a large delete find its keys gone, and the past still has them', async () => {
+test('later entries do not see the keys of a large delete, but historical reads do', async () => {
   const subject = await filled(30);
   const { revision } = subject.store;
   const results = await subject.applyAll([put('k00001', 'y'), del('k', 'l'), put('k00001', 'z'), put('k00002', 'z')]);
@@ -220,7 +220,7 @@ test('entries after a large delete find its keys gone, and the past still has th
   assert.equal(`${past.items[1]?.value}`, 'y');
 });
 
-test('a transaction that only reads finds the keys of a large delete gone', async () => {
+test('a read-only transaction does not see the keys of a large delete', async () => {
   const subject = await filled(30);
   await subject.apply(del('k', 'l'));
   const compares = [{ ...span('k00001', null), target: 'Version' as const, comparison: 'Equal' as const, number: 0 }];
@@ -232,7 +232,7 @@ test('a transaction that only reads finds the keys of a large delete gone', asyn
   );
 });
 
-test('deletes that are large only together find what was put just before them', async () => {
+test('deletes that are large only in combination see the puts just before them', async () => {
   const subject = await filled(12);
   const parts = ['k', 'k00003', 'k00006', 'k00009', 'l'];
   const deletes = parts.slice(1).map((end, n) => del(parts[n]!, end));
@@ -244,7 +244,7 @@ test('deletes that are large only together find what was put just before them', 
   assert.equal(result.kind === 'Put' && result.previous, null);
 });
 
-test('a restart finds every range that a transaction has cleared, whichever of them were empty', async () => {
+test('a restart restores every range tombstone of a transaction, even if some ranges were empty', async () => {
   const subject = await filled(30);
   await subject.apply(txn(del('k', 'l'), del('k', 'l'), del('j', 'zz')));
   await subject.store.writeBack();
@@ -258,7 +258,7 @@ test('a restart finds every range that a transaction has cleared, whichever of t
   }
 });
 
-test('the keys of a lease that are read while a range is cleared do not come back', async () => {
+test('reading the keys of a lease during a large delete does not bring them back', async () => {
   const subject = await filled(30, 7n);
   await subject.apply(del('k', 'l'));
   const { engine, store } = subject;
@@ -275,7 +275,7 @@ test('the keys of a lease that are read while a range is cleared do not come bac
   assert.equal(store.isSettled, true);
 });
 
-test('keys are learnt only once those of a large delete are away', async () => {
+test('background key scans wait until a large delete has finished', async () => {
   const subject = await filled(30);
   await subject.apply(del('k', 'l'));
   await subject.reopen(OPTIONS);
@@ -292,7 +292,7 @@ test('keys are learnt only once those of a large delete are away', async () => {
   assert.equal(await store.learnKeysStep(1), true);
 });
 
-test('watches of other keys do not wait until a range is cleared, however far back they begin', async () => {
+test('watches on other keys do not wait for a range tombstone, whatever their start revision', async () => {
   const subject = await filled(30);
   const { revision } = subject.store;
   await subject.apply(del('k', 'l'));

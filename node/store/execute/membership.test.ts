@@ -20,25 +20,25 @@ function refusal(membership: Membership, change: MembershipChange): string {
   return result.code;
 }
 
-test('a new member is a learner under an id that was never used', () => {
+test('a new member is a learner with an unused ID', () => {
   const { membership: without } = changed(changed(INITIAL_MEMBERS, newcomer).membership, { kind: 'Remove', id: 4 });
   const { membership, id } = changed(without, newcomer);
   assert.equal(id, 5);
   assert.deepEqual(configurationOf(membership), { voters: [1, 2, 3], leaving: null, learners: [5] });
 });
 
-test('a name, an address or an incarnation that is held is refused', () => {
+test('a name, address or incarnation that is in use is rejected', () => {
   for (const held of [{ name: 'n2' }, { peerAddress: 'n2:1' }, { incarnation: 'i2' }]) {
     assert.equal(refusal(INITIAL_MEMBERS, { ...newcomer, ...held }), 'member_exists');
   }
 });
 
-test('a change made for another membership is void', () => {
+test('a change for a different config index is rejected', () => {
   const result = applyMembershipChange(INITIAL_MEMBERS, newcomer, 7, 9);
   assert.equal('kind' in result && result.code, 'config_index_mismatch');
 });
 
-test('a learner is promoted, a voter is not, a stranger is not found', () => {
+test('only a learner can be promoted, and an unknown member is not found', () => {
   const { membership } = changed(INITIAL_MEMBERS, newcomer);
   assert.deepEqual(changed(membership, { kind: 'Promote', id: 4 }).membership.voters, [1, 2, 3, 4]);
   assert.equal(refusal(membership, { kind: 'Promote', id: 1 }), 'not_a_learner');
@@ -47,7 +47,7 @@ test('a learner is promoted, a voter is not, a stranger is not found', () => {
   assert.equal(refusal(membership, { kind: 'ReplaceVoters', voters: [1, 9] }), 'member_not_found');
 });
 
-test('the last voter stays', () => {
+test('the last voter cannot be removed', () => {
   const alone = changed(changed(INITIAL_MEMBERS, { kind: 'Remove', id: 1 }).membership, {
     kind: 'Remove',
     id: 2,
@@ -56,7 +56,7 @@ test('the last voter stays', () => {
   assert.equal(refusal(alone, { kind: 'ReplaceVoters', voters: [] }), 'last_voter');
 });
 
-test('a replacement of one voter by another is joint, and the one left out goes when it ends', () => {
+test('replacing one voter with another is a joint change, which removes the old voter when it ends', () => {
   const { membership } = changed(INITIAL_MEMBERS, newcomer);
   const joint = changed(membership, { kind: 'ReplaceVoters', voters: [4, 2, 1] }).membership;
   assert.deepEqual(configurationOf(joint), { voters: [1, 2, 4], leaving: [1, 2, 3], learners: [] });
@@ -70,7 +70,7 @@ test('a replacement of one voter by another is joint, and the one left out goes 
   assert.deepEqual(leaveJoint(left, 51), left);
 });
 
-test('a replacement that differs by one voter is simple', () => {
+test('a replacement that differs by one voter needs no joint configuration', () => {
   const fewer = changed(INITIAL_MEMBERS, { kind: 'ReplaceVoters', voters: [1, 3] }).membership;
   assert.deepEqual(fewer.leaving, null);
   assert.deepEqual(
@@ -79,7 +79,7 @@ test('a replacement that differs by one voter is simple', () => {
   );
 });
 
-test('whatever changes are made, a membership stays whole', () => {
+test('the membership stays valid after any sequence of changes', () => {
   fc.assert(
     fc.property(memberships, fc.array(membershipChanges, { maxLength: 15 }), (start, changes) => {
       let membership = start;
@@ -126,7 +126,7 @@ function symmetricDifference(a: readonly number[], b: readonly number[]): number
 
 const unclaimed: MembershipChange = { kind: 'AddUnclaimed', peerAddress: 'n4:1' };
 
-test('a place that nobody has claimed goes to whoever is added from its address', () => {
+test('an unclaimed member is claimed by the next member added with its address', () => {
   const { membership: waiting, id } = changed(INITIAL_MEMBERS, unclaimed);
   assert.equal(id, 4);
   assert.deepEqual(waiting.members.at(-1), { id: 4, name: '', peerAddress: 'n4:1', incarnation: '' });
@@ -139,7 +139,7 @@ test('a place that nobody has claimed goes to whoever is added from its address'
   assert.equal(refusal(waiting, { ...newcomer, name: 'n1' }), 'member_exists');
 });
 
-test('a place that nobody has claimed gets no vote, and can be removed', () => {
+test('an unclaimed member cannot become a voter but can be removed', () => {
   const { membership: waiting } = changed(INITIAL_MEMBERS, unclaimed);
   assert.equal(refusal(waiting, unclaimed), 'member_exists');
   assert.equal(refusal(waiting, { kind: 'Promote', id: 4 }), 'invalid_request');
@@ -147,7 +147,7 @@ test('a place that nobody has claimed gets no vote, and can be removed', () => {
   assert.deepEqual(changed(waiting, { kind: 'Remove', id: 4 }).membership.members, INITIAL_MEMBERS.members);
 });
 
-test('a member gets another address, unless it is held', () => {
+test("a member's address can be updated unless the new one is in use", () => {
   const { membership } = changed(INITIAL_MEMBERS, { kind: 'UpdateAddress', id: 2, peerAddress: 'moved:1' });
   assert.equal(membership.members[1]?.peerAddress, 'moved:1');
   assert.equal(changed(membership, { kind: 'UpdateAddress', id: 2, peerAddress: 'moved:1' }).id, 2);

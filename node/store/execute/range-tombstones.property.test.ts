@@ -63,7 +63,7 @@ const acts: fc.Arbitrary<Act> = fc.oneof(
 );
 const looks = fc.record({ key: keys, end: ends, revisionsBack: fc.nat(10) });
 
-test('whatever is left of large deletes, nobody sees a difference to deletes whose events were made at once', async () => {
+test('pending range tombstones are indistinguishable from deletes whose events were created immediately', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(fc.tuple(acts, looks), { minLength: 3, maxLength: 30 }),

@@ -21,7 +21,7 @@ function codeOf(result: Result | null): string {
   return result?.kind === 'Failed' ? result.code : 'ok';
 }
 
-test('a transaction takes one revision for all that it writes, and none for reading', async () => {
+test('all writes of a transaction share one revision, and reads consume none', async () => {
   const subject = await StoreUnderTest.found();
   const result = await subject.apply(txn([put('a', '1'), range('a'), txn([put('b', '2')]), del('x')]));
   assert.ok(result.kind === 'Txn');
@@ -33,7 +33,7 @@ test('a transaction takes one revision for all that it writes, and none for read
   assert.equal(subject.store.revision, 2);
 });
 
-test('nested compares too see the state before the transaction', async () => {
+test('nested comparisons also see the state before the transaction', async () => {
   const subject = await StoreUnderTest.found();
   const inner = txn([put('c', 'unseen')], [modIs('a', 0)], [put('c', 'seen')]);
   const result = await subject.apply(txn([put('a', '1'), inner]));
@@ -41,7 +41,7 @@ test('nested compares too see the state before the transaction', async () => {
   assert.deepEqual(await subject.values(range('c')), ['c=unseen']);
 });
 
-test('a compare over a range holds when every key satisfies it; an empty range compares as zeros', async () => {
+test('a comparison over a range requires every key to satisfy it, and an empty range compares as 0', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll([put('a1', 'x'), put('a2', 'x')]);
   const holds = async (compare: Compare): Promise<boolean> => {
@@ -63,7 +63,7 @@ test('a compare over a range holds when every key satisfies it; an empty range c
   assert.equal(await holds(value('z', null, '')), false);
 });
 
-test('what refuses a transaction refuses all of it, wherever it stands', async () => {
+test('a failure of any operation rejects the whole transaction', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll([put('a', '1'), put('a', '2'), { kind: 'Compact', revision: 3 }]);
   const rows = subject.engine.rows.filter(({ key }) => key[0] !== 0x6d);
@@ -87,13 +87,13 @@ test('what refuses a transaction refuses all of it, wherever it stands', async (
   assert.equal(subject.store.revision, 3);
 });
 
-test('the branch that does not run refuses nothing but what is wrong in itself', async () => {
+test('the branch that does not run is checked only for static errors', async () => {
   const subject = await StoreUnderTest.found();
   assert.equal(codeOf(await subject.apply(txn([], [], [range('a', null, { revision: 99 })]))), 'ok');
   assert.equal(codeOf(await subject.apply(txn([], [], [put('a', '1'), put('a', '2')]))), 'duplicate_key');
 });
 
-test('two branches may write the same key, what is outside of them may not', () => {
+test('both branches may write the same key, but no operation outside them may also write it', () => {
   assert.equal(validate(txn([put('a', '1')], [], [put('a', '2')])), null);
   assert.equal(validate(txn([txn([put('a', '1')], [], [put('a', '2')])])), null);
   assert.equal(validate(txn([del('a'), del('a', 'b')])), null);
@@ -102,7 +102,7 @@ test('two branches may write the same key, what is outside of them may not', () 
   assert.equal(validate(txn([txn([put('a', '1')]), txn([put('a', '1')])]))?.code, 'duplicate_key');
 });
 
-test('operations are counted along each way down', () => {
+test('operations are counted along each nesting path', () => {
   const many = (count: number): TxnOperation[] => Array.from({ length: count }, (_, n) => range(`k${n}`));
   assert.equal(validate(txn(many(DEFAULT_TXN_OPERATIONS))), null);
   assert.equal(validate(txn(many(DEFAULT_TXN_OPERATIONS + 1)))?.code, 'invalid_request');
@@ -114,7 +114,7 @@ test('operations are counted along each way down', () => {
   assert.equal(validate(txn([deep]))?.code, 'invalid_request');
 });
 
-test('commands that say nonsense are refused at the door', () => {
+test('validation rejects malformed commands', () => {
   const nonsense = [
     put('', 'x'),
     put('a', '', { lease: 2n ** 63n }),
@@ -131,7 +131,7 @@ test('commands that say nonsense are refused at the door', () => {
   for (const command of nonsense) assert.equal(validate(command)?.code, 'invalid_request');
 });
 
-test('a write that would answer more than every member should hold is refused, and writes nothing', async () => {
+test('a write whose result would be too large is rejected and changes nothing', async () => {
   const subject = await StoreUnderTest.found();
   const value = 'x'.repeat(MAX_WRITE_RESULT_BYTES / 16);
   await subject.applyAll(Array.from({ length: 8 }, (_, n) => put(`a${n}`, value)));
@@ -159,7 +159,7 @@ test('a write that would answer more than every member should hold is refused, a
   assert.equal(codeOf(await subject.apply(del('b', 'c'))), 'ok');
 });
 
-test('a transaction that only reads says the same beside the log as in it', async () => {
+test('a read-only transaction returns the same result with or without the log', async () => {
   const before = fc.array(keyCommands, { maxLength: 12 });
   const reads = txns.map(readsOf);
   await fc.assert(
@@ -175,7 +175,7 @@ test('a transaction that only reads says the same beside the log as in it', asyn
   );
 });
 
-test('what would write is not read beside the log', async () => {
+test('a transaction that may write cannot bypass the log', async () => {
   const { store } = await StoreUnderTest.found();
   assert.throws(() => store.read(txn([txn([], [], [put('a', '1')])])), /only the log/);
 });

@@ -25,7 +25,7 @@ async function attachedKeys(reader: EngineReader, ids: readonly bigint[]): Promi
   return found;
 }
 
-/** Counts the reads of an engine, and the rows that they brought. */
+/** Counts an engine's scans and the rows that they return. */
 function counting(reader: EngineReader): { reader: EngineReader; scans: number; rows: number } {
   const counted = {
     scans: 0,
@@ -45,7 +45,7 @@ function counting(reader: EngineReader): { reader: EngineReader; scans: number; 
   return counted;
 }
 
-test('the keys of any leases are found, whatever lies between them', async () => {
+test('the keys of any set of leases are found, whatever other leases lie between them', async () => {
   const ids = fc.array(fc.bigInt(1n, 300n), { minLength: 1, maxLength: 200 });
   const attachments = fc.array(fc.tuple(fc.bigInt(1n, 300n), fc.nat(2000)), { maxLength: 3000 });
   await fc.assert(
@@ -59,7 +59,7 @@ test('the keys of any leases are found, whatever lies between them', async () =>
   );
 });
 
-test('leases that lie side by side cost few reads, and those far apart no more than one each', async () => {
+test('adjacent leases cost few reads, and distant ones at most one each', async () => {
   const all = Array.from({ length: 20_000 }, (_, n) => BigInt(n + 1));
   const counted = counting(await engineWith(all.map((id) => [id, 'k'])));
   assert.equal((await attachedKeys(counted.reader, all.slice(0, 1000))).length, 1000);
@@ -77,7 +77,7 @@ test('a lease with many keys is read in large pages', async () => {
   assert.equal(counted.scans, 11);
 });
 
-test('an entry that ends a thousand leases asks the engine a few times', async () => {
+test('an entry that ends a thousand leases needs only a few engine reads', async () => {
   const subject = await StoreUnderTest.found();
   const ids = Array.from({ length: 1000 }, (_, n) => BigInt(n + 1));
   await subject.applyAll(ids.map((id) => ({ kind: 'LeaseGrant', id, ttlSeconds: 60 })));

@@ -14,7 +14,7 @@ function started(leases: Lease[], nowMs = 0): LeaseClock {
   return clock;
 }
 
-test('a new leader counts from the seconds that the last checkpoint left', () => {
+test('a new leader counts down from the last checkpoint', () => {
   const clock = started([lease(1n, 1000, 10), lease(2n, 5)], 50_000);
   assert.deepEqual(clock.due(54_999), []);
   assert.deepEqual(clock.due(55_000), [{ id: 2n, epoch: 102 }]);
@@ -22,7 +22,7 @@ test('a new leader counts from the seconds that the last checkpoint left', () =>
   assert.deepEqual(clock.due(60_000), [{ id: 1n, epoch: 101 }]);
 });
 
-test('a renewal gives the full time again, but not while the expiry is on its way', () => {
+test('a renewal resets the TTL, except while the expiry is in flight', () => {
   const clock = started([lease(1n, 10)]);
   assert.equal(clock.renew(1n, 9_000), true);
   assert.deepEqual(clock.due(18_999), []);
@@ -32,7 +32,7 @@ test('a renewal gives the full time again, but not while the expiry is on its wa
   assert.equal(clock.renew(2n, 0), false);
 });
 
-test('an expiry is due once, and again when it was not taken; until then the lease can be renewed', () => {
+test('an expiry is due once and again if it failed, and the lease can be renewed in between', () => {
   const clock = started([lease(1n, 1), lease(2n, 1)]);
   const due = clock.due(1000);
   assert.equal(due.length, 2);
@@ -43,7 +43,7 @@ test('an expiry is due once, and again when it was not taken; until then the lea
   assert.equal(clock.renew(1n, 2000), false);
 });
 
-test('a lease granted anew under an old id does not inherit its alarms', () => {
+test('a lease granted again under an old ID does not inherit the old alarms', () => {
   const clock = started([lease(1n, 1)]);
   clock.remove(1n);
   clock.add({ ...lease(1n, 100), epoch: 7 }, 500);
@@ -51,7 +51,7 @@ test('a lease granted anew under an old id does not inherit its alarms', () => {
   assert.deepEqual(clock.due(100_500), [{ id: 1n, epoch: 7 }]);
 });
 
-test('many leases come in portions, neighbours together, and can be renewed before their turn', () => {
+test('many leases expire in batches of adjacent IDs, and can be renewed until their batch', () => {
   const ids = Array.from({ length: 240 }, (_, n) => BigInt(((n * 7) % 240) + 1));
   const clock = started(ids.map((id) => lease(id, 1)));
   const first = clock.due(1000);
@@ -66,13 +66,13 @@ test('many leases come in portions, neighbours together, and can be renewed befo
   );
 });
 
-test('a lease that is over and waits for its turn does not begin anew under the next leader', () => {
+test('an overdue lease that waits for its expiry does not restart under the next leader', () => {
   const clock = started(Array.from({ length: 101 }, (_, n) => lease(BigInt(n + 1), 60)));
   clock.due(70_000);
   assert.deepEqual([...clock.lastCheckpoints(70_000)], [[{ id: 101n, remainingSeconds: 1 }]]);
 });
 
-test('long leases are checkpointed at intervals, short ones and those just renewed never', () => {
+test('long leases are checkpointed periodically, but short or just renewed ones are not', () => {
   const clock = started([lease(1n, 3600), lease(2n, 300), lease(3n, 3600)]);
   clock.renew(3n, CHECKPOINT_INTERVAL_MS);
   assert.deepEqual(clock.checkpointsDue(CHECKPOINT_INTERVAL_MS - 1), []);
@@ -84,7 +84,7 @@ test('long leases are checkpointed at intervals, short ones and those just renew
   ]);
 });
 
-test('before another member leads, every lease is checkpointed that has not its full time', () => {
+test('before a leadership transfer, every lease below its full TTL is checkpointed', () => {
   const clock = started([lease(1n, 60), lease(2n, 60), lease(3n, 20), lease(4n, 60)]);
   clock.renew(2n, 20_000);
   clock.due(20_000);
@@ -106,7 +106,7 @@ test('before another member leads, every lease is checkpointed that has not its 
   );
 });
 
-test('a renewal after a checkpoint must be in the log before it is answered', () => {
+test('a renewal after a checkpoint must be in the log before it is acknowledged', () => {
   const clock = started([lease(1n, 3600), lease(2n, 3600, 60)]);
   assert.equal(clock.startRestore(1n), false);
   assert.equal(clock.startRestore(2n), true);
@@ -123,7 +123,7 @@ test('a renewal after a checkpoint must be in the log before it is answered', ()
   assert.equal(clock.startRestore(1n), false);
 });
 
-test('leases expire in time and never early, as a naive count says', () => {
+test('leases expire on time and never early, matching a naive model', () => {
   const actions = fc.array(
     fc.record({
       kind: fc.constantFrom('Add', 'Remove', 'Renew', 'Pass'),
@@ -165,7 +165,7 @@ test('leases expire in time and never early, as a naive count says', () => {
   );
 });
 
-test('a lease that is renewed after its expiry was not taken goes on being checkpointed', () => {
+test('a lease that is renewed after a failed expiry is still checkpointed', () => {
   const clock = started([lease(1n, CHECKPOINT_INTERVAL_MS / 1000 + 1)]);
   const overMs = CHECKPOINT_INTERVAL_MS + 1000;
   const due = clock.due(overMs);

@@ -11,7 +11,7 @@ function reading(lengthOfKey = 1): { keys: LeaseKeys; reads: bigint[] } {
   return { keys, reads };
 }
 
-test('the keys of a lease are read once, and again when they have changed, also while they were being read', async () => {
+test('the keys of a lease are cached until they change, even if they change during the read', async () => {
   const { keys, reads } = reading();
   await keys.of(1n);
   assert.deepEqual((await keys.of(1n)).join(), '1');
@@ -22,7 +22,7 @@ test('the keys of a lease are read once, and again when they have changed, also 
   assert.deepEqual(reads, [1n, 1n, 1n]);
 });
 
-test('what cannot be read is not remembered', async () => {
+test('a failed read is not cached', async () => {
   let isBroken = true;
   const keys = new LeaseKeys(async () => {
     if (isBroken) throw new Error('closed');
@@ -33,7 +33,7 @@ test('what cannot be read is not remembered', async () => {
   assert.deepEqual(await keys.of(1n), []);
 });
 
-test('many leases push out the oldest, and one with much to it is not remembered', async () => {
+test('the oldest leases are evicted, and a lease with many keys is not cached', async () => {
   const { keys, reads } = reading(3000);
   for (let id = 1n; id <= 6000n; id += 1n) await keys.of(id);
   await keys.of(6000n);

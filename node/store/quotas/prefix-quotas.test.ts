@@ -10,7 +10,7 @@ const limit = (prefix: string, keys: number | null): PrefixLimit => ({
   writesPerSecond: null,
 });
 
-test('a prefix gets other limits, and none, and no key has those of two prefixes', () => {
+test('a quota can be replaced or removed, and quotas cannot overlap', () => {
   const limits = [limit('a/', 1), limit('c/', 3)];
   assert.deepEqual(withLimit(limits, limit('b/', 2)), [limit('a/', 1), limit('b/', 2), limit('c/', 3)]);
   assert.deepEqual(withLimit(limits, limit('c/', 4)), [limit('a/', 1), limit('c/', 4)]);

@@ -13,7 +13,7 @@ const batches = fc.array(fc.oneof({ weight: 9, arbitrary: keyCommands }, { weigh
 });
 
 type Step =
-  /** Commands, and keys that are counted meanwhile: 0 for none. */
+  /** Applies commands while counting this many keys, which may be 0. */
   | { readonly kind: 'Apply'; readonly commands: readonly Command[]; readonly countedKeys: number }
   | { readonly kind: 'Count' | 'Settle' | 'Restart' };
 
@@ -28,7 +28,7 @@ const steps: fc.Arbitrary<Step[]> = fc.array(
   { minLength: 1, maxLength: 16 },
 );
 
-test('the usage of a prefix is what a count by hand gives, after any history', async () => {
+test('the usage of a prefix matches a naive count after any history', async () => {
   let checked = 0;
   await fc.assert(
     fc.asyncProperty(limits, steps, fc.constantFrom(undefined, 1, 4), async (limit, plan, maxHeldEvents) => {
@@ -55,7 +55,7 @@ test('the usage of a prefix is what a count by hand gives, after any history', a
   assert.ok(checked > 100, `${checked} counts were known before the end`);
 });
 
-/** Compares what is known with the keys that are there. Returns how many prefixes that were. */
+/** Compares the known usage with the existing keys. Returns the number of prefixes compared. */
 async function assertCounted({ store }: StoreUnderTest): Promise<number> {
   const known = store.usage.prefixes.filter(({ usage }) => usage !== null);
   for (const { range, usage, limit } of known) {

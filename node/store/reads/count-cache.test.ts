@@ -20,7 +20,7 @@ function del(keyText: string, revision: number): DraftEvent {
   return { event: deleteEvent(previous, revision, 0), keyText, previous };
 }
 
-test('a count follows keys that come and go, also those of before it was made', () => {
+test('a cached count tracks created and deleted keys, including changes made during the count', () => {
   const counts = new CountCache(1);
   counts.changed([put('a1', 2), put('a2', 3), put('c', 4), del('a1', 5), put('a1', 6)]);
   counts.setNewest(ALL, 3, 2);
@@ -32,7 +32,7 @@ test('a count follows keys that come and go, also those of before it was made', 
   );
 });
 
-test('of the time before a restart nothing is known', () => {
+test('changes from before a restart are unknown', () => {
   const counts = new CountCache(50);
   counts.setNewest(ALL, 50, 7);
   counts.changed([put('a1', 51)]);
@@ -42,7 +42,7 @@ test('of the time before a restart nothing is known', () => {
   );
 });
 
-test('large keys that come and go are not kept for long', () => {
+test('large created or deleted keys are not retained for long', () => {
   const counts = new CountCache(1);
   counts.setNewest(ALL, 1, 0);
   for (let revision = 2; revision <= 40; revision += 1) counts.changed([put(`a${revision}`.padEnd(100_000), revision)]);
@@ -58,7 +58,7 @@ test('large keys that come and go are not kept for long', () => {
   assert.equal(counts.get(ALL, 42), 39);
 });
 
-test('ranges with bounds as large as requests are not remembered', () => {
+test('ranges with very large bounds are not cached', () => {
   const counts = new CountCache(1);
   const long = { key: Buffer.alloc(1_000_000, 'a'), rangeEnd: Buffer.from('b') };
   counts.set(long, 7, 1);

@@ -9,7 +9,7 @@ import type { KeyChange } from './key-history.ts';
 
 const WALL_MS = 1_766_000_000_000;
 
-/** The whole history of a key, page by page. */
+/** Reads the whole history of a key, page by page. */
 async function historyOf({ store }: StoreUnderTest, key: Buffer, limit: number): Promise<KeyChange[]> {
   const changes: KeyChange[] = [];
   for (let from = null; ; ) {
@@ -21,7 +21,7 @@ async function historyOf({ store }: StoreUnderTest, key: Buffer, limit: number):
   }
 }
 
-/** What the model knows of a key's history. */
+/** A key's history according to the model. */
 function expectedOf(model: Model, key: Buffer): KeyChange[] {
   return model.historyOf(key).map(({ event: { kind, item }, proposal: { user = null, timeMs, command } }) => {
     const isLeaseEnd = command.kind === 'LeaseExpire';
@@ -37,7 +37,7 @@ const batches = fc.array(fc.array(fc.tuple(keyProposals, users), { minLength: 1,
 });
 const between = fc.constantFrom('Reopen', 'CompactSome', 'SettleSome', 'Nothing');
 
-test('history tells who made each version and when, through large deletes, compaction and restarts', async () => {
+test('history reports the author and time of each version across large deletes, compaction and restarts', async () => {
   const heldEvents = fc.constantFrom(undefined, 1, 2, 4);
   const asked = fc.array(keys, { minLength: 1, maxLength: 4 });
   await fc.assert(

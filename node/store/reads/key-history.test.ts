@@ -1,4 +1,4 @@
-/** Tests what becomes of the authors of changes wherever the state goes: into hashes, restores, other stores, programs of earlier releases. */
+/** Tests how authors interact with hashes, restores, standbys and tools from earlier releases. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { ByteReader } from '../codec/byte-reader.ts';
@@ -11,7 +11,7 @@ import { del, INITIAL_MEMBERS, put, STORE_OPTIONS, StoreUnderTest } from '../tes
 const KEY = Buffer.from('a');
 const WALL_MS = 1_766_000_000_000;
 
-/** Each change of the key as text. */
+/** Formats each change of the key as text. */
 async function blamed(store: Store): Promise<string[]> {
   const { changes } = await store.history(KEY, { from: null, limit: 100, maxBytes: 1 << 20 });
   return changes.map(({ item, user, time }) => {
@@ -20,7 +20,7 @@ async function blamed(store: Store): Promise<string[]> {
   });
 }
 
-test('the hash of all keys is the same, whoever has written them', async () => {
+test('the state hash does not depend on authors', async () => {
   const [one, other] = [await StoreUnderTest.found(), await StoreUnderTest.found()];
   for (const command of [put('a', '1'), put('b', 'x'.repeat(2000)), put('a', '2')]) {
     await one.apply(command, { user: 'ann' });
@@ -31,7 +31,7 @@ test('the hash of all keys is the same, whoever has written them', async () => {
   }
 });
 
-test('after a restore each key still tells who has written it, and when', async () => {
+test('authors and times survive a restore', async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply({ kind: 'NoteTime', timeMs: 0, wallMs: WALL_MS });
   await subject.apply(put('a', '1'), { user: 'ann', timeMs: 1000 });
@@ -43,7 +43,7 @@ test('after a restore each key still tells who has written it, and when', async 
   assert.deepEqual(await blamed(restored), ['3 deploy 2000']);
 });
 
-test('what is repeated of another store has no author, though somebody has brought it', async () => {
+test('a replayed change has no author, even if a user submitted the replay', async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply({ kind: 'Follow', source: 'c2', revision: 1, mayLack: false, auth: null }, { user: 'root' });
   const item = { key: KEY, value: KEY, createRevision: 2, modRevision: 2, version: 1, lease: 0n };
@@ -51,7 +51,7 @@ test('what is repeated of another store has no author, though somebody has broug
   assert.deepEqual(await blamed(subject.store), ['2 nobody some time']);
 });
 
-test('a change without an author is dated by the next time that was noted', async () => {
+test('a change without an author is dated by the next recorded time', async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply(put('a', '1'), { timeMs: 1000 });
   await subject.apply({ kind: 'NoteTime', timeMs: 3000, wallMs: WALL_MS + 3000 }, { timeMs: 3000 });
@@ -62,19 +62,19 @@ test('a change without an author is dated by the next time that was noted', asyn
   assert.deepEqual(await blamed(subject.store), ['3 nobody before 9000']);
 });
 
-test('a made-up place in history shows no other key', async () => {
+test('a forged history position does not reveal another key', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll([put('a', '1'), put('secret', '2')]);
   const page = { from: { revision: 3, sub: 0 }, limit: 10, maxBytes: 1000 };
   assert.deepEqual((await subject.store.history(KEY, page)).changes, []);
 });
 
-test('a program that knows no authors finds the values of history, which it compares in backups', async () => {
+test('a release without authors can still read the history values that it compares in backups', async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply(put('a', 'the value', { returnPrevious: true }), { user: 'ann' });
   await subject.apply(del('b'), { user: 'ann' });
   await subject.store.writeBack();
-  // As release 0.1.0 reads it: flags, key, revision of the creation, version, value.
+  // Decode as release 0.1.0 does: flags, key, create revision, version, value.
   const reader = new ByteReader((await subject.engine.get(historyKey(2, 0)))!);
   reader.u8();
   reader.bytes();

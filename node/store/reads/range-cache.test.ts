@@ -11,7 +11,7 @@ type Step =
       readonly from: string;
       readonly to: string | null;
       readonly limit: number;
-      /** Changes that are applied after the read has begun: `before` the engine is read, and `after` that. */
+      /** Changes applied after the read has started, either `before` or `after` the engine is read. */
       readonly before: readonly { readonly key: string; readonly value: string | null }[];
       readonly after: readonly { readonly key: string; readonly value: string | null }[];
     };
@@ -37,7 +37,7 @@ function versionOf(key: string, value: string): Version {
   return { key: Buffer.from(key, 'latin1'), value: bytes, valueBytes: bytes.length, ...numbers };
 }
 
-/** The same answers from a plain map, to compare with. */
+/** A reference model based on a plain map. */
 class Model {
   readonly #values = new Map<string, string>();
 
@@ -57,7 +57,7 @@ class Model {
   }
 }
 
-test('what memory says of ranges and keys is what a sorted map has, whatever changes while ranges are read', () => {
+test('cached ranges and keys match a sorted map, whatever changes during reads', () => {
   let known = 0;
   fc.assert(
     fc.property(
@@ -100,7 +100,7 @@ test('what memory says of ranges and keys is what a sorted map has, whatever cha
   assert.ok(known > 1000, 'the ranges that were read met');
 });
 
-test('memory is bounded: what was not read for longest is forgotten, too much is not taken', () => {
+test('the cache evicts the least recently read range and does not accept oversized ones', () => {
   const ranges = new RangeCache(100_000);
   const fill = (prefix: string, count: number): void => {
     const filling = ranges.beginFilling();
@@ -121,7 +121,7 @@ test('memory is bounded: what was not read for longest is forgotten, too much is
   assert.equal(isKnown('e'), false);
 });
 
-test('memory that versions share counts until all of it is free', () => {
+test('a shared buffer counts toward the size until all of it is freed', () => {
   const maxBytes = 100_000;
   const ranges = new RangeCache(maxBytes);
   const isKnown = (n: number): boolean => ranges.find(`${n}/`, `${n}0`, 1) !== null;
@@ -142,7 +142,7 @@ test('memory that versions share counts until all of it is free', () => {
   assert.ok(isKnown(1199));
 });
 
-test('a large value is left to the engine', () => {
+test('a large value is not cached', () => {
   const ranges = new RangeCache(100_000);
   ranges.fill(ranges.beginFilling(), 'a', 'b', []);
   ranges.set('a1', versionOf('a1', 'x'.repeat(2000)));
@@ -152,7 +152,7 @@ test('a large value is left to the engine', () => {
   assert.equal(version!.valueBytes, 2000);
 });
 
-test('ranges without any key are forgotten too', () => {
+test('empty ranges are evicted too', () => {
   const ranges = new RangeCache(100_000);
   for (let n = 1000; n < 2000; n += 1) {
     const filling = ranges.beginFilling();
@@ -165,7 +165,7 @@ test('ranges without any key are forgotten too', () => {
   assert.ok(isKnown(1999));
 });
 
-test('what changes while a slow read is under way is kept no further than memory allows', () => {
+test('the changes recorded during a slow read stay within the memory limit', () => {
   const ranges = new RangeCache(100_000);
   const filling = ranges.beginFilling();
   let most = 0;

@@ -11,7 +11,7 @@ import { applyAll, bootstrappedEngine, entry, pull, put, STORE_OPTIONS } from '.
 import type { Command, Range, RangeResult, Txn, WatchBatch, WatchOptions } from '../types.ts';
 import { rangeOf } from './range-of.ts';
 
-/** An engine whose reads and writes take place when, and in the order in which, the scheduler lets them. */
+/** An engine whose reads and writes are timed and ordered by the scheduler. */
 class SlowEngine extends MemoryEngine {
   readonly #slow: <T>(act: () => Promise<T>) => Promise<T>;
 
@@ -70,10 +70,10 @@ async function openSlowly(
   return { engine, store: await scheduler.waitFor(Store.open(engine, options)) };
 }
 
-/** With few events that are held, most deletes of ranges leave rows, which are cleared beside everything else. */
+/** With few held events, most range deletes create range tombstones, which are converted in the background. */
 const storeOptions = fc.constantFrom(1, 2, 1000).map((maxHeldEvents) => ({ ...STORE_OPTIONS, maxHeldEvents }));
 
-/** Writes, and finishes large deletes meanwhile. */
+/** Converts range tombstones while a write runs. */
 async function settling(scheduler: fc.Scheduler, store: Store, write: Promise<void>): Promise<void> {
   let isWriting = true;
   const written = write.finally(() => {
@@ -90,7 +90,7 @@ type Round = { readonly ranges: readonly Range[]; readonly batches: readonly (re
 
 const ALL_KEYS = ['a', 'ab', 'b', 'ba', 'bb', 'bc', 'c'];
 
-/** Reads that memory may answer: without bounds, in order of key. */
+/** Reads that the caches can serve: unfiltered and in key order. */
 const plainRanges = fc
   .tuple(anyKeys, fc.constantFrom(null, null, 1, 2, 5), fc.constantFrom(undefined, undefined, 1, 1500), fc.boolean())
   .map(([keys, limit, maxBytes, keysOnly]) => ({
@@ -109,7 +109,7 @@ const rounds: fc.Arbitrary<Round[]> = fc.array(
   { minLength: 1, maxLength: 6 },
 );
 
-test('reads beside writes answer what was there at the revision that they tell, never an older one', async () => {
+test('reads concurrent with writes match the revision that they report and are never stale', async () => {
   await fc.assert(
     fc.asyncProperty(rounds, storeOptions, fc.scheduler(), async (plan, options, scheduler) => {
       const { engine, store } = await openSlowly(scheduler, options);
@@ -155,12 +155,12 @@ test('reads beside writes answer what was there at the revision that they tell, 
 
 type PastRound = {
   readonly batches: readonly (readonly Command[])[];
-  /** Ranges to read, each at a revision between the first and the newest one. */
+  /** The ranges to read, each at a revision between the first and the newest. */
   readonly ranges: readonly { readonly range: Range; readonly at: number }[];
   readonly hashesAt: readonly number[];
   readonly watches: readonly WatchOptions[];
   readonly compactSteps: number;
-  /** Whether the store is opened anew after this round, as a restart does it. */
+  /** Whether the store is reopened after this round, as in a restart. */
   readonly isReopened: boolean;
 };
 
@@ -178,13 +178,13 @@ const pastRounds: fc.Arbitrary<PastRound[]> = fc.array(
   { minLength: 1, maxLength: 5 },
 );
 
-test('reads of the past, watches, hashes and compaction beside writes see all that is applied, written or not, and no more', async () => {
+test('historical reads, watches, hashes and compaction see exactly the applied state during concurrent writes', async () => {
   await fc.assert(
     fc.asyncProperty(pastRounds, storeOptions, fc.scheduler(), async (plan, options, scheduler) => {
       const opened = await openSlowly(scheduler, options);
       const { engine } = opened;
       let { store } = opened;
-      /** A second store, which takes one entry after the other and is asked when nothing else is under way. */
+      /** A reference store that applies one entry at a time and is read only when idle. */
       const plain = await Store.open(await bootstrappedEngine(), STORE_OPTIONS);
       const plainHashes = new Map([[plain.revision, (await plain.hash(0)).hash]]);
       const model = new Model();
@@ -206,7 +206,7 @@ test('reads of the past, watches, hashes and compaction beside writes see all th
       };
       const hashes: { readonly revision: number; readonly hash: string }[] = [];
       const read = async ({ range, at }: PastRound['ranges'][number]): Promise<void> => {
-        // Reads of the newest state fill the memory, which must not show in reads of the past.
+        // Reads of the newest state populate the caches, which must not affect historical reads.
         await store.range(range);
         const revision = 1 + (at % store.revision);
         const { kind: _, revision: __, ...expected } = model.rangeOfAnyAge({ ...range, revision });
@@ -262,7 +262,7 @@ test('reads of the past, watches, hashes and compaction beside writes see all th
   );
 });
 
-/** A watch's batch without previous versions, which it lacks where they were compacted meanwhile. */
+/** Strips the previous versions from a batch, because they are missing if they were compacted meanwhile. */
 function withoutPrevious({ revision, events }: WatchBatch): unknown {
   return { revision, events: events.map(({ kind, item }) => ({ kind, item })) };
 }

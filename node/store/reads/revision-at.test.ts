@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { put, StoreUnderTest } from '../testing/store-under-test.ts';
 
-/** A store in whose log the time is noted: leader time and the wall clock's are in seconds. */
+/** A store that records times in its log. Leader time and wall-clock time are in seconds. */
 class TimedStore {
   readonly inner: StoreUnderTest;
 
@@ -20,7 +20,9 @@ class TimedStore {
     await this.inner.apply(command, { timeMs: appendedAt * 1000 });
   }
 
-  /** The revision at a time: two where the clock showed it twice, none and the oldest time where it is not known. */
+  /**
+   * The revision at a time. Returns two if the clock showed the time twice, or the oldest known time if there is none.
+   */
   async at(wallTime: number): Promise<number | [first: number, last: number] | { oldest: number | null }> {
     const found = await this.inner.store.revisionAt(wallTime * 1000);
     if (!found.isKnown) return { oldest: found.oldestWallMs === null ? null : found.oldestWallMs / 1000 };
@@ -33,7 +35,7 @@ async function timedStore(): Promise<TimedStore> {
   return new TimedStore(await StoreUnderTest.found());
 }
 
-test('a time has the newest revision that was noted until then, and never a later one', async () => {
+test('a time maps to the newest revision recorded up to then, and never to a later one', async () => {
   const store = await timedStore();
   assert.deepEqual(await store.at(100), { oldest: null });
   await store.note(0, 100);
@@ -50,19 +52,19 @@ test('a time has the newest revision that was noted until then, and never a late
   assert.equal(store.inner.store.revision, second);
 });
 
-test('where the clock was set back, a time that it showed twice has two revisions', async () => {
+test('a time that occurred twice because the clock was set back maps to two revisions', async () => {
   const store = await timedStore();
   await store.note(0, 1000);
   const before = await store.write();
   await store.note(10, 1010);
-  // Nothing is written for 100 seconds, in which the clock comes to 1110 and is set back to 1050.
+  // Nothing is written for 100 seconds, during which the clock reaches 1110 and is set back to 1050.
   const after = await store.write();
   await store.note(110, 1050);
   assert.deepEqual([await store.at(1020), await store.at(1050)], [before, [before, after]]);
   assert.deepEqual([await store.at(1109), await store.at(1111)], [[before, after], after]);
 });
 
-test('a clock that runs a little slower than leader time was not set back', async () => {
+test('a clock that runs slightly slower than leader time does not count as set back', async () => {
   const store = await timedStore();
   await store.note(0, 1000);
   const revision = await store.write();
@@ -70,7 +72,7 @@ test('a clock that runs a little slower than leader time was not set back', asyn
   assert.equal(await store.at(1009.95), revision);
 });
 
-test('compaction forgets the times before it, but for the newest', async () => {
+test('compaction deletes all earlier times except the newest', async () => {
   const store = await timedStore();
   const revisions = [];
   for (let round = 0; round < 4; round++) {

@@ -4,7 +4,7 @@ import { del, put, range, StoreUnderTest } from '../testing/store-under-test.ts'
 import { AbsentRows } from './absent-rows.ts';
 import { BloomFilter } from './bloom-filter.ts';
 
-/** Counts how often the engine is asked for single rows. */
+/** Counts the engine's point reads. */
 function countTrips(tested: StoreUnderTest): () => number {
   const { engine } = tested;
   const getMany = engine.getMany.bind(engine);
@@ -16,7 +16,7 @@ function countTrips(tested: StoreUnderTest): () => number {
   return () => trips;
 }
 
-test('the first put of a key asks the engine nothing, nor does a read of a key that is not there', async () => {
+test('the first put of a key and a read of an absent key do not read the engine', async () => {
   const tested = await StoreUnderTest.found();
   const trips = countTrips(tested);
   const idempotency = { key: 'request-1', fingerprint: Buffer.alloc(32) };
@@ -26,7 +26,7 @@ test('the first put of a key asks the engine nothing, nor does a read of a key t
   assert.equal(trips(), 0);
 });
 
-test('a store that is opened with keys learns which there are, and meanwhile forgets none', async () => {
+test('a reopened store rebuilds its filter without losing keys in the meantime', async () => {
   const tested = await StoreUnderTest.found();
   for (let n = 0; n < 20; n += 1) await tested.apply(put(`key/${n}`, 'x'));
   await tested.reopen();
@@ -47,9 +47,9 @@ test('a store that is opened with keys learns which there are, and meanwhile for
   assert.equal(again.kind === 'Put' && again.previous?.value.toString(), 'x');
 });
 
-test('a key that is created and overwritten in one batch is there', async () => {
+test('a key that is created and overwritten in one batch is found', async () => {
   const tested = await StoreUnderTest.found();
-  // The store's other memories of newest versions hold no key as long as this.
+  // This key is too long for the store's other version caches.
   const key = 'k'.repeat(5000);
   await tested.applyAll([put(key, 'x'), put(key, 'y')]);
   await tested.store.writeBack();
@@ -57,7 +57,7 @@ test('a key that is created and overwritten in one batch is there', async () => 
   assert.equal(again.kind === 'Put' && again.previous?.value.toString(), 'y');
 });
 
-test('a filter that is full grows without a look at the rows, and one whose rows are mostly deleted is made anew', async () => {
+test('a full filter grows without a scan, and a filter of mostly deleted rows is rebuilt', async () => {
   const { engine } = await StoreUnderTest.found();
   const none = { keys: 0, sizeBytes: 0 };
   const rowsOf = (keyCount: number) => ({ keyCount, answers: [none, none] }) as const;
@@ -80,7 +80,7 @@ test('a filter that is full grows without a look at the rows, and one whose rows
   assert.equal(absent.includes('key/1'), true, 'the engine has no such row');
 });
 
-test('a Bloom filter denies nothing that was added, and of what was not all but one in a hundred', () => {
+test('a Bloom filter has no false negatives and at most 1% false positives', () => {
   const filter = new BloomFilter(1 << 10);
   const texts = 1 << 14;
   for (let n = 0; n < texts; n += 1) filter.add(`/registry/pods/default/web-${n}`);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { put, StoreUnderTest } from '../testing/store-under-test.ts';
 
-test('a compaction asks for no more large events than a page has room for, and for many small ones', async (t) => {
+test('compaction requests only as many large events as fit in a page, but many small ones', async (t) => {
   const subject = await StoreUnderTest.found();
   for (let n = 0; n < 20; n += 1) await subject.apply(put('large', 'x'.repeat(1 << 20)));
   await subject.applyAll(Array.from({ length: 300 }, () => put('small', 'x')));

@@ -10,7 +10,7 @@ const lift = (...members: number[]): Command => ({ kind: 'MarkCorrupt', members,
 const changed = (...members: number[]): Result => ({ kind: 'Corrupt', members });
 const txn: Command = { kind: 'Txn', compares: [], success: [put('a', '2')], failure: [] };
 
-test('while a member is marked, keys and leases stay as they are, and everything else goes on', async () => {
+test('while a member is marked corrupt, keys and leases cannot change, but other commands work', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll([{ kind: 'LeaseGrant', id: 7n, ttlSeconds: 60 }, put('a', '1', { lease: 7n })]);
   const { store } = subject;
@@ -43,7 +43,7 @@ test('while a member is marked, keys and leases stay as they are, and everything
   for (const result of await subject.applyAll(refused.slice(0, 4))) assert.notEqual(result?.kind, 'Failed');
 });
 
-test('marks are of members and of nobody knows whom, outlive a restart, and say what has changed', async () => {
+test('marks apply to members or the unknown member, survive a restart, and report what changed', async () => {
   const subject = await StoreUnderTest.found();
   assert.deepEqual(await subject.apply(mark(3, 0, 9)), changed(0, 3));
   assert.deepEqual(await subject.apply(mark(3, 1)), changed(1));
@@ -56,7 +56,7 @@ test('marks are of members and of nobody knows whom, outlive a restart, and say 
   assert.equal((await subject.apply(put('a', '1'))).kind, 'Put');
 });
 
-test('the mark of a member goes with the member', async () => {
+test('removing a member removes its mark', async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply(mark(2, 3));
   const remove = (id: number): Command => ({
@@ -71,7 +71,7 @@ test('the mark of a member goes with the member', async () => {
   assert.deepEqual(subject.store.corrupt, []);
 });
 
-test('a refusal is no answer to remember: with its key the same write is carried out later', async () => {
+test('a rejection for corruption is not stored, so a retry with the same idempotency key succeeds later', async () => {
   const subject = await StoreUnderTest.found();
   const idempotency = { key: 'k', fingerprint: Buffer.alloc(32) };
   await subject.apply(mark(0));
@@ -83,7 +83,7 @@ test('a refusal is no answer to remember: with its key the same write is carried
   assert.deepEqual(await subject.apply(put('a', '1'), { idempotency }), first, 'what was done before is told');
 });
 
-test('founders of a restored cluster begin unmarked, a survivor keeps its own mark', async () => {
+test('initial members of a restored cluster start unmarked, but a survivor keeps its own mark', async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply(mark(1, 2));
   await subject.store.writeBack();
@@ -95,7 +95,7 @@ test('founders of a restored cluster begin unmarked, a survivor keeps its own ma
   assert.deepEqual(subject.store.corrupt, []);
 });
 
-test('a row that was changed, lost or invented makes another hash, whether it is small, large, or not current any more', async () => {
+test('a changed, missing or extra row changes the hash, whether it is small, large or no longer current', async () => {
   const used = async (): Promise<StoreUnderTest> => {
     const subject = await StoreUnderTest.found();
     // Two batches give the revisions 2 to 9. Revision 5 is hashed after `c` was changed and `d` deleted.

@@ -13,7 +13,7 @@ import { blocksTable } from './row-keys.ts';
 
 const ALL = span('\0', '\0');
 
-/** How many keys a transaction in the log finds, which looks into no cache of reads. */
+/** Counts keys with a transaction through the log, which bypasses the read caches. */
 async function countOf(subject: StoreUnderTest, { key, rangeEnd }: Keys): Promise<number> {
   const count = { ...range(''), key, rangeEnd, countOnly: true };
   const result = await subject.apply({ kind: 'Txn', compares: [], success: [count], failure: [] });
@@ -40,7 +40,7 @@ const steps: fc.Arbitrary<Step> = fc.oneof(
   },
 );
 
-test('counts are those of the keys that are there, through restarts, lost writes and older releases', async () => {
+test('counts match the existing keys across restarts, lost writes and older releases', async () => {
   await fc.assert(
     fc.asyncProperty(fc.array(steps, { maxLength: 25 }), fc.array(anyKeys, { minLength: 1 }), async (plan, asked) => {
       const subject = await StoreUnderTest.found();
@@ -76,7 +76,7 @@ test('counts are those of the keys that are there, through restarts, lost writes
   );
 });
 
-/** Keys in order, put at random places between others or one after the other. */
+/** A store whose keys were put in the given order, either random or sequential. */
 async function filled(count: number, order: (n: number) => number): Promise<StoreUnderTest> {
   const subject = await StoreUnderTest.found({ ...STORE_OPTIONS, blockSizes: SIZES });
   for (let n = 0; n < count; n += 100) {
@@ -89,7 +89,7 @@ async function filled(count: number, order: (n: number) => number): Promise<Stor
 
 const SIZES = { split: 16, full: 32, max: 64 };
 
-/** Counts the rows that the engine is asked for. */
+/** Counts the rows read from the engine. */
 function countRows({ engine }: StoreUnderTest): () => number {
   let rows = 0;
   const counted = (reader: EngineReader): Pick<EngineReader, 'scan' | 'pages'> => {
@@ -122,7 +122,7 @@ for (const [how, order] of [
   ['one after the other', (n: number) => n],
   ['in mixed order', (n: number) => (n * 7919) % 3000],
 ] as const) {
-  test(`a first page of keys that came ${how} reads the page and two blocks, after a restart too`, async () => {
+  test(`the first page of keys inserted ${how} reads only the page and two blocks, even after a restart`, async () => {
     const subject = await filled(3000, order);
     await subject.reopen({ ...STORE_OPTIONS, blockSizes: SIZES });
     const rows = countRows(subject);
@@ -132,7 +132,7 @@ for (const [how, order] of [
   });
 }
 
-test('a store at rest whose counts were not known learns them once, and has them after the next restart', async () => {
+test('an idle store without counts builds them once and keeps them across a restart', async () => {
   const subject = await filled(3000, (n) => n);
   await subject.store.writeBack();
   await subject.engine.write([{ kind: 'DeleteRange', ...blocksTable() }]);
@@ -145,7 +145,7 @@ test('a store at rest whose counts were not known learns them once, and has them
   assert.ok(rows() <= 11 + 2 * SIZES.max, `${rows()} rows were read`);
 });
 
-test('a put of a key that is there writes no counts, and new keys at the end cost no reading', async () => {
+test('updating a key writes no counts, and appending keys needs no reads', async () => {
   const subject = await filled(500, (n) => n);
   const rows = countRows(subject);
   await subject.applyAll(Array.from({ length: 300 }, (_, n) => put(`key/1${String(n).padStart(6, '0')}`, 'x')));
@@ -159,7 +159,7 @@ test('a put of a key that is there writes no counts, and new keys at the end cos
   assert.deepEqual(counts(), before);
 });
 
-test('ranges that are cleared together have no keys any more, and others keep theirs, though blocks were cut meanwhile', () => {
+test('ranges deleted together become empty and others keep their counts, even if blocks were split meanwhile', () => {
   fc.assert(
     fc.property(
       fc.uniqueArray(fc.integer({ min: 100, max: 399 }), { minLength: 1, maxLength: 200, size: 'max' }),

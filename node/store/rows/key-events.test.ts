@@ -3,7 +3,7 @@ import test from 'node:test';
 import { del, put, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import { eventsOfKeys } from './key-events.ts';
 
-test('a key that is deleted while its events are looked up has each of them once', async () => {
+test('a key that is deleted during the lookup yields each of its events once', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll([put('a', '1'), put('a', '2')]);
   await subject.store.writeBack();

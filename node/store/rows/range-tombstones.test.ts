@@ -12,7 +12,7 @@ import { WriteBuffer } from './write-buffer.ts';
 setFlagsFromString('--expose-gc');
 const collectGarbage = runInNewContext('gc') as () => void;
 
-test('nothing holds the counts of a range that is cleared, which may be megabytes', async () => {
+test('the counts of a finished range tombstone, which can take megabytes, are released', async () => {
   const engine = await bootstrappedEngine();
   const { applied } = await readMeta(engine);
   const tombstones = await RangeTombstones.load(engine, new WriteBuffer(engine, new Mutex(), applied));
@@ -26,7 +26,7 @@ test('nothing holds the counts of a range that is cleared, which may be megabyte
   assert.equal(counts.deref(), undefined);
 });
 
-/** Begins to clear a range, in a function of its own so that its end leaves no other reference. */
+/** Creates a range tombstone. This is a separate function, so that no other reference survives it. */
 function begin(tombstones: RangeTombstones): object {
   const all = new BlockCounts([{ from: '', count: 0, last: null }]);
   const tombstone = rangeTombstoneOf(span('a', 'c'), { revision: 2, sub: 0 }, all);

@@ -15,7 +15,7 @@ import { RevisionSource } from './revision-source.ts';
 import { positionOfHistory } from './row-keys.ts';
 import { decodeEvent, decodeIndex, type StoredEvent } from './row-values.ts';
 
-/** Few keys, so that each has many versions; their index rows must not mix. */
+/** Few keys, so that each has many versions. Their index rows must not be confused. */
 const keys = fc.constantFrom('a', 'a\0', 'a\0b', 'ab');
 
 const puts = fc
@@ -44,7 +44,7 @@ const steps: fc.Arbitrary<Step[]> = fc.array(
   { minLength: 1, maxLength: 50 },
 );
 
-/** Leaves of each index row what the first release wrote. */
+/** Reduces each index row to what the first release wrote. */
 async function asReleased(engine: MemoryEngine): Promise<void> {
   const index = engine.rows.filter(({ key }) => key[0] === 0x69);
   await engine.write(
@@ -56,7 +56,7 @@ async function asReleased(engine: MemoryEngine): Promise<void> {
   );
 }
 
-/** All events of these keys from a revision on, as a look at the whole history finds them. */
+/** All events of these keys from a revision on, found by scanning the whole history. */
 function eventsIn(engine: MemoryEngine, wanted: Keys, revision: number): StoredEvent[] {
   const history = engine.rows.filter(({ key }) => key[0] === 0x68);
   return history
@@ -64,7 +64,7 @@ function eventsIn(engine: MemoryEngine, wanted: Keys, revision: number): StoredE
     .filter(({ item }) => item.modRevision >= revision && includes(wanted, item.key));
 }
 
-test('every read of the past answers as a naive store, however much of history the index has', async () => {
+test('every historical read matches a naive store, however sparse the index is', async () => {
   const ranges = fc.array(rangesAt(fc.constant(0)), { minLength: 1, maxLength: 8 });
   const pages = fc.integer({ min: 1, max: 6 });
   await fc.assert(
@@ -99,7 +99,7 @@ test('every read of the past answers as a naive store, however much of history t
           const range = { ...read, revision };
           const expected = model.range(range) as RangeResult;
           assert.deepEqual(await store.range(range), expected);
-          // The same across the ends of pages.
+          // Repeat the check across page boundaries.
           const source = new RevisionSource(engine, revision, [], rows);
           assert.deepEqual(await readRange(source, range, model.revision, null), expected);
           const events = await eventsOfKeys(engine, read, revision);

@@ -18,7 +18,7 @@ const anyKey = fc.oneof(
 );
 const revisions = fc.oneof(fc.integer({ min: 1, max: 9 }), fc.maxSafeNat());
 
-test('index rows are in order of key, and of one key the newest first', () => {
+test('index rows sort by key, and then by descending revision', () => {
   fc.assert(
     fc.property(anyKey, anyKey, revisions, revisions, (key, other, revision, otherRevision) => {
       const order = Buffer.compare(indexKey(key, revision), indexKey(other, otherRevision));
@@ -29,7 +29,7 @@ test('index rows are in order of key, and of one key the newest first', () => {
   );
 });
 
-test('an index row gives back its key and revision, a history row its position', () => {
+test('an index row key decodes to its key and revision, and a history row key to its position', () => {
   fc.assert(
     fc.property(anyKey, revisions, fc.nat(), (key, revision, sub) => {
       const row = indexKey(key, revision);
@@ -40,7 +40,7 @@ test('an index row gives back its key and revision, a history row its position',
   );
 });
 
-test('a range of the index holds exactly the rows of its keys', () => {
+test('an index range contains exactly the rows of its keys', () => {
   fc.assert(
     fc.property(anyKey, anyKey, anyKey, revisions, revisions, (from, to, key, revision, newest) => {
       const row = indexKey(key, revision);

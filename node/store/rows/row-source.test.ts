@@ -5,7 +5,7 @@ import { historyKey } from './row-keys.ts';
 import { loadValues } from './row-source.ts';
 import { encodeEvent, putEvent, type Version } from './row-values.ts';
 
-test('the values of many keys come from history some at a time, each to its key', async () => {
+test('the values of many keys are loaded from history in chunks and matched to their keys', async () => {
   const engine = new MemoryEngine();
   const versions = Array.from({ length: 1201 }, (_, n): Version => {
     const value = n % 3 === 0 ? Buffer.from(`inline ${n}`) : null;

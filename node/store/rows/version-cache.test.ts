@@ -20,7 +20,7 @@ const version = (key: string, value: string, extra: Partial<Version> = {}): Vers
 
 const find = (cache: VersionCache, key: string): Version | null | undefined => cache.get(key, Buffer.from(key));
 
-test('what was set is found with all that is known of it, a deleted key as null, another as undefined', () => {
+test('a cached version is returned in full, a deleted key as null, and an unknown key as undefined', () => {
   const cache = new VersionCache(SMALL);
   const set = version('a', 'x', {
     createRevision: 2 ** 52,
@@ -39,7 +39,7 @@ test('what was set is found with all that is known of it, a deleted key as null,
   assert.equal(find(cache, 'd'), undefined);
 });
 
-test('bytes are its own: the buffer that a version came in is free to go, and to change', () => {
+test('the cache copies its bytes, so the original buffer can be freed or modified', () => {
   const cache = new VersionCache(SMALL);
   const arrived = version('a', 'x');
   cache.set('a', arrived);
@@ -47,14 +47,14 @@ test('bytes are its own: the buffer that a version came in is free to go, and to
   assert.equal(find(cache, 'a')?.value?.toString(), 'x');
 });
 
-test('a large value is left to the engine, what is known about it is kept', () => {
+test('only the metadata of a large value is cached', () => {
   const cache = new VersionCache(SMALL);
   cache.set('a', version('a', 'x'.repeat(10_000)));
   assert.equal(find(cache, 'a')?.value, null);
   assert.equal(find(cache, 'a')?.valueBytes, 10_000);
 });
 
-test('what is not asked for is forgotten, what is stays; of values the last are there', () => {
+test('unused keys are evicted while used keys stay, and only recent values are kept', () => {
   const cache = new VersionCache(SMALL);
   cache.set('hot', version('hot', 'x'));
   for (let n = 0; n < 10_000; n += 1) {
@@ -72,7 +72,7 @@ test('what is not asked for is forgotten, what is stays; of values the last are 
   assert.equal(find(cache, 'hot')?.value, null);
 });
 
-test('nothing is forgotten while a generation grows', () => {
+test('nothing is evicted while a generation grows', () => {
   const cache = new VersionCache({ ...SMALL, keysPerGeneration: 1 << 12 });
   const keys = Array.from({ length: 1 << 12 }, (_, n) => `k${n}`);
   keys.forEach((key, n) => {
@@ -83,7 +83,7 @@ test('nothing is forgotten while a generation grows', () => {
   });
 });
 
-test('a key too long to be kept is asked of the engine, and drives nothing else out', () => {
+test('an oversized key is not cached and evicts nothing', () => {
   const cache = new VersionCache(SMALL);
   cache.set('a', version('a', 'x'));
   const long = 'k'.repeat(1 << 20);
@@ -92,7 +92,7 @@ test('a key too long to be kept is asked of the engine, and drives nothing else 
   assert.notEqual(find(cache, 'a'), undefined);
 });
 
-test('a key is found as it was last set, or the engine is asked, however few or long the keys of a generation are', () => {
+test('a lookup returns the latest version or a miss, whatever the generation size and key length', () => {
   const letters = ['a', 'b', 'c', 'd', 'e'];
   const keys = fc.constantFrom('', ...letters, ...letters.map((letter) => letter.repeat(4096)), 'f'.repeat(4097));
   const steps = fc.array(fc.tuple(keys, fc.constantFrom('Set', 'Delete', 'Get')), { size: 'max', maxLength: 100 });

@@ -20,7 +20,7 @@ function versionOf(key: string, revision: number, bytes = 1): Version {
   return { key: Buffer.from(key), value, valueBytes: bytes, ...numbers };
 }
 
-/** An engine whose writes begin, and do not end before `goOn`. */
+/** An engine whose writes start but do not complete until `goOn`. */
 class Stalled {
   readonly engine = new MemoryEngine();
   readonly writeBuffer = new WriteBuffer(this.engine, new Mutex(), appliedAt(0));
@@ -54,7 +54,7 @@ class Stalled {
   }
 }
 
-test('what is on its way to the engine is found until it is there, and what has come since before it', async () => {
+test('changes in flight to the engine stay readable, and newer changes take precedence', async () => {
   const stalled = new Stalled();
   const { writeBuffer } = stalled;
   stalled.add(1, ['a', versionOf('a', 1)], ['b', versionOf('b', 1)], ['c', versionOf('c', 1)]);
@@ -81,7 +81,7 @@ test('what is on its way to the engine is found until it is there, and what has 
   assert.equal(await stalled.engine.get(currentKey(Buffer.from('c'))), null);
 });
 
-test('all that ask while a write is under way are served by the next one', async () => {
+test('all write requests during a write share the next one', async () => {
   const stalled = new Stalled();
   stalled.add(1);
   const asked = [stalled.writeBuffer.write()];
@@ -99,7 +99,7 @@ test('all that ask while a write is under way are served by the next one', async
   assert.equal(await stalled.appliedIndex(), 9);
 });
 
-test('an engine that stalls stops what is applied before memory grows', async () => {
+test('a stalled engine applies backpressure before memory grows', async () => {
   const stalled = new Stalled();
   let index = 0;
   const pour = async (): Promise<void> => {
@@ -119,7 +119,7 @@ test('an engine that stalls stops what is applied before memory grows', async ()
   assert.equal(await stalled.appliedIndex(), 1000);
 });
 
-test('after a write that failed nothing is written any more, and everyone is told', async () => {
+test('after a failed write, nothing more is written and every caller gets the error', async () => {
   const stalled = new Stalled();
   const { writeBuffer } = stalled;
   stalled.add(1, ['a', versionOf('a', 1, 1 << 20)]);

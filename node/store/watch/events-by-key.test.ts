@@ -5,10 +5,10 @@ import type { DraftEvent } from '../execute/draft.ts';
 import { EventsByKey } from './events-by-key.ts';
 import { isWithin } from './watch-index.ts';
 
-/** Nothing but the key is looked at. The number tells events of one key apart. */
+/** Only the key matters. The number distinguishes the events of one key. */
 const eventOf = (keyText: string, n: number): DraftEvent => ({ keyText, n }) as unknown as DraftEvent;
 
-test('the events of a range are those that a scan finds, in its order, however often the list was sorted', () => {
+test('the events of a range match a scan, in the same order, however often the list was sorted', () => {
   const key = fc.string({ unit: fc.constantFrom('\0', 'a', 'b', '\xff'), maxLength: 3 });
   const step = fc.record({ added: fc.array(key), from: key, to: fc.option(key), first: fc.nat(), times: fc.nat(40) });
   const property = fc.property(fc.array(step), (steps) => {

@@ -5,7 +5,7 @@ import type { StoreOptions } from '../store.ts';
 import { del, pull, pullFrom, put, STORE_OPTIONS, StoreUnderTest, span } from '../testing/store-under-test.ts';
 import type { Watch, WatchBatch } from '../types.ts';
 
-/** Opens the store anew, so that its memory of last events is empty, and counts what is read of its engine from then on. */
+/** Reopens the store to empty its recent events, and counts the engine reads from then on. */
 async function reopened(
   subject: StoreUnderTest,
   afterRead: () => Promise<unknown> = async () => {},
@@ -38,7 +38,7 @@ async function putMany(subject: StoreUnderTest, count: number): Promise<void> {
   await subject.applyAll(Array.from({ length: count }, (_, n) => put(`k${n % 500}`, 'v')));
 }
 
-test('history is read once for all watches that are behind', async () => {
+test('history is read once for all lagging watches', async () => {
   const subject = await StoreUnderTest.found();
   await putMany(subject, 3000);
   const read = await reopened(subject);
@@ -51,12 +51,12 @@ test('history is read once for all watches that are behind', async () => {
       expected.filter((revision) => revision >= 2001 - n).map((revision) => `${revision}:k${n}`),
     );
   }
-  // The first watch begins alone, and the second pass is for all others.
+  // The first watch starts alone, and the second scan serves all others.
   assert.ok(read.rows <= 1001 + 1500, `${read.rows} rows were read`);
   assert.equal(subject.store.stats().unsyncedWatcherCount, 0);
 });
 
-test('a watch catches up though something is applied during each read', async () => {
+test('a watch catches up even if events are applied during every read', async () => {
   const subject = await StoreUnderTest.found();
   await putMany(subject, 100);
   const read = await reopened(subject, () => subject.apply(put('a', 'v')));
@@ -65,7 +65,7 @@ test('a watch catches up though something is applied during each read', async ()
   assert.equal(subject.store.stats().unsyncedWatcherCount, 0);
 });
 
-test('a watch that is a little behind reads nothing of the engine', async () => {
+test('a slightly lagging watch does not read the engine', async () => {
   const subject = await StoreUnderTest.found();
   const read = await reopened(subject);
   await putMany(subject, 1500);
@@ -73,7 +73,7 @@ test('a watch that is a little behind reads nothing of the engine', async () => 
   assert.deepEqual([read.rows, eventsOf(batches)], [0, ['9:k7', '509:k7', '1009:k7']]);
 });
 
-test('who does not pull holds up nobody, and goes on where it was', async () => {
+test('a consumer that stops pulling blocks no other watch and resumes where it stopped', async () => {
   const subject = await StoreUnderTest.found({ maxQueuedBytesPerWatch: 2000 });
   await putMany(subject, 3000);
   await subject.reopen({ maxQueuedBytesPerWatch: 2000 });
@@ -88,7 +88,7 @@ test('who does not pull holds up nobody, and goes on where it was', async () => 
   );
 });
 
-test('between a watch that is slow and one that is far ahead nothing is read', async () => {
+test('the history between a slow watch and one far ahead is skipped', async () => {
   const options = { ...STORE_OPTIONS, maxQueuedBytesPerWatch: 2000 };
   const subject = await StoreUnderTest.found(options);
   await subject.applyAll(Array.from({ length: 20_000 }, (_, n) => put(`k${n}`, 'v')));
@@ -97,7 +97,7 @@ test('between a watch that is slow and one that is far ahead nothing is read', a
   const read = await reopened(subject, () => setImmediate(), options);
   const fast = watchFrom(subject, 20_002, 'k', 'l')[Symbol.asyncIterator]();
   await pullFrom(fast, { count: 14 });
-  // The pass that is for this watch ends once its queue is full.
+  // The scan for this watch ends once its queue is full.
   for (let rows = 0; rows < read.rows; await setImmediate()) rows = read.rows;
   const before = read.rows;
   const slow = watchFrom(subject, 20_002, 'k', 'l')[Symbol.asyncIterator]();
@@ -105,17 +105,17 @@ test('between a watch that is slow and one that is far ahead nothing is read', a
   assert.ok(read.rows - before <= 12_000, `${read.rows - before} rows were read`);
 });
 
-test('a watch that comes in the moment in which the last one leaves is read for, too', async () => {
+test('a watch that joins just as the last one leaves is still served', async () => {
   const subject = await StoreUnderTest.found();
   await putMany(subject, 3000);
   await subject.reopen({ maxQueuedBytesPerWatch: 2000 });
-  // Its queue is full long before the first slice is given out.
+  // Its queue fills long before the first slice has been delivered.
   await watchFrom(subject, 2, 'k', 'l').next();
   const batches = await pull(watchFrom(subject, 2500, 'k7'), { through: 3001 });
   assert.deepEqual(eventsOf(batches), ['2509:k7']);
 });
 
-test('a revision that takes several reads comes with all its events, to whoever waits for it', async () => {
+test('a revision that spans several reads is delivered with all its events', async () => {
   const subject = await StoreUnderTest.found();
   await putMany(subject, 500);
   await subject.applyAll(Array.from({ length: 2500 }, (_, n) => put(`m${n}`, 'v')));
@@ -130,7 +130,7 @@ test('a revision that takes several reads comes with all its events, to whoever 
   assert.deepEqual(counts(await near!), [1000, 1000, 500, 1, 0]);
 });
 
-test('watches that are close are not kept waiting by those that are far behind', async () => {
+test('slightly lagging watches are not delayed by watches that are far behind', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll(Array.from({ length: 60_000 }, () => put('k', 'v')));
   const read = await reopened(subject);
@@ -140,7 +140,7 @@ test('watches that are close are not kept waiting by those that are far behind',
   await far;
 });
 
-test('a watch that missed next to nothing reads next to nothing, however far behind it is', async () => {
+test('a watch that missed few events reads few rows, however far behind it is', async () => {
   const subject = await StoreUnderTest.found();
   const quiet = ['q1', 'q2', 'q3'].map((key) => put(key, 'v'));
   await subject.applyAll([...quiet, ...Array.from({ length: 60_000 }, () => put('k', 'v')), put('q3', 'w'), del('q2')]);
@@ -155,7 +155,7 @@ test('a watch that missed next to nothing reads next to nothing, however far beh
   assert.equal(read.walks, 0);
 });
 
-test('the watch of a key that is put while its range is being cleared hears of it at once', async () => {
+test('a watch gets a put under a pending range tombstone immediately', async () => {
   const options = { ...STORE_OPTIONS, maxHeldEvents: 10 };
   const subject = await StoreUnderTest.found(options);
   await putMany(subject, 500);
@@ -170,7 +170,7 @@ test('the watch of a key that is put while its range is being cleared hears of i
   assert.deepEqual(eventsOf(await range!).length, 501);
 });
 
-test('what is compacted while it is read ends those that lack it, and no others', async () => {
+test('compaction during a read fails only the watches that need the compacted events', async () => {
   const subject = await StoreUnderTest.found();
   await putMany(subject, 3000);
   const compactOnce = async (): Promise<void> => {
@@ -182,7 +182,7 @@ test('what is compacted while it is read ends those that lack it, and no others'
   assert.deepEqual(eventsOf(await late!), ['2509:k7']);
 });
 
-test('a failing read of the engine ends the watches that wait for it', async () => {
+test('a failed engine read fails the watches that wait for it', async () => {
   const subject = await StoreUnderTest.found();
   await putMany(subject, 10);
   await reopened(subject, () => Promise.reject(new Error('the disk is gone')));

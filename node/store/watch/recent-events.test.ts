@@ -18,7 +18,7 @@ function positions(events: readonly DraftEvent[]): string[] {
   return events.map(({ event }) => `${event.item.modRevision}.${event.sub}`);
 }
 
-test('the last events are found from any position on', () => {
+test('recent events are found from any position', () => {
   const recent = new RecentEvents(1);
   for (let revision = 2; revision < 5000; revision += 1) recent.add(eventsAt(revision, [small, small]), revision);
   assert.ok(recent.firstRevision > 2000 && recent.firstRevision < 4000);
@@ -27,7 +27,7 @@ test('the last events are found from any position on', () => {
   assert.deepEqual(recent.since({ revision: 5000, sub: 0 }), []);
 });
 
-test('memory is counted as what the values are parts of, each once', () => {
+test('memory use counts each backing buffer once', () => {
   const recent = new RecentEvents(1);
   const shared = Buffer.alloc(1 << 20);
   for (let revision = 2; revision < 100; revision += 1)
@@ -39,7 +39,7 @@ test('memory is counted as what the values are parts of, each once', () => {
   assert.ok(recent.firstRevision > 100);
 });
 
-test('a batch that is too large leaves nothing behind', () => {
+test('an oversized batch is not retained', () => {
   const recent = new RecentEvents(1);
   recent.add(
     eventsAt(
@@ -52,7 +52,7 @@ test('a batch that is too large leaves nothing behind', () => {
   assert.deepEqual(recent.since({ revision: 3, sub: 0 }), []);
 });
 
-test('thousands of watches that come back do not each look at all events', () => {
+test('thousands of reconnecting watches do not each scan all events', () => {
   const recent = new RecentEvents(1);
   const count = 6000;
   for (let n = 0; n < count; n += 1) {

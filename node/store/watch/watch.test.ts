@@ -20,7 +20,7 @@ function described(batches: readonly WatchBatch[]): string[] {
   );
 }
 
-test('events of one revision come together, a mark tells that history is caught up', async () => {
+test('the events of a revision arrive together, and a progress mark follows the catch-up', async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply({
     kind: 'Txn',
@@ -34,14 +34,14 @@ test('events of one revision come together, a mark tells that history is caught 
   assert.deepEqual(described(await pull(watch, { through: 3 })), ['2:Put a=1,Put b=2', '3:']);
 });
 
-test('a watch on a revision to come is silent until then', async () => {
+test('a watch on a future revision is silent until that revision', async () => {
   const subject = await StoreUnderTest.found();
   const iterator = subject.store.watch(watching('a', null, 4))[Symbol.asyncIterator]();
   for (const value of ['1', '2', '3']) await subject.apply(put('a', value));
   assert.deepEqual(described(await pullFrom(iterator, { count: 1 })), ['4:Put a=3']);
 });
 
-test('a mark for a watch on a revision to come is no earlier than its beginning', async () => {
+test('a progress mark for a watch on a future revision is not earlier than its start', async () => {
   const subject = await StoreUnderTest.found();
   const watch = subject.store.watch(watching('a', null, 4));
   watch.requestProgress();
@@ -50,7 +50,7 @@ test('a mark for a watch on a revision to come is no earlier than its beginning'
   assert.deepEqual(described(await pull(watch, { through: 4 })), ['3:', '4:Put a=3', '4:']);
 });
 
-test('a mark that was asked for comes after what happened before, and marks do not pile up', async () => {
+test('a requested progress mark follows earlier events, and marks do not accumulate', async () => {
   const subject = await StoreUnderTest.found();
   const watch = subject.store.watch(watching('a', null, 0));
   watch.requestProgress();
@@ -61,7 +61,7 @@ test('a mark that was asked for comes after what happened before, and marks do n
   assert.deepEqual(described(await pull(watch, { through: 3 })), ['1:', '2:Put a=1', '3:']);
 });
 
-test('previous values come on demand, large ones too, live and from history', async () => {
+test('previous values, including large ones, are delivered on request, both live and from history', async () => {
   const subject = await StoreUnderTest.found();
   const large = 'x'.repeat(2000);
   const live = subject.store.watch(watching('a', null, 0, { returnPrevious: true }));
@@ -81,7 +81,7 @@ test('previous values come on demand, large ones too, live and from history', as
   assert.deepEqual(described(await pull(past, { through: 6 })), expected);
 });
 
-test('puts or deletes can be left out', async () => {
+test('puts or deletes can be filtered out', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll([put('a', '1'), del('a')]);
   const puts = subject.store.watch(watching('a', null, 1, { skipDeletes: true }));
@@ -90,7 +90,7 @@ test('puts or deletes can be left out', async () => {
   assert.deepEqual(described(await pull(deletes, { through: 3 })), ['3:Delete a=', '3:']);
 });
 
-test('the compacted revision can be watched from, deletes of it too, and nothing older', async () => {
+test('a watch can start at the compacted revision and gets its deletes, but cannot start earlier', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll([put('a', '1'), put('b', '1'), del('a'), put('c', '1'), { kind: 'Compact', revision: 4 }]);
   await subject.compactFully();
@@ -104,7 +104,7 @@ test('the compacted revision can be watched from, deletes of it too, and nothing
   assert.equal(subject.store.stats().watcherCount, 1);
 });
 
-test('a slow watch whose place in history is compacted ends', async () => {
+test('a slow watch fails when its position is compacted', async () => {
   const subject = await StoreUnderTest.found({ maxQueuedBytesPerWatch: 300 });
   const watch = subject.store.watch(watching('a', null, 0));
   for (const value of ['1', '2', '3', '4']) await subject.apply(put('a', value));
@@ -114,10 +114,10 @@ test('a slow watch whose place in history is compacted ends', async () => {
   assert.deepEqual([subject.store.stats().watcherCount, subject.store.stats().unsyncedWatcherCount], [0, 0]);
 });
 
-test('compaction that goes on while history is read is noticed', async () => {
+test('a watch detects compaction that runs while history is read', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll([put('a', '1'), put('a', '2'), put('a', '3')]);
-  await subject.reopen(); // so that the events are in the engine alone
+  await subject.reopen(); // so that the events are only in the engine
   const { engine } = subject;
   const pages = engine.pages.bind(engine);
   const hasRead = Promise.withResolvers<void>();
@@ -137,7 +137,7 @@ test('compaction that goes on while history is read is noticed', async () => {
   await assert.rejects(reading, { code: 'compacted', compactedRevision: 4 });
 });
 
-test('a watch that is closed ends, whether its consumer waits or has not begun', async () => {
+test('closing a watch ends it, whether its consumer is waiting or has not started', async () => {
   const subject = await StoreUnderTest.found();
   const waiting = subject.store.watch(watching('a', null, 0));
   const next = waiting[Symbol.asyncIterator]().next();
@@ -156,7 +156,7 @@ test('a watch that is closed ends, whether its consumer waits or has not begun',
   assert.deepEqual([subject.store.stats().watcherCount, subject.store.stats().unsyncedWatcherCount], [0, 0]);
 });
 
-test('a revision larger than a slice of history still comes as one, where a batch may hold it', async () => {
+test('a revision larger than a history slice arrives as one batch if it fits', async () => {
   const subject = await StoreUnderTest.found({ ...STORE_OPTIONS, watchBatch: { events: 2500, bytes: 1 << 20 } });
   await subject.applyAll(Array.from({ length: 2500 }, (_, n) => put(`k${n}`, 'v')));
   await subject.apply(del('k', 'l'));
@@ -165,7 +165,7 @@ test('a revision larger than a slice of history still comes as one, where a batc
   assert.equal(batch?.events.length, 2500);
 });
 
-test('a large revision comes in several batches, and a slow watch goes on in the middle of it', async () => {
+test('a large revision arrives in several batches, and a slow watch resumes in the middle of it', async () => {
   const options = { maxQueuedBytesPerWatch: 2000, watchBatch: { events: 7, bytes: 1 << 20 } };
   const subject = await StoreUnderTest.found(options);
   await subject.applyAll(Array.from({ length: 100 }, (_, n) => put(`k${n}`, 'v')));
@@ -182,7 +182,7 @@ test('a large revision comes in several batches, and a slow watch goes on in the
   }
 });
 
-test('previous values that are too large for one batch come in several', async () => {
+test('previous values that are too large for one batch are split across several', async () => {
   const subject = await StoreUnderTest.found({ ...STORE_OPTIONS, watchBatch: { events: 1000, bytes: 50_000 } });
   await subject.applyAll(Array.from({ length: 100 }, (_, n) => put(`k${n}`, 'x'.repeat(5000))));
   await subject.apply(del('k', 'l'));
@@ -195,7 +195,7 @@ test('previous values that are too large for one batch come in several', async (
   for (const { events } of batches) for (const { previous } of events) assert.equal(previous?.value.length, 5000);
 });
 
-test('a watch goes on in the store that a snapshot has brought, with what it was promised', async () => {
+test('a watch continues without a gap in the store installed from a snapshot', async () => {
   const behind = await StoreUnderTest.found();
   const ahead = await StoreUnderTest.found();
   const commands = [put('a', '1'), put('a', '2'), put('a', '3'), put('a', '4')];
@@ -217,7 +217,7 @@ test('a watch goes on in the store that a snapshot has brought, with what it was
   assert.equal(ahead.store.stats().watcherCount, 2);
 });
 
-test('a watch does not read the engine that a snapshot replaces, which is closed before', async () => {
+test('a watch does not read the closed engine that a snapshot replaces', async () => {
   const behind = await StoreUnderTest.found();
   const ahead = await StoreUnderTest.found();
   const large = 'x'.repeat(2000);
@@ -245,7 +245,7 @@ test('a watch does not read the engine that a snapshot replaces, which is closed
   assert.equal(String((await wanted)?.events[0]?.previous?.value), large);
 });
 
-test('a watch that is held and then closed ends', async () => {
+test('a held watch ends when it is closed', async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply(put('a', 'x'.repeat(2000)));
   const watches = [0, 2].map((revision) =>
@@ -258,7 +258,7 @@ test('a watch that is held and then closed ends', async () => {
   assert.deepEqual(await Promise.all(ends), [null, null]);
 });
 
-test('a watch that a snapshot has overtaken by compaction ends', async () => {
+test('a watch fails if an installed snapshot is compacted past its position', async () => {
   const behind = await StoreUnderTest.found();
   const ahead = await StoreUnderTest.found();
   const watch = behind.store.watch(watching('a', null, 0));
@@ -267,14 +267,14 @@ test('a watch that a snapshot has overtaken by compaction ends', async () => {
   await assert.rejects(pull(watch, {}), { code: 'compacted' });
 });
 
-test('a compacted previous value is absent, cleared away yet or not', async () => {
+test('a compacted previous value is omitted whether or not its row has been erased', async () => {
   const subject = await StoreUnderTest.found();
   await subject.applyAll([put('a', '1'), put('a', '2'), put('a', '3'), { kind: 'Compact', revision: 3 }]);
   const watch = subject.store.watch(watching('a', null, 3, { returnPrevious: true }));
   assert.deepEqual(described(await pull(watch, { through: 4 })), ['3:Put a=2', '4:Put a=3 was 2', '4:']);
 });
 
-test('a watch on a revision to come outlives a snapshot that is compacted below it', async () => {
+test('a watch on a future revision survives a snapshot that is compacted below it', async () => {
   const behind = await StoreUnderTest.found();
   const ahead = await StoreUnderTest.found();
   const watch = behind.store.watch(watching('a', null, 4));
@@ -286,7 +286,7 @@ test('a watch on a revision to come outlives a snapshot that is compacted below 
   assert.deepEqual(described((await batches).filter(({ events }) => events.length > 0)), ['4:Put a=3']);
 });
 
-test('the batch of an event is one for all who watch its key, and its previous version for those who asked', async () => {
+test("all watches on a key share an event's batch, and only those that asked get the previous version", async () => {
   const subject = await StoreUnderTest.found();
   await subject.apply(put('a', '1'));
   const all = [false, false, true, true].map((returnPrevious) =>
@@ -302,7 +302,7 @@ test('the batch of an event is one for all who watch its key, and its previous v
   assert.deepEqual(described([(await skipping.next())!]), ['4:Delete a=']);
 });
 
-test('who does not iterate is given what is there at once, waits for what is not, and hears of the end', async () => {
+test('next() returns a ready batch synchronously, waits otherwise, and reports the end', async () => {
   const subject = await StoreUnderTest.found();
   const watch = subject.store.watch(watching('a', null, 0));
   const waiting = watch.next();
