@@ -205,7 +205,7 @@ test('an invalid snapshot produces an error with a remedy', async () => {
   assert.equal(code, 1);
   assert.match(
     stderr,
-    /^quorate: .*\/cut is no whole snapshot: it ends before .*\. Copy the file again, or save a new snapshot\n$/,
+    /^quorate: .*\/cut is not a complete snapshot: it ends before .*\. Copy the file again, or save a new snapshot\n$/,
   );
 });
 

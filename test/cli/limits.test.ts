@@ -55,7 +55,7 @@ describe('quorate limit', { timeout: 240_000 }, () => {
     await ok('limit', 'set', 'a/', '--bytes=1MiB', '--writes-per-second=5000');
     assert.match(await ok('limit', 'list'), /^PREFIX +KEYS +BYTES +WRITES\/S\na\/ +2 +\d+ B of 1.0 MiB +5000\n$/);
     assert.match(await refused('limit', 'set', 'a/'), /specify at least one of --keys/);
-    assert.match(await refused('limit', 'set', 'a/x', '--keys=1'), /'a\/x' and 'a\/' share keys/);
+    assert.match(await refused('limit', 'set', 'a/x', '--keys=1'), /'a\/x' and 'a\/' overlap/);
     assert.match(await refused('limit', 'set', 'c/', '--bytes=much'), /a size such as/);
     assert.equal(await ok('limit', 'remove', 'a/'), "removed the quota of 'a/'\n");
     assert.match(await refused('limit', 'remove', 'a/'), /'a\/' has no quota/);
