@@ -8,7 +8,7 @@ import { cp, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises'
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-const SOURCES = ['bin', 'node', 'client', 'cli', 'package.json'];
+const SOURCES = ['backup', 'bin', 'node', 'client', 'cli', 'package.json'];
 
 export type Build = AsyncDisposable & {
   /** The file of the command `quorate`, to be run by Node. */
@@ -18,7 +18,9 @@ export type Build = AsyncDisposable & {
 /** @param tree root of the sources, with their packages installed */
 export async function buildOfFormat(tree: string, format: number): Promise<Build> {
   const root = await mkdtemp(join(tmpdir(), 'quorate-build-'));
-  for (const path of SOURCES) await cp(join(tree, path), join(root, path), { recursive: true });
+  // The first release has no backup/.
+  for (const path of SOURCES.filter((source) => existsSync(join(tree, source))))
+    await cp(join(tree, path), join(root, path), { recursive: true });
   await symlink(join(tree, 'node_modules'), join(root, 'node_modules'));
   const file = formatsFile(root);
   const source = await readFile(file, 'utf8');
@@ -29,7 +31,7 @@ export async function buildOfFormat(tree: string, format: number): Promise<Build
 }
 
 /** The file that says which formats a tree's build speaks, which 0.1.0 had elsewhere. */
-export function formatsFile(tree: string): string {
+function formatsFile(tree: string): string {
   const file = join(tree, 'node/store/formats.ts');
   return existsSync(file) ? file : join(tree, 'node/server/format.ts');
 }

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { pathToFileURL } from 'node:url';
 import { createClient } from '../../client/index.ts';
 import { FORMAT } from '../../node/store/formats.ts';
 import { releaseName } from '../../tools/release/releases.ts';
@@ -11,14 +10,14 @@ import { temporaryDirectory } from '../cli/testing/temporary-directory.ts';
 import { freePorts } from '../harness/free-ports.ts';
 import { LocalCluster, type Member } from '../harness/local-cluster.ts';
 import { until } from '../harness/until.ts';
-import { buildOfFormat, formatsFile } from '../processes/build-of-format.ts';
+import { buildOfFormat } from '../processes/build-of-format.ts';
 import { assertDataIsThere, assertNewestDataIsThere, type KeptData, writeData } from './kept-data.ts';
 import { releasedTree, releasesUnderTest } from './released-tree.ts';
 
 for (const release of releasesUnderTest) {
   test(`data and backups of ${releaseName(release)} open, whatever format its cluster spoke`, async () => {
     const tree = await releasedTree(release);
-    for (const format of await formatsOf(tree)) {
+    for (const format of Array.from({ length: release.newestFormat }, (_, index) => index + 1)) {
       await using build = await buildOfFormat(tree, format);
       await using directory = await temporaryDirectory();
       const backup = join(directory.path, 'backup');
@@ -36,7 +35,7 @@ for (const release of releasesUnderTest) {
         await cluster.leader();
         await assertDataIsThere(cluster.client(), kept);
         await until('the present format', async () =>
-          (await cluster.answerOf(member)).cluster_format === FORMAT ? true : null,
+          (await cluster.answerOf(member)).cluster_format === Math.max(format, FORMAT) ? true : null,
         );
         await assertRestores(backup, join(directory.path, 'restored'), kept);
       } finally {
@@ -44,13 +43,6 @@ for (const release of releasesUnderTest) {
       }
     }
   });
-}
-
-/** All formats that the tree's members have ever written. */
-async function formatsOf(tree: string): Promise<readonly number[]> {
-  const module: unknown = await import(pathToFileURL(formatsFile(tree)).href);
-  const { FORMAT: newest, OLDEST_FORMAT: oldest } = module as { FORMAT: number; OLDEST_FORMAT: number };
-  return Array.from({ length: newest - oldest + 1 }, (_, index) => oldest + index);
 }
 
 async function assertRestores(backup: string, dataDirectory: string, kept: KeptData): Promise<void> {

@@ -1,4 +1,5 @@
 /** Lists what a tree offers to programs, scripts, manifests and dashboards, read from the tree, one line each. */
+import { globSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -13,7 +14,7 @@ export const offers: Readonly<Record<string, (tree: string) => Promise<readonly 
   'a call of the HTTP API': callsOf,
   'a code of the API': codesOf,
   'a metric or a label of it': metricsOf,
-  'a field or value of RaftCluster': raftClusterFieldsOf,
+  'a field or value of a CRD': crdFieldsOf,
   'a value of the chart': chartValuesOf,
   'a way to import or run the package': packageEntriesOf,
 };
@@ -50,13 +51,18 @@ async function metricsOf(tree: string): Promise<readonly string[]> {
   );
 }
 
-async function raftClusterFieldsOf(tree: string): Promise<readonly string[]> {
-  const { spec } = parse(await readFile(join(tree, 'crds/quorate.dev_raftclusters.yaml'), 'utf8'));
+async function crdFieldsOf(tree: string): Promise<readonly string[]> {
+  const fields = globSync('crds/*.yaml', { cwd: tree }).map((file) => fieldsOfCrd(join(tree, file)));
+  return (await Promise.all(fields)).flat();
+}
+
+async function fieldsOfCrd(file: string): Promise<readonly string[]> {
+  const { spec } = parse(await readFile(file, 'utf8'));
   const { plural, shortNames = [], categories = [] } = spec.names;
   return [
     ...[plural, ...shortNames, ...categories].map((name) => `kubectl get ${name}`),
     ...spec.versions.flatMap((version: { name: string; schema: { openAPIV3Schema: object } }) =>
-      schemaFields(`${spec.group}/${version.name}`, version.schema.openAPIV3Schema),
+      schemaFields(`${plural}.${spec.group}/${version.name}`, version.schema.openAPIV3Schema),
     ),
   ];
 }
