@@ -50,7 +50,7 @@ const DRAIN_MS = 2000;
  */
 const HAND_OVER_TIMEOUT_MS = 2000;
 /** How long a stopping member keeps serving accepted requests before it stops participating in the cluster. */
-const ANSWER_MS = 1000;
+const FINISH_REQUESTS_MS = 1000;
 
 type Log = Observer['log'];
 
@@ -133,7 +133,7 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
       data_dir: dataDirectory,
     });
     if (member.phase.state === 'Parked' && member.phase.reason === 'NoData' && addresses.formation.kind !== 'Wait') {
-      form(config, addresses, clientTls, logger.log, forming.signal).catch(ending.reject);
+      autoBootstrap(config, addresses, clientTls, logger.log, forming.signal).catch(ending.reject);
     }
     return await ending.promise;
   } finally {
@@ -143,7 +143,7 @@ export async function runMember(flags: Flags, env: Environment): Promise<number>
     const closed = server?.close(config.stopTimeoutMs);
     // Let accepted requests finish while the member is fully running. Stopping it then ends those that wait on others,
     // such as lock requests.
-    await Promise.race([closed, sleep(ANSWER_MS, undefined, { ref: false })]);
+    await Promise.race([closed, sleep(FINISH_REQUESTS_MS, undefined, { ref: false })]);
     await member.stop();
     await closed;
     await health?.close();
@@ -277,7 +277,7 @@ async function handOver(member: LocalMember): Promise<void> {
 }
 
 /** @throws ConfigError if the bootstrap settings are invalid, so that the process supervisor notices */
-async function form(
+async function autoBootstrap(
   config: Config,
   addresses: Addresses,
   clientTls: ReloadingTls | null,

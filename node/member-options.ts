@@ -17,7 +17,7 @@ const MAX_BUFFERED_RESPONSE_BYTES = 256 << 20;
  */
 const BUFFERED_RESPONSES_SHARE = 1 / 8;
 /** A 10 GB store takes 160 s to transfer. At 4,000 small writes per second, the log grows by this much in that time. */
-const MOST_AWAITED_LOG_BYTES = 256 << 20;
+const MAX_AWAITED_LOG_BYTES = 256 << 20;
 const AWAITED_LOG_SHARE = 1 / 8;
 
 export function memberOptions(config: Config, addresses: Addresses, version: string): MemberOptions {
@@ -40,7 +40,7 @@ export function memberOptions(config: Config, addresses: Addresses, version: str
         MAX_BUFFERED_RESPONSE_BYTES,
         containerMemoryBytes() * BUFFERED_RESPONSES_SHARE,
       ),
-      maxAwaitedLogBytes: Math.min(MOST_AWAITED_LOG_BYTES, containerMemoryBytes() * AWAITED_LOG_SHARE),
+      maxAwaitedLogBytes: Math.min(MAX_AWAITED_LOG_BYTES, containerMemoryBytes() * AWAITED_LOG_SHARE),
     },
     historyRetentionMs: config.historyRetentionMs,
     stopTimeoutMs: config.stopTimeoutMs,

@@ -31,27 +31,27 @@ export type InitialSnapshotOptions = {
  * may succeed
  */
 export async function initialSnapshot(options: InitialSnapshotOptions): Promise<InitialSnapshot> {
-  const brought = await bring(options);
+  const fetched = await fetchSource(options);
   const converted = `${options.downloadTo}-of-etcd`;
   const scratchDirectory = `${converted}-scratch`;
   const decompressed = `${options.downloadTo}-decompressed`;
   const release = async (): Promise<void> => {
-    await brought.release();
+    await fetched.release();
     for (const path of [converted, decompressed]) await rm(path, { force: true });
   };
   try {
     // Remove temporary files left by a process that was killed here.
     for (const path of [decompressed, converted, scratchDirectory]) await rm(path, { recursive: true, force: true });
     const { signal } = options;
-    const compression = await reading(() => compressionOf(brought.path));
+    const compression = await reading(() => compressionOf(fetched.path));
     if (compression !== null) {
-      await decompress(brought.path, compression, decompressed, signal);
-      await brought.release();
+      await decompress(fetched.path, compression, decompressed, signal);
+      await fetched.release();
     }
-    const path = compression === null ? brought.path : decompressed;
+    const path = compression === null ? fetched.path : decompressed;
     if (!(await reading(() => isOfEtcd(path)))) {
       const sha256 = await sha256OfFile(path);
-      if (brought.path !== options.source) options.log('info', 'snapshot_downloaded', { sha256 });
+      if (fetched.path !== options.source) options.log('info', 'snapshot_downloaded', { sha256 });
       return { path, sha256, release };
     }
     const moved = await convertEtcdSnapshot(path, converted, { goesOn: false, scratchDirectory, signal });
@@ -76,7 +76,7 @@ export function refusalOf(error: unknown): unknown {
   return new RequestError('no_space', `${message}. Expand the disk and bootstrap the cluster again`);
 }
 
-async function bring(options: InitialSnapshotOptions): Promise<Omit<InitialSnapshot, 'sha256'>> {
+async function fetchSource(options: InitialSnapshotOptions): Promise<Omit<InitialSnapshot, 'sha256'>> {
   const { source, downloadTo } = options;
   const isUrl = /^https?:\/\//.test(source);
   if (!isUrl) return { path: source, release: async () => undefined };

@@ -36,7 +36,7 @@ export function parseConfig(
   readFile: (file: string) => string,
   isInUse: (path: string) => boolean = () => false,
 ): Config {
-  refuseAlmostKnown(env);
+  rejectMisspelledVariables(env);
   const fromFile = readSettingsFile(flags, env, readFile);
   const found = new Map<string, Found>();
   for (const setting of settingNames) {
@@ -100,7 +100,7 @@ function fromEnvironment(env: Environment, flag: string): Found | undefined {
  * Rejects a variable that is within two edits of a known one. Other unknown variables are allowed, because Kubernetes
  * and the CLI have their own QUORATE_* variables.
  */
-function refuseAlmostKnown(env: Environment): void {
+function rejectMisspelledVariables(env: Environment): void {
   for (const variable of Object.keys(env)) {
     if (!variable.startsWith('QUORATE_') || settingVariables.includes(variable)) continue;
     const meant = suggestName(variable, settingVariables, 2);

@@ -100,17 +100,18 @@ export const hostAndPort: TextType<string> = parsed(
 
 const urlPattern = /^https?:\/\/(?:\[[0-9a-fA-F:.]+\]|(?:[\w.-]|\{\{[^{}]+\}\})+)(?::\d+)?$/;
 /** Normalizes a URL: removes a trailing slash and lowercases the scheme. */
-const tidied = (text: string): string => text.replace(/\/$/, '').replace(/^https?:/i, (scheme) => scheme.toLowerCase());
+const normalizeUrl = (text: string): string =>
+  text.replace(/\/$/, '').replace(/^https?:/i, (scheme) => scheme.toLowerCase());
 
 /** A URL, whose host may be a template as in `hostAndPort`. */
 export const url: TextType<string> = parsed('a URL such as http://10.0.0.1:2379, without a path', (text) =>
-  urlPattern.test(tidied(text)) ? tidied(text) : null,
+  urlPattern.test(normalizeUrl(text)) ? normalizeUrl(text) : null,
 );
 
 export const urls: TextType<readonly string[]> = parsed(
   'a comma-separated list of URLs such as http://10.0.0.1:2379',
   (text) => {
-    const list = splitList(text).map(tidied);
+    const list = splitList(text).map(normalizeUrl);
     return list.length > 0 && list.every((item) => urlPattern.test(item)) ? list : null;
   },
 );
@@ -123,7 +124,7 @@ export const namedUrls: TextType<readonly NamedUrl[]> = parsed(
   (text) => {
     const list = splitList(text).map((item) => {
       const [name = '', address = ''] = item.split(/=(.*)/s);
-      return { name, url: tidied(address) };
+      return { name, url: normalizeUrl(address) };
     });
     const isWhole = list.length > 0 && list.every((item) => item.name !== '' && urlPattern.test(item.url));
     const isUnique =

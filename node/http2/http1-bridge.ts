@@ -11,7 +11,7 @@ import type { Receiver, Stream } from './stream.ts';
 export type Http1Server = (connection: Duplex) => void;
 
 /** Connection-specific HTTP/1.1 headers, which must not be forwarded (RFC 9113, section 8.2.2). */
-const OF_CONNECTION: ReadonlySet<string> = new Set(['connection', 'keep-alive', 'transfer-encoding']);
+const CONNECTION_SPECIFIC: ReadonlySet<string> = new Set(['connection', 'keep-alive', 'transfer-encoding']);
 const CONTINUE = encodeHeaders([[':status', '100']]);
 const MALFORMED = encodeHeaders([[':status', '400']]);
 
@@ -86,7 +86,7 @@ export class Http1Bridge implements Receiver {
     const { rawHeaders } = response;
     for (let at = 0; at < rawHeaders.length; at += 2) {
       const name = rawHeaders[at]!.toLowerCase();
-      if (!OF_CONNECTION.has(name)) fields.push([name, rawHeaders[at + 1]!]);
+      if (!CONNECTION_SPECIFIC.has(name)) fields.push([name, rawHeaders[at + 1]!]);
     }
     stream.sendHeaders(encodeHeaders(fields));
     // Ignore the response's Connection header, which may say "close" only because a request body was rejected.

@@ -4,7 +4,7 @@
 import { type ErrorCode, Flag, FRAME_HEAD_BYTES, FrameType } from './protocol.ts';
 
 /** Payloads of this size or larger are not copied. */
-const LENT_BYTES = 4096;
+const NO_COPY_BYTES = 4096;
 const MIN_SLAB_BYTES = 1024;
 const MAX_SLAB_BYTES = 64 * 1024;
 
@@ -28,7 +28,7 @@ export class Output {
 
   frame(type: number, flags: number, streamId: number, payload: Uint8Array): void {
     const { length } = payload;
-    if (length >= LENT_BYTES) {
+    if (length >= NO_COPY_BYTES) {
       this.#head(length, type, flags, streamId, 0);
       this.#cut();
       this.#pieces.push(payload as Buffer);

@@ -10,7 +10,7 @@ import { ReloadingTls } from '../transport/tls.ts';
 import type { Http2Acceptor } from './port-sharing.ts';
 
 /** An HTTP/2 acceptor that responds `two` to every request except `/never`. */
-function doorThatSaysTwo(t: TestContext): Http2Acceptor & { readonly accepted: Socket[] } {
+function acceptorRespondingTwo(t: TestContext): Http2Acceptor & { readonly accepted: Socket[] } {
   const server = createHttp2Server();
   const accepted: Socket[] = [];
   server.on('stream', (stream: ServerHttp2Stream, headers) => {
@@ -46,8 +46,8 @@ async function askOverHttp2(t: TestContext, url: string, options: object = {}): 
 }
 
 function start(t: TestContext, options: TestApiOptions = {}) {
-  const door = doorThatSaysTwo(t);
-  return { door, api: startTestApi(t, { ...options, http2: () => door }) };
+  const acceptor = acceptorRespondingTwo(t);
+  return { acceptor, api: startTestApi(t, { ...options, http2: () => acceptor }) };
 }
 
 async function answerTo(socket: Socket, enough: RegExp): Promise<string> {
@@ -60,17 +60,17 @@ async function answerTo(socket: Socket, enough: RegExp): Promise<string> {
 }
 
 test('one port serves HTTP/1.1 and HTTP/2 over multiple connections', async (t) => {
-  const { api, door } = start(t);
+  const { api, acceptor } = start(t);
   const { url, request } = await api;
   for (let n = 0; n < 3; n += 1) {
     assert.equal(await askOverHttp2(t, url), 'two');
     assert.equal((await request('/livez')).status, 200);
   }
-  assert.equal(door.accepted.length, 3);
+  assert.equal(acceptor.accepted.length, 3);
 });
 
 test('protocol detection loses no data when the first bytes arrive one at a time', async (t) => {
-  const { api, door } = start(t);
+  const { api, acceptor } = start(t);
   const { port } = await api;
   const preface = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
   const http1 = 'PUT /v1/kv/a HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nvalue';
@@ -85,7 +85,7 @@ test('protocol detection loses no data when the first bytes arrive one at a time
     assert.match(await answerTo(socket, expected), expected);
     socket.destroy();
   }
-  assert.equal(door.accepted.length, 1);
+  assert.equal(acceptor.accepted.length, 1);
 });
 
 test('requests that arrive together on one connection all get responses', async (t) => {
@@ -118,23 +118,23 @@ test('a silent connection does not block a clean shutdown', async (t) => {
 });
 
 test('a client that disconnects before sending anything is released', async (t) => {
-  const { api, door } = start(t);
+  const { api, acceptor } = start(t);
   const { port } = await api;
   const socket = connect(port, '127.0.0.1');
   await once(socket, 'connect');
   socket.end();
   socket.resume();
   await once(socket, 'close');
-  assert.equal(door.accepted.length, 0);
+  assert.equal(acceptor.accepted.length, 0);
 });
 
 test('an HTTP/2 client that ends its connection is released immediately, with its open requests', async (t) => {
-  const { api, door } = start(t);
+  const { api, acceptor } = start(t);
   const { url } = await api;
   const session = connectHttp2(url);
   session.request({ ':path': '/never' }).on('error', () => {});
-  while (door.accepted.length === 0) await new Promise(setImmediate);
-  const closed = once(door.accepted[0]!, 'close');
+  while (acceptor.accepted.length === 0) await new Promise(setImmediate);
+  const closed = once(acceptor.accepted[0]!, 'close');
   await new Promise((resolve) => session.ping(resolve));
   session.destroy();
   await closed;
@@ -145,7 +145,7 @@ test('with TLS, the client’s first ALPN choice is used', async (t) => {
   const paths = makeTlsPaths(t);
   await issue(authority, paths, ['127.0.0.1']);
   const log = { info: () => undefined, warn: () => undefined };
-  const { api, door } = start(t, { tls: { files: new ReloadingTls(paths, log), clientCertificates: 'None' } });
+  const { api, acceptor } = start(t, { tls: { files: new ReloadingTls(paths, log), clientCertificates: 'None' } });
   const { url, port } = await api;
   const ca = authority.pem;
   for (const ALPNProtocols of [['h2'], ['h2', 'http/1.1']]) {
@@ -158,5 +158,5 @@ test('with TLS, the client’s first ALPN choice is used', async (t) => {
     assert.match(await answerTo(socket, /200 OK/), /^HTTP\/1\.1 200 OK/);
     socket.destroy();
   }
-  assert.equal(door.accepted.length, 2);
+  assert.equal(acceptor.accepted.length, 2);
 });

@@ -6,7 +6,7 @@ import type { Socket } from 'node:net';
 import type { BufferedResponse } from '../server/response-budget.ts';
 import { LARGE_RESPONSE_BYTES } from '../server/response-budget.ts';
 import type { FlushScheduler } from './flush-scheduler.ts';
-import { FORGET_TABLE } from './hpack/encode.ts';
+import { TABLE_SIZE_ZERO } from './hpack/encode.ts';
 import { Output } from './output.ts';
 import {
   DEFAULT_HEADER_TABLE_BYTES,
@@ -39,7 +39,7 @@ export class Sender {
   readonly #ready = new Set<Stream>();
   #waitingBytes = 0;
   #dataPieces = 0;
-  #mustForgetTable = false;
+  #mustSendTableSize = false;
   #isScheduled = false;
 
   constructor(
@@ -85,7 +85,7 @@ export class Sender {
    * @param streams the open streams
    */
   apply({ headerTableBytes, initialWindowBytes }: SettingsChange, streams: Iterable<Stream>): boolean {
-    if (headerTableBytes !== undefined && headerTableBytes < DEFAULT_HEADER_TABLE_BYTES) this.#mustForgetTable = true;
+    if (headerTableBytes !== undefined && headerTableBytes < DEFAULT_HEADER_TABLE_BYTES) this.#mustSendTableSize = true;
     if (initialWindowBytes === undefined) return true;
     const by = initialWindowBytes - this.#streamWindow;
     this.#streamWindow = initialWindowBytes;
@@ -113,9 +113,9 @@ export class Sender {
 
   headers(streamId: number, block: Buffer, isEnd: boolean): void {
     let rest = block;
-    if (this.#mustForgetTable) {
-      this.#mustForgetTable = false;
-      rest = Buffer.concat([FORGET_TABLE, block]);
+    if (this.#mustSendTableSize) {
+      this.#mustSendTableSize = false;
+      rest = Buffer.concat([TABLE_SIZE_ZERO, block]);
     }
     let type: number = FrameType.Headers;
     let flags: number = isEnd ? Flag.EndStream : Flag.None;
@@ -173,7 +173,7 @@ export class Sender {
     this.#isScheduled = false;
     // A blocked socket emits 'drain' when it is writable again.
     if (!this.#socket.writable || this.isBlocked) return;
-    this.#takeTurns();
+    this.#sendRoundRobin();
     this.#write();
     if (this.#ready.size > 0 && this.#window > 0 && !this.isBlocked) this.schedule();
   }
@@ -199,7 +199,7 @@ export class Sender {
   }
 
   /** Sends one frame per stream, round-robin. A stream that has sent moves to the end of the set. */
-  #takeTurns(): void {
+  #sendRoundRobin(): void {
     for (const stream of this.#ready) {
       if (this.#window <= 0 || this.output.bytes >= MAX_WRITE_BYTES) return;
       this.#ready.delete(stream);

@@ -13,13 +13,13 @@ export type HttpMetrics = {
 };
 
 /** The latency and the counts per status code for one method of one route. */
-type Answers = { readonly seconds: TimingSeries; readonly codes: Map<number, CountSeries> };
+type RouteSeries = { readonly seconds: TimingSeries; readonly codes: Map<number, CountSeries> };
 
 export function httpMetrics(metrics: Metrics, sources: MetricSources): HttpMetrics {
-  const routes = new Map<string, Map<string, Answers>>();
+  const routes = new Map<string, Map<string, RouteSeries>>();
   return {
     observeRequest: (method, route, status, seconds) => {
-      const methods = series(routes, route, () => new Map<string, Answers>());
+      const methods = series(routes, route, () => new Map<string, RouteSeries>());
       const answers = series(methods, method, () => ({
         seconds: metrics.httpRequestSeconds.addSeries({ method, route }),
         codes: new Map<number, CountSeries>(),

@@ -10,7 +10,7 @@ import { FastHistogram } from './fast-histogram.ts';
  * Sampling interval for the event loop delay. Each sample wakes an idle process, and the measured delay includes this
  * interval.
  */
-const EVENT_LOOP_LOOKS_MS = 25;
+const EVENT_LOOP_SAMPLE_MS = 25;
 
 export type Metrics = Readonly<ReturnType<typeof declareMetrics>> & { readonly registry: Registry };
 
@@ -19,7 +19,7 @@ export function createMetrics(withProcess = true): Metrics {
   const registry = new Registry();
   // Process metrics keep their standard names, which existing dashboards expect.
   if (withProcess) {
-    collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: EVENT_LOOP_LOOKS_MS });
+    collectDefaultMetrics({ register: registry, eventLoopMonitoringPrecision: EVENT_LOOP_SAMPLE_MS });
   }
   return { registry, ...declareMetrics(registry) };
 }

@@ -17,14 +17,14 @@ function subject(containerBytes: number, usedBytes: number) {
     },
     collectYoung: () => {},
   };
-  return { clock, heap, room: new BufferGc(clock, containerBytes, heap) };
+  return { clock, heap, gc: new BufferGc(clock, containerBytes, heap) };
 }
 
 test('the heap gets headroom during each run of large entries, and loses it in between', () => {
-  const { clock, heap, room } = subject(1024 * MIB, 32 * MIB);
+  const { clock, heap, gc } = subject(1024 * MIB, 32 * MIB);
   for (let round = 0; round < 2; round += 1) {
     for (let second = 0; second < 20; second += 1) {
-      room.appended(3, 4.5 * MIB);
+      gc.appended(3, 4.5 * MIB);
       clock.advance(1000);
       assert.equal(heap.percent, 200);
     }
@@ -34,33 +34,33 @@ test('the heap gets headroom during each run of large entries, and loses it in b
 });
 
 test('small entries and occasional large ones grant no headroom', () => {
-  const { clock, heap, room } = subject(1024 * MIB, 32 * MIB);
+  const { clock, heap, gc } = subject(1024 * MIB, 32 * MIB);
   for (let n = 0; n < 20; n += 1) {
-    room.appended(10_000, 10 * MIB);
-    room.appended(1, MIB);
+    gc.appended(10_000, 10 * MIB);
+    gc.appended(1, MIB);
     assert.equal(heap.percent, 0);
     clock.advance(3000);
   }
 });
 
 test('a small container or a large heap keeps V8’s default policy', () => {
-  for (const { heap, room } of [subject(256 * MIB, 32 * MIB), subject(1024 * MIB, 200 * MIB)]) {
-    room.appended(10, 15 * MIB);
+  for (const { heap, gc } of [subject(256 * MIB, 32 * MIB), subject(1024 * MIB, 200 * MIB)]) {
+    gc.appended(10, 15 * MIB);
     assert.equal(heap.percent, 0);
   }
 });
 
 test('snapshot chunks grant headroom like large entries', () => {
-  const { heap, room } = subject(1024 * MIB, 32 * MIB);
-  for (let chunks = 0; chunks < 4; chunks++) room.chunkPassed(MIB);
+  const { heap, gc } = subject(1024 * MIB, 32 * MIB);
+  for (let chunks = 0; chunks < 4; chunks++) gc.chunkPassed(MIB);
   assert.equal(heap.percent, 200);
 });
 
 test('the young generation is collected every few megabytes of chunks, even in a small container', () => {
-  const room = new BufferGc(new ManualClock(), 256 * MIB);
+  const gc = new BufferGc(new ManualClock(), 256 * MIB);
   const profiler = new GCProfiler();
   profiler.start();
-  for (let chunks = 0; chunks < 80; chunks++) room.chunkPassed(MIB);
+  for (let chunks = 0; chunks < 80; chunks++) gc.chunkPassed(MIB);
   const young = profiler.stop().statistics.filter(({ gcType }) => gcType === 'Scavenge').length;
   assert.ok(young >= 20 && young < 40, `${young} collections`);
 });

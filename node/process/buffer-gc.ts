@@ -11,7 +11,7 @@ import type { Clock } from '../server/clock.ts';
 import { type Collector, exposeCollector } from './garbage-collector.ts';
 
 /** More headroom would not help: V8 collects after this many bytes of buffers, regardless of the growth allowance. */
-const ROOM_BYTES = 64 << 20;
+const HEADROOM_BYTES = 64 << 20;
 /** A smaller container cannot spare the headroom. */
 const MIN_CONTAINER_BYTES = 512 << 20;
 const LARGE_ENTRY_BYTES = 16 << 10;
@@ -47,27 +47,27 @@ export class BufferGc {
 
   /** Records one log write. */
   appended(entries: number, bytes: number): void {
-    if (bytes > entries * LARGE_ENTRY_BYTES) this.#makeRoom(bytes);
+    if (bytes > entries * LARGE_ENTRY_BYTES) this.#grantHeadroom(bytes);
   }
 
   /**
    * Records a sent or received snapshot chunk. Unlike an entry, which the log retains, a chunk soon becomes garbage.
    */
   chunkPassed(bytes: number): void {
-    this.#makeRoom(bytes);
+    this.#grantHeadroom(bytes);
     this.#uncollectedBytes += bytes;
     if (this.#uncollectedBytes < BYTES_PER_COLLECTION) return;
     this.#uncollectedBytes = 0;
     this.#heap.collectYoung();
   }
 
-  #makeRoom(bytes: number): void {
+  #grantHeadroom(bytes: number): void {
     if (this.#containerBytes < MIN_CONTAINER_BYTES) return;
     if (this.#bytes === null) this.#beginPeriod();
     const before = this.#bytes ?? 0;
     this.#bytes = before + bytes;
     if (before >= BUSY_BYTES || this.#bytes < BUSY_BYTES) return;
-    const percent = Math.floor((100 * ROOM_BYTES) / this.#heap.usedBytes());
+    const percent = Math.floor((100 * HEADROOM_BYTES) / this.#heap.usedBytes());
     this.#heap.setGrowthPercent(percent > OWN_GROWTH_PERCENT ? percent : 0);
   }
 

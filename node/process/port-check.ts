@@ -49,10 +49,10 @@ function clash({ flag, at }: Listener, other: Listener): ConfigError {
 }
 
 function refusal({ flag, at: { host, port } }: Listener, code: string): ConfigError {
-  return new ConfigError([`cannot listen on ${formatAddress(host, port)}: ${inWords(code, flag)}`]);
+  return new ConfigError([`cannot listen on ${formatAddress(host, port)}: ${describeListenError(code, flag)}`]);
 }
 
-function inWords(code: string, flag: string): string {
+function describeListenError(code: string, flag: string): string {
   switch (code) {
     case 'EADDRINUSE':
       return `the port is in use. Stop the process that listens on it, or choose another with ${flag}`;

@@ -9,7 +9,7 @@ import { exposeCollector } from './garbage-collector.ts';
 /** How long to wait for one-time startup work to finish. */
 const DELAY_MS = 500;
 /** The event loop utilization above which the process is not considered idle. */
-const MOST_UTILIZATION_AT_REST = 0.25;
+const MAX_IDLE_UTILIZATION = 0.25;
 
 /** Each time the member starts serving, collects garbage once as soon as it is idle. */
 export function collectAfterStart(
@@ -17,16 +17,16 @@ export function collectAfterStart(
   isServing: boolean,
   collect: () => void = () => exposeCollector()(),
 ): void {
-  if (isServing) whenAtRest(collect);
+  if (isServing) whenIdle(collect);
   member.onEvent((event) => {
-    if (event.kind === 'StateChanged' && event.state === 'Member') whenAtRest(collect);
+    if (event.kind === 'StateChanged' && event.state === 'Member') whenIdle(collect);
   });
 }
 
-function whenAtRest(act: () => void): void {
+function whenIdle(act: () => void): void {
   const before = performance.eventLoopUtilization();
   setTimeout(() => {
-    if (performance.eventLoopUtilization(before).utilization <= MOST_UTILIZATION_AT_REST) act();
-    else whenAtRest(act);
+    if (performance.eventLoopUtilization(before).utilization <= MAX_IDLE_UTILIZATION) act();
+    else whenIdle(act);
   }, DELAY_MS).unref();
 }

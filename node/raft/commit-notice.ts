@@ -22,31 +22,31 @@ export function isWithholding(core: Core): boolean {
   const { state, log } = core;
   if (state.role !== 'Leader') return (core.withheld?.index ?? 0) > log.applying;
   const configuration = log.lastCommittedConfiguration;
-  if (configuration <= Math.max(log.applying, state.toldCommit)) return false;
-  return !canGoOn(core, configuration, knowersOf(core, state, configuration));
+  if (configuration <= Math.max(log.applying, state.reportedCommit)) return false;
+  return !isSafeToApply(core, configuration, informedMembers(core, state, configuration));
 }
 
 /** Whether every quorum of a committed but unapplied configuration includes a member that knows of the commit. */
-function canGoOn(core: Core, configuration: number, knowers: ReadonlySet<MemberId>): boolean {
+function isSafeToApply(core: Core, configuration: number, informed: ReadonlySet<MemberId>): boolean {
   const next = core.options.configurationAfter(core.log.entryAt(configuration));
-  return !hasQuorum(next, (voter) => !knowers.has(voter));
+  return !hasQuorum(next, (voter) => !informed.has(voter));
 }
 
-function knowersOf(core: Core, leader: LeaderState, configuration: number): Set<MemberId> {
-  const knowers = new Set([core.id]);
-  for (const [id, { knownCommit }] of leader.peers) if (knownCommit >= configuration) knowers.add(id);
-  return knowers;
+function informedMembers(core: Core, leader: LeaderState, configuration: number): Set<MemberId> {
+  const informed = new Set([core.id]);
+  for (const [id, { knownCommit }] of leader.peers) if (knownCommit >= configuration) informed.add(id);
+  return informed;
 }
 
 /** The configuration that a leader continues to withhold after it steps down. */
 export function withheldAfter(core: Core, leader: LeaderState): Withheld | null {
   if (!isWithholding(core)) return null;
   const index = core.log.lastCommittedConfiguration;
-  return { index, knowers: knowersOf(core, leader, index) };
+  return { index, informed: informedMembers(core, leader, index) };
 }
 
 /** Records that a later leader reports `commit`. That leader is now responsible for the withheld configuration. */
-export function commitTold(core: Core, commit: number): void {
+export function recordLeaderCommit(core: Core, commit: number): void {
   if (core.withheld !== null && commit >= core.withheld.index) core.withheld = null;
 }
 
@@ -54,11 +54,12 @@ export function commitTold(core: Core, commit: number): void {
  * Records that another voter reports `commit`. One report is not always enough: the configuration may remove that
  * voter, which can disappear as soon as the removal is applied.
  */
-export function commitKnownTo(core: Core, member: MemberId, commit: number): void {
+export function recordVoterCommit(core: Core, member: MemberId, commit: number): void {
   const { withheld } = core;
   if (withheld === null || commit < withheld.index) return;
-  withheld.knowers.add(member);
-  if (withheld.index <= core.log.applying || canGoOn(core, withheld.index, withheld.knowers)) core.withheld = null;
+  withheld.informed.add(member);
+  if (withheld.index <= core.log.applying || isSafeToApply(core, withheld.index, withheld.informed))
+    core.withheld = null;
 }
 
 /** Whether a committed configuration is still unapplied and this follower has not yet been notified of the commit. */
@@ -68,7 +69,7 @@ export function isNoticeDue(core: Core, peer: Progress): boolean {
   return peer.knownCommit < configuration && peer.match >= configuration;
 }
 
-export function noticeAnswered(peer: Progress, counter: number): void {
+export function acknowledgeNotice(peer: Progress, counter: number): void {
   if (peer.notice === null || counter < peer.notice.counter) return;
   peer.knownCommit = peer.notice.commit;
   peer.notice = null;

@@ -28,7 +28,7 @@ export type FollowerState = {
    * it gives the leader no new information, or when the leader would respond with more entries while this follower
    * still has an apply backlog.
    */
-  quietAcknowledgement: number;
+  deferredAcknowledgement: number;
 };
 
 export type CandidateState = {
@@ -50,7 +50,7 @@ export type LeaderState = {
   /** Index of the last Configuration entry in the log. The change is pending while it is above `configuredThrough`. */
   lastConfigurationIndex: number;
   /** The commit index that this leader had learned from other members when it won its election. */
-  readonly toldCommit: number;
+  readonly reportedCommit: number;
   uncommittedBytes: number;
   heartbeatElapsed: number;
   /** Whether the last output deferred messages that would only have advanced a follower's commit index. */
@@ -62,7 +62,7 @@ export type LeaderState = {
 export type Withheld = {
   readonly index: number;
   /** The members known to have learned of the commit, including this one. */
-  readonly knowers: Set<MemberId>;
+  readonly informed: Set<MemberId>;
 };
 
 export type RoleState = FollowerState | CandidateState | LeaderState;
@@ -129,7 +129,7 @@ export class Core {
     this.mustReapplyThrough = restored.mustReapplyThrough;
     this.nextReadId = Math.floor(options.random() * READ_ID_RANGE);
     this.electionTimeout = 0;
-    this.state = { role: 'Follower', leader: NO_MEMBER, reads: new ForwardedReads(), quietAcknowledgement: 0 };
+    this.state = { role: 'Follower', leader: NO_MEMBER, reads: new ForwardedReads(), deferredAcknowledgement: 0 };
     this.restartElectionTimer();
   }
 
@@ -150,7 +150,7 @@ export class Core {
   }
 
   /** On a leader: whether the last CheckQuorum is so recent that heartbeat responses may not have arrived yet. */
-  get isPeriodYoung(): boolean {
+  get isEarlyInPeriod(): boolean {
     return this.electionElapsed < 2 * this.options.heartbeatTicks;
   }
 

@@ -4,7 +4,7 @@
  * A campaign starts with a pre-vote, and increments the term only if a quorum would grant its vote. A leadership
  * transfer skips the pre-vote, because the leader requested the election.
  */
-import { commitKnownTo } from './commit-notice.ts';
+import { recordVoterCommit } from './commit-notice.ts';
 import { votersOf } from './configuration.ts';
 import type { CandidateState, Core } from './core.ts';
 import { voteResult } from './quorum.ts';
@@ -22,7 +22,7 @@ import {
 export function campaign(core: Core, reason: ElectionReason): void {
   if (core.state.role === 'Leader' || !core.isPromotable) return;
   if (core.state.role !== 'Follower') {
-    askAgain(core, core.state);
+    retryVoteRequests(core, core.state);
     return;
   }
   preCampaign(core, reason);
@@ -46,7 +46,7 @@ export function campaignForTransfer(core: Core): void {
  * request only because it had not yet noticed the leader's failure. Without a retry, the candidate would wait a full
  * election timeout.
  */
-export function askAgain(core: Core, candidate: CandidateState): void {
+export function retryVoteRequests(core: Core, candidate: CandidateState): void {
   if (candidate.role === 'Candidate' && !candidate.votes.has(core.id)) return; // our own vote is not durable yet
   for (const voter of votersOf(core.configuration)) {
     if (!candidate.votes.has(voter)) core.outbox.messages.push(voteRequest(core, candidate, voter));
@@ -176,7 +176,7 @@ function knownCommit(core: Core): CommitHint {
 function learnCommit(core: Core, from: MemberId, hint: CommitHint): void {
   if (hint === null || core.state.role === 'Leader' || !core.log.matches(hint.index, hint.term)) return;
   core.log.commitTo(hint.index);
-  commitKnownTo(core, from, hint.index);
+  recordVoterCommit(core, from, hint.index);
 }
 
 /** Records a voter's first response and ignores later ones. */

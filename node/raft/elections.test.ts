@@ -25,7 +25,7 @@ function voteRequest(fields: Partial<VoteRequest> = {}): VoteRequest {
 }
 
 function answerTo(cluster: Cluster, request: VoteRequest): VoteResponse | undefined {
-  return cluster.answersTo(request).find((message): message is VoteResponse => message.kind === 'VoteResponse');
+  return cluster.responsesTo(request).find((message): message is VoteResponse => message.kind === 'VoteResponse');
 }
 
 test('a member starts as a follower and remains one while it hears from its leader (5.2)', () => {
@@ -116,7 +116,7 @@ test('a candidate requests votes only after its term is durable, so it never cam
   const cluster = new Cluster(THREE);
   cluster.elect(2);
   cluster.member(1).isDiskHeld = true;
-  assert.deepEqual(cluster.answersTo({ kind: 'TimeoutNow', from: 2, to: 1, term: 2 }), []);
+  assert.deepEqual(cluster.responsesTo({ kind: 'TimeoutNow', from: 2, to: 1, term: 2 }), []);
   assert.equal(cluster.member(1).raft.role, 'Candidate');
   cluster.member(1).isDiskHeld = false;
   assert.deepEqual(
@@ -201,7 +201,7 @@ test('a candidate withdraws when it hears from a leader of its term, or a majori
   cluster.member(1).raft.campaign('Timeout');
   cluster.settle();
   assert.equal(cluster.member(1).raft.role, 'Candidate');
-  cluster.answersTo({ kind: 'Heartbeat', from: 2, to: 1, term: 2, commit: 0, readCounter: 0 });
+  cluster.responsesTo({ kind: 'Heartbeat', from: 2, to: 1, term: 2, commit: 0, readCounter: 0 });
   assert.equal(cluster.member(1).raft.leader, 2);
   assert.equal(cluster.eventsOf(1, 'ElectionLost')[0]?.why, 'OtherLeader');
 
@@ -221,7 +221,7 @@ test('a member in any role becomes a follower on seeing a higher term (5.1)', ()
     if (role !== 'Follower') cluster.member(1).raft.campaign('Timeout');
     cluster.settle();
     assert.equal(cluster.member(1).raft.role, role);
-    cluster.answersTo({ kind: 'HeartbeatResponse', from: 2, to: 1, term: 9, readCounter: 0 });
+    cluster.responsesTo({ kind: 'HeartbeatResponse', from: 2, to: 1, term: 9, readCounter: 0 });
     assert.deepEqual([cluster.member(1).raft.role, cluster.member(1).raft.term], ['Follower', 9]);
   }
 });
@@ -269,10 +269,10 @@ test('a granted pre-vote of an earlier campaign does not count', () => {
   cluster.member(1).raft.campaign('Timeout');
   cluster.settle();
   const granted = { kind: 'VoteResponse', from: 2, to: 1, isPreVote: true, granted: true, committed: null } as const;
-  cluster.answersTo({ ...granted, term: 1 });
-  cluster.answersTo({ ...granted, term: 5 });
+  cluster.responsesTo({ ...granted, term: 1 });
+  cluster.responsesTo({ ...granted, term: 5 });
   assert.equal(cluster.member(1).raft.role, 'PreCandidate');
-  cluster.answersTo({ ...granted, term: 2 });
+  cluster.responsesTo({ ...granted, term: 2 });
   assert.equal(cluster.member(1).raft.role, 'Candidate');
 });
 
@@ -427,7 +427,7 @@ test('a member neither campaigns nor votes until it has reapplied the entries th
     entries: [entryOf(2, 4)],
     commit: 3,
   };
-  assert.equal(cluster.answersTo(append)[0]?.kind, 'AppendResponse', 'it follows all the same');
+  assert.equal(cluster.responsesTo(append)[0]?.kind, 'AppendResponse', 'it follows all the same');
   member.isApplyHeld = false;
   cluster.outputOf(1);
   member.raft.forgetLeader(2);

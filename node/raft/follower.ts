@@ -1,6 +1,6 @@
 /** Handles the leader's messages on a follower or learner (paper figure 2, AppendEntries; section 7). */
 import { isBacklogged } from './apply-backlog.ts';
-import { commitTold } from './commit-notice.ts';
+import { recordLeaderCommit } from './commit-notice.ts';
 import { isMember } from './configuration.ts';
 import type { Core, FollowerState } from './core.ts';
 import { loseLeader } from './transitions.ts';
@@ -9,7 +9,7 @@ import { type AppendRequest, type Heartbeat, type InstallSnapshot, type MemberId
 export function handleAppendRequest(core: Core, request: AppendRequest): void {
   const { log } = core;
   const { from, previousIndex, previousTerm, entries } = request;
-  commitTold(core, request.commit);
+  recordLeaderCommit(core, request.commit);
   // Committed entries never change, so a stale message needs no comparison. Just report this log's commit index.
   if (previousIndex < log.committed) {
     acknowledge(core, from, log.committed);
@@ -24,25 +24,25 @@ export function handleAppendRequest(core: Core, request: AppendRequest): void {
   // An empty append that only advances the commit index needs no immediate response, which would wake the leader for
   // nothing. Defer the response until the next one or the next tick. It cannot be dropped, because an earlier
   // acknowledgement may have been lost.
-  const isQuiet = entries.length === 0 && request.commit > log.committed;
+  const isDeferred = entries.length === 0 && request.commit > log.committed;
   // Commit no further than the new entries: later local entries may conflict with the leader's log (figure 2,
   // AppendEntries 5).
   log.commitTo(Math.min(request.commit, lastNew));
-  if (isQuiet && core.state.role === 'Follower') keepQuiet(core.state, lastNew);
+  if (isDeferred && core.state.role === 'Follower') deferAcknowledgement(core.state, lastNew);
   else acknowledge(core, from, lastNew);
 }
 
-export function acknowledgeQuietly(core: Core, state: FollowerState): void {
+export function sendDeferredAcknowledgement(core: Core, state: FollowerState): void {
   if (isBacklogged(core)) return;
-  if (state.quietAcknowledgement > 0 && state.leader !== NO_MEMBER)
-    acknowledge(core, state.leader, state.quietAcknowledgement);
-  state.quietAcknowledgement = 0;
+  if (state.deferredAcknowledgement > 0 && state.leader !== NO_MEMBER)
+    acknowledge(core, state.leader, state.deferredAcknowledgement);
+  state.deferredAcknowledgement = 0;
 }
 
 export function handleHeartbeat(core: Core, heartbeat: Heartbeat): void {
   const { log, outbox } = core;
   log.commitTo(heartbeat.commit);
-  commitTold(core, heartbeat.commit);
+  recordLeaderCommit(core, heartbeat.commit);
   // The leader treats the response as proof that we durably know of a committed configuration, so the response must
   // wait until we do (commit-notice.ts).
   const isKnown = log.lastCommittedConfiguration <= core.durableHardState.commit;
@@ -69,7 +69,7 @@ export function handleInstallSnapshot(core: Core, { from, snapshot }: InstallSna
     return;
   }
   log.restore(snapshot);
-  commitTold(core, snapshot.index);
+  recordLeaderCommit(core, snapshot.index);
   core.configuration = snapshot.configuration;
   core.configuredThrough = snapshot.index;
   acknowledge(core, from, snapshot.index);
@@ -80,8 +80,8 @@ export function handleInstallSnapshot(core: Core, { from, snapshot }: InstallSna
  * ignoring that leader, and the leader's followers would never vote for it. The response carries nothing that a leader
  * of the current term could act on.
  */
-export function answerOldLeader(core: Core, leader: MemberId): void {
-  showLife(core, leader);
+export function notifyStaleLeader(core: Core, leader: MemberId): void {
+  sendLivenessResponse(core, leader);
 }
 
 /**
@@ -89,13 +89,13 @@ export function answerOldLeader(core: Core, leader: MemberId): void {
  * response, the leader would consider this member inactive, and step down if it needs this member for a quorum. One
  * response per tick is enough.
  */
-export function hearPartOfMessage(core: Core, leader: MemberId): void {
-  if (core.electionElapsed > 0) showLife(core, leader);
+export function handlePartialMessage(core: Core, leader: MemberId): void {
+  if (core.electionElapsed > 0) sendLivenessResponse(core, leader);
   core.electionElapsed = 0;
 }
 
 /** Sends an unsolicited heartbeat response, which confirms no read. */
-function showLife(core: Core, to: MemberId): void {
+function sendLivenessResponse(core: Core, to: MemberId): void {
   core.outbox.messages.push({ kind: 'HeartbeatResponse', from: core.id, to, term: core.term, readCounter: 0 });
 }
 
@@ -106,8 +106,8 @@ export function forgetLeader(core: Core, leader: MemberId): void {
   if (core.state.role === 'Follower' && leader !== NO_MEMBER && core.state.leader === leader) loseLeader(core);
 }
 
-function keepQuiet(state: FollowerState, index: number): void {
-  state.quietAcknowledgement = Math.max(state.quietAcknowledgement, index);
+function deferAcknowledgement(state: FollowerState, index: number): void {
+  state.deferredAcknowledgement = Math.max(state.deferredAcknowledgement, index);
 }
 
 /**
@@ -118,10 +118,10 @@ function acknowledge(core: Core, to: MemberId, index: number): void {
   const { state } = core;
   if (state.role === 'Follower') {
     if (isBacklogged(core)) {
-      keepQuiet(state, index);
+      deferAcknowledgement(state, index);
       return;
     }
-    if (state.quietAcknowledgement <= index) state.quietAcknowledgement = 0;
+    if (state.deferredAcknowledgement <= index) state.deferredAcknowledgement = 0;
   }
   core.outbox.replies.push({
     kind: 'AppendResponse',

@@ -1,5 +1,5 @@
 /** The leader's duties: track follower progress, commit entries, and run CheckQuorum (paper sections 5.3 and 5.4). */
-import { noticeAnswered } from './commit-notice.ts';
+import { acknowledgeNotice } from './commit-notice.ts';
 import type { Core, LeaderState } from './core.ts';
 import { assert } from './invariant.ts';
 import { finishTransferIfCaughtUp, nominateSuccessor, tickTransfer } from './leadership-transfer.ts';
@@ -56,7 +56,7 @@ export function handleHeartbeatResponse(core: Core, leader: LeaderState, respons
     // TimeoutNow may also have been lost, or may have arrived before the peer applied its promotion to voter.
     finishTransferIfCaughtUp(core, leader, peer);
   }
-  noticeAnswered(peer, response.readCounter);
+  acknowledgeNotice(peer, response.readCounter);
   if (response.readCounter <= peer.readCounter) return;
   peer.readCounter = response.readCounter;
   confirmReads(core, leader);

@@ -113,7 +113,7 @@ test('a transfer ends when its target is removed', () => {
 test('a learner ignores TimeoutNow', () => {
   const cluster = new Cluster({ voters: [1, 2], learners: [3] });
   cluster.elect(1);
-  cluster.answersTo({ kind: 'TimeoutNow', from: 1, to: 3, term: 2 });
+  cluster.responsesTo({ kind: 'TimeoutNow', from: 1, to: 3, term: 2 });
   assert.equal(cluster.member(3).raft.role, 'Follower');
 });
 

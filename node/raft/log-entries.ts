@@ -126,11 +126,11 @@ const MAX_FREE_BLOCKS = 256;
  * The log is limited by the accounted size of its entries, so buffers with a lower utilization than this are not
  * retained. A higher threshold would trim blocks that hold common 13 KiB entries, and trimmed blocks are not reused.
  */
-const LEAST_USED_SHARE = 2 / 3;
+const MIN_UTILIZATION = 2 / 3;
 
 /** Returns `data`, or a copy if it would pin a much larger buffer. Note that `Buffer.slice` does not copy. */
 function ownMemoryOf(data: Uint8Array): Uint8Array {
-  return data.length >= LEAST_USED_SHARE * data.buffer.byteLength ? data : new Uint8Array(data);
+  return data.length >= MIN_UTILIZATION * data.buffer.byteLength ? data : new Uint8Array(data);
 }
 
 /** The data of consecutive entries, stored contiguously. */
@@ -141,15 +141,15 @@ class Block {
   #count = 0;
   #data: Uint8Array;
   /** Whether the block wraps the buffer of a single large entry. Such a block is not reused. */
-  readonly #isOfOne: boolean;
+  readonly #isSingleEntry: boolean;
   #ends: Uint32Array;
   readonly #kinds: EntryKind[] = [];
 
   /** @param large the data of the single large entry that the block will hold */
   constructor(large: Uint8Array | null = null) {
     this.#data = large ?? new Uint8Array(BLOCK_BYTES);
-    this.#isOfOne = large !== null;
-    this.#ends = new Uint32Array(this.#isOfOne ? 1 : ENTRIES_PER_BLOCK);
+    this.#isSingleEntry = large !== null;
+    this.#ends = new Uint32Array(this.#isSingleEntry ? 1 : ENTRIES_PER_BLOCK);
   }
 
   get capacityBytes(): number {
@@ -174,7 +174,7 @@ class Block {
     const end = start + data.length;
     if (this.#count === this.#ends.length || end > this.#data.length) return false;
     if (this.#terms.at(-1)?.term !== term) this.#terms.push({ from: index, term });
-    if (!this.#isOfOne) this.#data.set(data, start);
+    if (!this.#isSingleEntry) this.#data.set(data, start);
     this.#ends[this.#count] = end;
     this.#kinds[this.#count] = kind;
     this.#count += 1;
@@ -184,7 +184,7 @@ class Block {
   /** Releases the space that is left over because the next entry did not fit. */
   trim(): void {
     const usedBytes = this.#startOf(this.#count);
-    if (usedBytes + this.#count * ENTRY_OVERHEAD_BYTES >= LEAST_USED_SHARE * this.#data.length) return;
+    if (usedBytes + this.#count * ENTRY_OVERHEAD_BYTES >= MIN_UTILIZATION * this.#data.length) return;
     this.#data = this.#data.slice(0, usedBytes);
     this.#ends = this.#ends.slice(0, this.#count);
   }
@@ -193,7 +193,7 @@ class Block {
   at(index: number): Entry {
     const n = index - this.firstIndex;
     const [start, end] = [this.#startOf(n), this.#ends[n]];
-    const data = this.#isOfOne ? this.#data.subarray(start, end) : this.#data.slice(start, end);
+    const data = this.#isSingleEntry ? this.#data.subarray(start, end) : this.#data.slice(start, end);
     return { term: this.termAt(index), index, kind: this.#kinds[n]!, data };
   }
 

@@ -67,10 +67,10 @@ export class Progress {
   /**
    * Whether the follower counts as reachable for purposes other than CheckQuorum. Right after a check, no follower has
    * had time to respond, so activity in the previous period counts too.
-   * @param isPeriodYoung whether less than a heartbeat round trip has passed since the last CheckQuorum
+   * @param isEarlyInPeriod whether less than a heartbeat round trip has passed since the last CheckQuorum
    */
-  isPresent(isPeriodYoung: boolean): boolean {
-    return this.isRecentlyActive || (isPeriodYoung && this.#wasActive);
+  isPresent(isEarlyInPeriod: boolean): boolean {
+    return this.isRecentlyActive || (isEarlyInPeriod && this.#wasActive);
   }
 
   /** Records that the follower has persisted all entries through `index`. Returns false if this was already known. */

@@ -8,29 +8,29 @@ import { applyConfiguration } from './apply-configuration.ts';
 import { isWithholding } from './commit-notice.ts';
 import { Core, type FollowerState } from './core.ts';
 import {
-  askAgain,
   campaign,
   campaignForTransfer,
   campaignTimedOut,
   countOwnVote,
   handleVoteRequest,
   handleVoteResponse,
+  retryVoteRequests,
 } from './election.ts';
 import {
-  acknowledgeQuietly,
-  answerOldLeader,
   forgetLeader,
   handleAppendRequest,
   handleHeartbeat,
   handleInstallSnapshot,
-  hearPartOfMessage,
+  handlePartialMessage,
+  notifyStaleLeader,
+  sendDeferredAcknowledgement,
 } from './follower.ts';
 import { assert } from './invariant.ts';
 import { commitIfQuorum, handleAppendResponse, handleHeartbeatResponse, tickLeader } from './leader.ts';
 import { startTransfer } from './leadership-transfer.ts';
 import { hasCommittedInTerm, leaveJointIfDue, propose, proposeConfiguration } from './proposals.ts';
 import { addRead, forwardReads, handleReadIndexResponse, startReadRound } from './reads.ts';
-import { awaitCommit, greet, replicate, sendCommitNotices } from './replication.ts';
+import { awaitCommit, replicate, resendAfterReconnect, sendCommitNotices } from './replication.ts';
 import { adoptTerm, followLeader, loseLeader } from './transitions.ts';
 import type {
   AppendToken,
@@ -90,7 +90,7 @@ export class Raft implements RaftCore {
       core.electionElapsed++;
       if (state.role === 'Follower') tickFollower(core, state);
       else if (core.electionElapsed >= core.electionTimeout) campaignTimedOut(core);
-      else if (core.electionElapsed % core.options.heartbeatTicks === 0) askAgain(core, state);
+      else if (core.electionElapsed % core.options.heartbeatTicks === 0) retryVoteRequests(core, state);
     }
     return !core.outbox.isEmpty;
   }
@@ -101,7 +101,7 @@ export class Raft implements RaftCore {
     if (state.role === 'Leader') {
       const peer = state.peers.get(from);
       if (peer !== undefined) peer.isRecentlyActive = true;
-    } else if (core.leader === from) hearPartOfMessage(core, from);
+    } else if (core.leader === from) handlePartialMessage(core, from);
   }
 
   propose(data: readonly Uint8Array[]): Proposed {
@@ -146,8 +146,8 @@ export class Raft implements RaftCore {
   reportReachable(peer: MemberId): void {
     const core = this.#core;
     const { state } = core;
-    if (state.role === 'Leader') greet(core, state, peer);
-    else if (state.role !== 'Follower') askAgain(core, state);
+    if (state.role === 'Leader') resendAfterReconnect(core, state, peer);
+    else if (state.role !== 'Follower') retryVoteRequests(core, state);
   }
 
   reportSnapshot(peer: MemberId, outcome: 'Installed' | 'Failed'): void {
@@ -236,14 +236,14 @@ export class Raft implements RaftCore {
         next: peer.next,
         state: peer.state,
         isLearner: peer.isLearner,
-        isRecentlyActive: peer.isPresent(core.isPeriodYoung),
+        isRecentlyActive: peer.isPresent(core.isEarlyInPeriod),
       })),
     };
   }
 }
 
 function tickFollower(core: Core, state: FollowerState): void {
-  acknowledgeQuietly(core, state);
+  sendDeferredAcknowledgement(core, state);
   for (const requestId of state.reads.expire(core.options.electionTicks)) core.outbox.droppedReads.push(requestId);
   if (core.electionElapsed < core.electionTimeout) return;
   if (core.isPromotable) campaign(core, 'Timeout');
@@ -258,7 +258,7 @@ function stepNewTerm(core: Core, message: Message): boolean {
   switch (message.kind) {
     case 'VoteRequest':
       // Ignore vote requests while the leader's lease holds (section 4.2.3), except for a leadership transfer.
-      if (!message.isTransfer && hearsLeader(core)) return false;
+      if (!message.isTransfer && isInLeaderLease(core)) return false;
       // A pre-vote changes neither the term nor the vote.
       if (!message.isPreVote) adoptTerm(core, message.term, NO_MEMBER, message.from);
       return true;
@@ -317,12 +317,12 @@ function stepSameTerm(core: Core, message: Message): void {
 }
 
 function stepOldTerm(core: Core, message: Message): void {
-  if (message.kind === 'AppendRequest' || message.kind === 'Heartbeat') answerOldLeader(core, message.from);
+  if (message.kind === 'AppendRequest' || message.kind === 'Heartbeat') notifyStaleLeader(core, message.from);
   // The pre-candidate is behind and must learn the term, or it retries forever (canonical/raft#279).
   else if (message.kind === 'VoteRequest' && message.isPreVote) handleVoteRequest(core, message);
 }
 
-function hearsLeader(core: Core): boolean {
+function isInLeaderLease(core: Core): boolean {
   if (core.state.role === 'Leader') return true;
   return core.leader !== NO_MEMBER && core.electionElapsed < core.options.electionTicks;
 }

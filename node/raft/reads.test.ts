@@ -12,7 +12,7 @@ function answerOf({ from, to, term, readCounter }: Heartbeat): HeartbeatResponse
   return { kind: 'HeartbeatResponse', from: to, to: from, term, readCounter };
 }
 
-const answered = (cluster: Cluster) => cluster.answeredReads.map(({ requestId, index }) => [requestId, index]);
+const answered = (cluster: Cluster) => cluster.confirmedReads.map(({ requestId, index }) => [requestId, index]);
 
 test('a read returns the commit index once a quorum has confirmed the leader', () => {
   const cluster = new Cluster(THREE);
@@ -100,7 +100,7 @@ test('a follower forwards all reads of one iteration in one request', () => {
   );
   cluster.network = [...questions];
   cluster.settle();
-  assert.deepEqual(cluster.answeredReads, [
+  assert.deepEqual(cluster.confirmedReads, [
     { member: 2, requestId: 10, index: 3 },
     { member: 2, requestId: 11, index: 3 },
   ]);
@@ -111,7 +111,7 @@ test('a learner serves linearizable reads', () => {
   cluster.elect(1);
   cluster.member(3).raft.readIndex(1);
   cluster.settle();
-  assert.deepEqual(cluster.answeredReads, [{ member: 3, requestId: 1, index: 2 }]);
+  assert.deepEqual(cluster.confirmedReads, [{ member: 3, requestId: 1, index: 2 }]);
 });
 
 test('reads are reported as dropped when there is no leader or the leader is lost', () => {
@@ -157,8 +157,8 @@ test('a read does not expose a removal before the remaining members can continue
   assert.deepEqual(cluster.configurationOf(4).voters, [1, 2, 3]);
   cluster.member(4).raft.readIndex(1);
   cluster.settle();
-  assert.deepEqual(cluster.answeredReads, [], 'neither 2 nor 3 knows');
+  assert.deepEqual(cluster.confirmedReads, [], 'neither 2 nor 3 knows');
   cluster.heal();
   cluster.tick();
-  assert.deepEqual(cluster.answeredReads, [{ member: 4, requestId: 1, index: 3 }]);
+  assert.deepEqual(cluster.confirmedReads, [{ member: 4, requestId: 1, index: 3 }]);
 });

@@ -27,7 +27,7 @@ test('a paused leader does not confirm a later read with stale heartbeat respons
   const old = cluster.member(1);
   old.raft.readIndex(1);
   const heartbeats = cluster.outputOf(1).filter((message): message is Heartbeat => message.kind === 'Heartbeat');
-  const answers = heartbeats.flatMap((message) => [...cluster.answersTo(message)]);
+  const answers = heartbeats.flatMap((message) => [...cluster.responsesTo(message)]);
   // Member 1 is paused with the responses still in its socket, while a new leader accepts writes.
   cluster.isolate(1);
   for (const id of [2, 3]) cluster.member(id).raft.forgetLeader(1);
@@ -40,7 +40,7 @@ test('a paused leader does not confirm a later read with stale heartbeat respons
   for (const answer of answers) old.step(answer);
   cluster.settle();
   assert.deepEqual(
-    cluster.answeredReads.map(({ requestId }) => requestId),
+    cluster.confirmedReads.map(({ requestId }) => requestId),
     [1],
     'only the read that was asked before the confirmation began',
   );
@@ -66,7 +66,7 @@ test('a read response from before a restart is not mistaken for a current one', 
   cluster.settle();
   cluster.member(2).step(late[0] as Message);
   cluster.settle();
-  assert.deepEqual(cluster.answeredReads, []);
+  assert.deepEqual(cluster.confirmedReads, []);
 });
 
 test('a new leader holds reads until it has committed in its term (etcd#7331)', () => {
@@ -77,10 +77,10 @@ test('a new leader holds reads until it has committed in its term (etcd#7331)', 
   cluster.elect(1);
   cluster.member(1).raft.readIndex(1);
   cluster.tick(2);
-  assert.deepEqual(cluster.answeredReads, []);
+  assert.deepEqual(cluster.confirmedReads, []);
   cluster.heal();
   cluster.tick(2);
-  assert.deepEqual(cluster.answeredReads, [{ member: 1, requestId: 1, index: 4 }]);
+  assert.deepEqual(cluster.confirmedReads, [{ member: 1, requestId: 1, index: 4 }]);
 });
 
 test('a leader with a stalled disk steps down, and does not campaign until the disk recovers (hashicorp/raft#503)', () => {
@@ -159,7 +159,7 @@ test('a stuck transfer times out even while other traffic keeps the leader activ
     cluster.member(1).raft.readIndex(tick);
     cluster.tick();
   }
-  assert.equal(cluster.answeredReads.length, 10, 'reads go on');
+  assert.equal(cluster.confirmedReads.length, 10, 'reads go on');
   assert.equal(cluster.eventsOf(1, 'TransferAborted').length, 1);
   assert.equal(cluster.propose(1, 'x').accepted, true);
 });
@@ -219,7 +219,7 @@ test('a new leader rejects a change while its predecessor’s change may be pend
   cluster.elect(1);
   cluster.changeTo(1, { voters: [1, 2, 3, 4], learners: [] });
   const [append] = cluster.outputOf(1).filter((message) => message.to === 2);
-  cluster.answersTo(append as Message);
+  cluster.responsesTo(append as Message);
   cluster.crash(1);
   cluster.member(2).isApplyHeld = true;
   cluster.elect(2);

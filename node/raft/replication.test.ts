@@ -12,7 +12,7 @@ function appendRequest(fields: Partial<AppendRequest> = {}): AppendRequest {
 }
 
 function answerTo(cluster: Cluster, message: Message): AppendResponse | undefined {
-  return cluster.answersTo(message).find((answer): answer is AppendResponse => answer.kind === 'AppendResponse');
+  return cluster.responsesTo(message).find((answer): answer is AppendResponse => answer.kind === 'AppendResponse');
 }
 
 const isAppend = (message: Message): message is AppendRequest => message.kind === 'AppendRequest';
@@ -46,7 +46,7 @@ test('the commit index is piggybacked on the next entries, and sent separately o
   const leader = cluster.member(1);
   cluster.propose(1, 'a');
   const [first] = cluster.outputOf(1).filter(isAppend);
-  const [ack] = cluster.answersTo(first as AppendRequest);
+  const [ack] = cluster.responsesTo(first as AppendRequest);
   leader.step(ack as Message);
   cluster.propose(1, 'b');
   const busy = cluster.outputOf(1).filter(isAppend);
@@ -58,7 +58,7 @@ test('the commit index is piggybacked on the next entries, and sent separately o
     ],
   );
   const [second] = busy;
-  const [secondAck] = cluster.answersTo(second as AppendRequest);
+  const [secondAck] = cluster.responsesTo(second as AppendRequest);
   leader.step(secondAck as Message);
   const idle = cluster.outputOf(1).filter(isAppend);
   assert.deepEqual(
@@ -76,7 +76,7 @@ test('a commit index that no request awaits can be deferred', () => {
   const { raft } = cluster.member(1);
   cluster.propose(1, 'a');
   const [toSecond] = cluster.outputOf(1).filter(isAppend);
-  const [ack] = cluster.answersTo(toSecond as AppendRequest);
+  const [ack] = cluster.responsesTo(toSecond as AppendRequest);
   raft.step(ack as Message);
   assert.equal(raft.takeOutput(true)?.messages.length, 0);
   assert.equal(raft.isCommitHeld, true);
@@ -102,7 +102,7 @@ test('the response to a commit-only append is deferred until the next response o
   const cluster = new Cluster(THREE);
   cluster.giveLog(1, [1, 1]);
   const news = appendRequest({ previousIndex: 3, commit: 2 });
-  assert.deepEqual(cluster.answersTo(news), []);
+  assert.deepEqual(cluster.responsesTo(news), []);
   assert.equal(answerTo(cluster, news)?.index, 3, 'a question, for it brings no news');
   assert.equal(answerTo(cluster, appendRequest({ previousIndex: 3, commit: 3 })), undefined);
   const entries = [entryOf(2, 4)];
@@ -227,9 +227,9 @@ test('an entry of an earlier term commits only through an entry of the current t
     [message.from, message.to].includes(5) || (isAppend(message) && message.entries.some(({ term }) => term === 4));
   cluster.elect(1);
   const { raft } = cluster.member(1);
-  cluster.answersTo(appendRequest({ from: 1, to: 3, term: 4, entries: [entryOf(2, 2)] }));
+  cluster.responsesTo(appendRequest({ from: 1, to: 3, term: 4, entries: [entryOf(2, 2)] }));
   for (const from of [2, 3]) {
-    cluster.answersTo({
+    cluster.responsesTo({
       kind: 'AppendResponse',
       from,
       to: 1,
@@ -292,7 +292,7 @@ test('replication is pipelined up to the window size and continues as responses 
       [4, 1],
     ],
   );
-  const [ack] = cluster.answersTo(sent[0] as AppendRequest);
+  const [ack] = cluster.responsesTo(sent[0] as AppendRequest);
   cluster.member(1).step(ack as Message);
   const more = cluster.outputOf(1).filter((message) => isAppend(message) && message.to === 2) as AppendRequest[];
   assert.deepEqual(
@@ -450,7 +450,7 @@ test('a follower that becomes reachable receives missed entries without waiting 
   cluster.settle();
   assert.equal(raft.status().commit, 3);
   assert.deepEqual(
-    cluster.answeredReads.map(({ requestId }) => requestId),
+    cluster.confirmedReads.map(({ requestId }) => requestId),
     [1],
   );
 });

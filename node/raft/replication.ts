@@ -63,7 +63,7 @@ export function broadcastHeartbeat(core: Core, leader: LeaderState): void {
  * Resends everything that a broken connection may have lost: entries, read confirmation heartbeats and the commit
  * index.
  */
-export function greet(core: Core, leader: LeaderState, to: MemberId): void {
+export function resendAfterReconnect(core: Core, leader: LeaderState, to: MemberId): void {
   leader.peers.get(to)?.suspectLoss(core.log.lastIndex);
   sendHeartbeat(core, leader, to);
 }

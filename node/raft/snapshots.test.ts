@@ -53,7 +53,7 @@ test('only heartbeats are sent to a follower during a snapshot transfer', () => 
   leader.raft.tick();
   for (let round = 0; round < 3; round++) {
     const sent = cluster.outputOf(1).filter((message) => message.to === 3 && message.kind !== 'InstallSnapshot');
-    for (const message of sent) for (const answer of cluster.answersTo(message)) leader.step(answer);
+    for (const message of sent) for (const answer of cluster.responsesTo(message)) leader.step(answer);
   }
   cluster.outputOf(1);
   assert.equal(leader.raft.status().peers[1]?.state, 'Snapshot');
@@ -79,7 +79,7 @@ function install(cluster: Cluster, index: number, term: number, voters = [1, 2, 
     term: 9,
     snapshot: { index, term, configuration },
   };
-  return cluster.answersTo(message).find((answer): answer is AppendResponse => answer.kind === 'AppendResponse');
+  return cluster.responsesTo(message).find((answer): answer is AppendResponse => answer.kind === 'AppendResponse');
 }
 
 test('a snapshot behind the commit index is ignored', () => {

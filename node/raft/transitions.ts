@@ -78,7 +78,7 @@ export function becomeLeader(core: Core): void {
     reads: new ReadRounds(),
     firstIndex: log.lastIndex + 1,
     lastConfigurationIndex: log.lastConfiguration(),
-    toldCommit: core.withheld === null ? log.committed : log.applying,
+    reportedCommit: core.withheld === null ? log.committed : log.applying,
     uncommittedBytes: 0,
     heartbeatElapsed: 0,
     isCommitHeld: false,
@@ -123,7 +123,7 @@ export function dropForwardedReads(core: Core): void {
 }
 
 function becomeFollower(core: Core, leader: MemberId): void {
-  core.state = { role: 'Follower', leader, reads: new ForwardedReads(), quietAcknowledgement: 0 };
+  core.state = { role: 'Follower', leader, reads: new ForwardedReads(), deferredAcknowledgement: 0 };
   core.restartElectionTimer();
   core.announceRole();
 }

@@ -12,25 +12,25 @@ const PAGE = { pageRows: 4096, pageBytes: 1 << 20 };
  * An iterator pins the files that it reads, even after they are compacted. A slow receiver could double the store's
  * disk usage, so the iterator is reopened periodically.
  */
-const PAGES_PER_WALK = 64;
+const PAGES_PER_ITERATOR = 64;
 
 /** Yields pages of rows in key order, starting at the first key >= `first`. */
 export async function* allRows(
   snapshot: EngineSnapshot,
   first: Buffer = FIRST,
 ): AsyncGenerator<Row[], void, undefined> {
-  yield* walks(snapshot, { from: first, to: SMALL_ROWS_FROM }, PAGE);
+  yield* scanRange(snapshot, { from: first, to: SMALL_ROWS_FROM }, PAGE);
   const from = first.compare(SMALL_ROWS_FROM) > 0 ? first : SMALL_ROWS_FROM;
-  yield* walks(snapshot, { from, to: END }, { ...PAGE, hasSmallValues: true });
+  yield* scanRange(snapshot, { from, to: END }, { ...PAGE, hasSmallValues: true });
 }
 
-async function* walks(
+async function* scanRange(
   snapshot: EngineSnapshot,
   { from, to }: KeyRange,
   options: PageOptions,
 ): AsyncGenerator<Row[], void, undefined> {
   for (let next = from; ; ) {
-    let pagesLeft = PAGES_PER_WALK;
+    let pagesLeft = PAGES_PER_ITERATOR;
     for await (const page of snapshot.pages({ from: next, to }, options)) {
       yield page;
       next = keyAfter(page.at(-1)!.key);

@@ -6,14 +6,14 @@
  *
  * | record           | its state | other states | log                       | left by a crash                 | startup         |
  * |------------------|-----------|--------------|---------------------------|---------------------------------|-----------------|
- * | absent           | -         | none         | absent                    | during the first startup        | DrawIncarnation |
+ * | absent           | -         | none         | absent                    | during the first startup        | Initialize      |
  * | absent           | -         | some         | any, or present           | never                           | DataDamaged     |
- * | no current state | -         | any          | any                       | parked, joining, during a grant | GoOn            |
+ * | no current state | -         | any          | any                       | parked, joining, during a grant | Continue        |
  * | current          | absent    | any          | any                       | never                           | DataDamaged     |
  * | restart pending  | present   | any          | base <= state's position  | between the two record writes   | RestartLog      |
  * | restart pending  | present   | any          | base > state's position   | never                           | DataDamaged     |
  * | log restarted    | present   | any          | base < state's position   | never                           | DataDamaged     |
- * | log restarted    | present   | any          | base >= state's position  | at any other time               | GoOn            |
+ * | log restarted    | present   | any          | base >= state's position  | at any other time               | Continue        |
  *
  * A pending log restart is performed even if the base is already correct, because the log may hold later entries that
  * the new state has superseded. Nothing is appended between the two record writes, so repeating the restart loses
@@ -34,24 +34,24 @@ export type Found = {
 };
 
 export type StartPlan =
-  | { readonly kind: 'DrawIncarnation' }
-  | { readonly kind: 'GoOn'; readonly remove: readonly string[] }
+  | { readonly kind: 'Initialize' }
+  | { readonly kind: 'Continue'; readonly remove: readonly string[] }
   | { readonly kind: 'RestartLog'; readonly remove: readonly string[] }
   | { readonly kind: 'Refuse'; readonly what: string };
 
 export function planStart({ record, stateDirectories, hasLog, base }: Found): StartPlan {
   if (record === null) {
-    if (!hasLog && stateDirectories.length === 0) return { kind: 'DrawIncarnation' };
+    if (!hasLog && stateDirectories.length === 0) return { kind: 'Initialize' };
     return { kind: 'Refuse', what: 'it is missing, although the directory contains a log or a state' };
   }
   const { current } = record;
-  if (current === null) return { kind: 'GoOn', remove: stateDirectories };
+  if (current === null) return { kind: 'Continue', remove: stateDirectories };
   if (!stateDirectories.includes(current.folder))
     return { kind: 'Refuse', what: `its state directory ${current.folder} is missing` };
   const remove = stateDirectories.filter((name) => name !== current.folder);
   const began = current.position.index;
   if (!current.isLogRestarted && base.index <= began) return { kind: 'RestartLog', remove };
-  if (current.isLogRestarted && base.index >= began) return { kind: 'GoOn', remove };
+  if (current.isLogRestarted && base.index >= began) return { kind: 'Continue', remove };
   return {
     kind: 'Refuse',
     what:

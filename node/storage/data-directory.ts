@@ -27,7 +27,7 @@ import { clusterIdOf, grantBootstrap, grantJoin, grantRecovery } from './grants.
 import { type ArrivingState, receiveRows, StagedSnapshot, type StateDescription } from './incoming-snapshot.ts';
 import { type OpenedLog, openLog } from './log/open-log.ts';
 import type { SegmentLog } from './log/segment-log.ts';
-import { type FilesPlace, hasRoomBesideFiles, keepFiles, receiveFiles } from './snapshot-of-files.ts';
+import { type FilesPlace, hasSpaceToPinFiles, keepFiles, receiveFiles } from './snapshot-of-files.ts';
 import { EngineSnapshotSource } from './snapshot-source.ts';
 import { type StagedState, StateDirectories, stateDirectoriesAmong } from './state-directories.ts';
 import { type RowPages, rowsOfSnapshotFile } from './state-rows.ts';
@@ -97,7 +97,7 @@ export async function openDataDirectory(options: DataDirectoryOptions): Promise<
     const plan = planStart({ record, ...found, base: NOWHERE });
     if (plan.kind === 'Refuse') throw new DataDamaged(join(directory, RECORD_NAME), 0, plan.what);
     await syncParents(disk, directory);
-    return openRecorded(options, await drawRecord(options), found);
+    return openRecorded(options, await createRecord(options), found);
   }
   try {
     // A process that died before its fsync may have left this record only in the page cache. If it were lost later, the
@@ -128,7 +128,7 @@ async function openRecorded(
   try {
     const plan = planStart({ record, ...found, base: opened.restored.base });
     if (plan.kind === 'Refuse') throw new DataDamaged(join(directory, RECORD_NAME), 0, plan.what);
-    if (plan.kind !== 'DrawIncarnation') await open.start(plan.kind === 'RestartLog', plan.remove);
+    if (plan.kind !== 'Initialize') await open.start(plan.kind === 'RestartLog', plan.remove);
     return open;
   } catch (error) {
     await open.close();
@@ -154,7 +154,7 @@ async function syncParents(disk: Disk, directory: string): Promise<void> {
   }
 }
 
-async function drawRecord({ disk, directory, drawIncarnation }: DataDirectoryOptions): Promise<DirectoryRecord> {
+async function createRecord({ disk, directory, drawIncarnation }: DataDirectoryOptions): Promise<DirectoryRecord> {
   const incarnation = drawIncarnation();
   if (!/^[0-9a-f]{32}$/.test(incarnation))
     throw new Error(`an incarnation is 32 hexadecimal digits, not ${incarnation}`);
@@ -191,7 +191,7 @@ class OpenDataDirectory implements DataDirectory {
     this.#states = new StateDirectories(options.disk, options.directory, options.openEngine, stateDirectories);
     const { disk, engineFiles } = options;
     this.#filesPlace = engineFiles === undefined ? null : { disk, states: this.#states, engineFiles };
-    this.log = this.#letGoOfRestored(opened.log);
+    this.log = this.#releaseRestoredOnAppend(opened.log);
   }
 
   get identity(): Identity {
@@ -238,7 +238,7 @@ class OpenDataDirectory implements DataDirectory {
       if (grant === this.identity.grant) return;
       const origin: StateOrigin = { kind: 'Bootstrap', record, memberId };
       const rows = snapshotFile === null ? [] : rowsOfSnapshotFile(this.#options.disk, snapshotFile);
-      await this.#beginWith(grant, origin, rows, {
+      await this.#createInitialState(grant, origin, rows, {
         term: BOOTSTRAP_POSITION.term,
         vote: 0,
         commit: BOOTSTRAP_POSITION.index,
@@ -261,7 +261,7 @@ class OpenDataDirectory implements DataDirectory {
       try {
         // The new state is a copy, so a crash before the record refers to it leaves this member unchanged.
         const { term } = this.#segments.state.hardState;
-        await this.#beginWith(grant, { kind: 'Recovery', record, memberId, tail }, allRows(snapshot), {
+        await this.#createInitialState(grant, { kind: 'Recovery', record, memberId, tail }, allRows(snapshot), {
           term,
           vote: 0,
           commit: 0,
@@ -312,7 +312,7 @@ class OpenDataDirectory implements DataDirectory {
       }
       const state = staged.handOver();
       this.#staged = null;
-      await this.#putInPlace(state, this.identity.grant, { index, term, membership }, hardState);
+      await this.#makeCurrent(state, this.identity.grant, { index, term, membership }, hardState);
       return state.engine;
     });
   }
@@ -328,7 +328,7 @@ class OpenDataDirectory implements DataDirectory {
   ): Promise<SnapshotToSend | null> {
     return this.#changes.run(async () => {
       if (this.#filesPlace === null || this.#engine === null) return null;
-      if (!hasRoomBesideFiles(await this.freeBytes(), await this.#engine.sizeBytes())) return null;
+      if (!hasSpaceToPinFiles(await this.freeBytes(), await this.#engine.sizeBytes())) return null;
       await this.#engine.flush();
       // The ID is random: after a restart, the same index may have different files, and a receiver must not resume with
       // them.
@@ -352,7 +352,7 @@ class OpenDataDirectory implements DataDirectory {
   async #receive({ filesBytes }: SnapshotHeader): Promise<ArrivingState> {
     if (filesBytes === undefined) return receiveRows(await this.#states.stage());
     if (this.#filesPlace === null) throw new Error('this storage engine cannot install a file-based snapshot');
-    if (!hasRoomBesideFiles((await this.freeBytes()) - filesBytes, filesBytes)) {
+    if (!hasSpaceToPinFiles((await this.freeBytes()) - filesBytes, filesBytes)) {
       throw new Error(
         `too little free disk space for ${filesBytes} bytes of snapshot files: the leader will send rows instead`,
       );
@@ -361,7 +361,12 @@ class OpenDataDirectory implements DataDirectory {
   }
 
   /** Builds the initial state for a grant. The state and the grant become durable atomically. */
-  async #beginWith(grant: Identity['grant'], origin: StateOrigin, rows: RowPages, hardState: HardState): Promise<void> {
+  async #createInitialState(
+    grant: Identity['grant'],
+    origin: StateOrigin,
+    rows: RowPages,
+    hardState: HardState,
+  ): Promise<void> {
     const staged = await this.#states.stage();
     let applied: StateDescription;
     try {
@@ -375,14 +380,14 @@ class OpenDataDirectory implements DataDirectory {
       await staged.drop();
       throw error;
     }
-    await this.#putInPlace(staged, grant, applied, hardState);
+    await this.#makeCurrent(staged, grant, applied, hardState);
   }
 
   /**
    * Makes a staged state current, in the order described in crash-recovery.ts. An error here terminates the process,
    * and the next startup completes the work.
    */
-  async #putInPlace(
+  async #makeCurrent(
     staged: StagedState,
     grant: Identity['grant'],
     applied: StateDescription,
@@ -435,7 +440,7 @@ class OpenDataDirectory implements DataDirectory {
   }
 
   /** Releases the restored entries on the first append, so that a long log is not retained in memory forever. */
-  #letGoOfRestored(log: SegmentLog): RaftLog {
+  #releaseRestoredOnAppend(log: SegmentLog): RaftLog {
     return {
       append: (batch) => {
         this.#restored = null;

@@ -13,7 +13,7 @@ import { MergesStopped } from '../store/errors.ts';
 /** Approximate input size of one compaction. */
 const PIECE_BYTES = 128 * 1024 * 1024;
 /** RocksDB's maximum compaction size, 25 files of 64 MiB, unless a single file overlaps more. */
-const LARGEST_MERGE_BYTES = 25 * 64 * 1024 * 1024;
+const MAX_COMPACTION_BYTES = 25 * 64 * 1024 * 1024;
 const BOTTOM_LEVEL = 6;
 const PAGE_ROWS = 1000;
 const PAGE_BYTES = 4 * 1024 * 1024;
@@ -33,7 +33,7 @@ export async function reclaimSpace(
   { spareBytes, mayGoOn }: ReclaimOptions,
 ): Promise<number> {
   await db.flush();
-  if (await isMerged(db)) return 0;
+  if (await isFullyCompacted(db)) return 0;
   let missingBytes = 0;
   for (let from = BEGIN; from < END; ) {
     const to = await endOfPiece(db, from);
@@ -41,7 +41,7 @@ export async function reclaimSpace(
     const spare = await spareBytes();
     const needed = await neededBytes(db, reader, from, to, spare);
     if (needed <= spare) {
-      await assertMerges(db, spare);
+      await assertCanCompact(db, spare);
       await db.compactRange(from, to);
     } else missingBytes = Math.max(missingBytes, needed - spare);
     from = to;
@@ -54,14 +54,14 @@ export async function reclaimSpace(
  * compaction whose input would not fit in the free space. A manual compaction in that state does not return an error;
  * it crashes the process with a memory fault.
  */
-async function assertMerges(db: RocksDB, spareBytes: number): Promise<void> {
+async function assertCanCompact(db: RocksDB, spareBytes: number): Promise<void> {
   if (Number(await db.getProperty('rocksdb.background-errors')) === 0) return;
   const total = Number(await db.getProperty('rocksdb.live-sst-files-size'));
   if (spareBytes < 3 * total) throw new MergesStopped();
 }
 
 /** Whether all rows are in the bottom level, which holds no deleted rows. */
-async function isMerged(db: RocksDB): Promise<boolean> {
+async function isFullyCompacted(db: RocksDB): Promise<boolean> {
   for (let level = 0; level < BOTTOM_LEVEL; level++) {
     if (Number(await db.getProperty(`rocksdb.num-files-at-level${level}`)) > 0) return false;
   }
@@ -79,12 +79,12 @@ async function neededBytes(
   spareBytes: number,
 ): Promise<number> {
   const total = Number(await db.getProperty('rocksdb.live-sst-files-size'));
-  const mergedBytes = Math.min(total, LARGEST_MERGE_BYTES);
-  if (mergedBytes <= spareBytes) return mergedBytes;
+  const inputBytes = Math.min(total, MAX_COMPACTION_BYTES);
+  if (inputBytes <= spareBytes) return inputBytes;
   const pieceBytes = await db.approximateSize(from, to);
   const leftBytes = await bytesOfRows(reader, from, to);
   // Files extend beyond the range. Assume that the share of live rows is the same there.
-  return Math.ceil(mergedBytes * Math.min(1, leftBytes / Math.max(1, pieceBytes)));
+  return Math.ceil(inputBytes * Math.min(1, leftBytes / Math.max(1, pieceBytes)));
 }
 
 async function bytesOfRows(reader: EngineReader, from: Boundary, to: Boundary): Promise<number> {

@@ -1,6 +1,6 @@
 /**
  * The store's `Engine` on RocksDB. Unflushed writes are lost when the process ends, and are replayed from the Raft log.
- * RocksDB's write-ahead log, which the binding cannot disable, is never read (`forgetUnflushed`). All work runs on
+ * RocksDB's write-ahead log, which the binding cannot disable, is never read (`removeWriteAheadLog`). All work runs on
  * background threads. Reads and writes are batched, because a call through the binding for one row costs more than
  * RocksDB's own work.
  */
@@ -42,9 +42,9 @@ const OPTIONS: RocksDB.Options = {
  * Rows fetched per call through the binding. Reads with a byte limit fetch fewer, because every row could have the
  * maximum size.
  */
-const ROWS_PER_TRIP = 1024;
-const SMALL_ROWS_PER_BOUNDED_TRIP = 256;
-const ROWS_PER_BOUNDED_TRIP = 32;
+const ROWS_PER_FETCH = 1024;
+const SMALL_ROWS_PER_BOUNDED_FETCH = 256;
+const ROWS_PER_BOUNDED_FETCH = 32;
 
 /**
  * Opens the database in this directory as of its last flush, creating it if needed.
@@ -52,9 +52,9 @@ const ROWS_PER_BOUNDED_TRIP = 32;
  * @throws DataDamaged if RocksDB detects corruption
  */
 export async function openRocksDbEngine(directory: string): Promise<Engine> {
-  await forgetUnflushed(directory);
+  await removeWriteAheadLog(directory);
   const db = new RocksDB(directory, OPTIONS);
-  await named(directory, db.ready());
+  await withDatabaseErrors(directory, db.ready());
   return new RocksDbEngine(directory, db);
 }
 
@@ -63,7 +63,7 @@ export async function openRocksDbEngine(directory: string): Promise<Engine> {
  * the newer one without the older. RocksDB would then recover the later batches and their applied index without an
  * error, and the missing keys would never be replayed. The SST files hold exactly the batches up to the last flush.
  */
-async function forgetUnflushed(directory: string): Promise<void> {
+async function removeWriteAheadLog(directory: string): Promise<void> {
   const names = await systemDisk.list(directory).catch((error: NodeJS.ErrnoException) => {
     if (error.code === 'ENOENT') return [];
     throw error;
@@ -78,7 +78,7 @@ export class RocksDbReader implements EngineReader {
   protected readonly directory: string;
   protected readonly db: RocksDB;
   /** The iterators of scans in progress. RocksDB closes only when there are none. */
-  readonly #walks = new Set<RowIterator>();
+  readonly #iterators = new Set<RowIterator>();
 
   constructor(directory: string, db: RocksDB) {
     this.directory = directory;
@@ -94,45 +94,48 @@ export class RocksDbReader implements EngineReader {
     const batch = this.db.read({ capacity: keys.length, autoDestroy: true });
     const values = keys.map((key) => batch.get(key));
     batch.tryFlush();
-    return named(this.directory, Promise.all(values));
+    return withDatabaseErrors(this.directory, Promise.all(values));
   }
 
   async scan({ from, to }: KeyRange, options: ScanOptions): Promise<Row[]> {
     const { limit, maxBytes, hasSmallValues = false, reverse = false, keysOnly = false } = options;
     if (limit <= 0 || Buffer.compare(from, to) >= 0) return [];
-    const perTrip = maxBytes === undefined ? ROWS_PER_TRIP : rowsPerBoundedTrip(hasSmallValues || keysOnly);
+    const perFetch = maxBytes === undefined ? ROWS_PER_FETCH : rowsPerBoundedFetch(hasSmallValues || keysOnly);
     // Requesting one row more than the limit lets the binding see that a fetch of `limit` rows was the last.
-    const capacity = Math.min(limit + 1, perTrip);
+    const capacity = Math.min(limit + 1, perFetch);
     const iterator = this.db.iterator({ gte: from, lt: to }, { reverse, values: !keysOnly, limit, capacity });
-    return named(this.directory, takePage(iterator, maxBytes ?? Number.POSITIVE_INFINITY));
+    return withDatabaseErrors(this.directory, takePage(iterator, maxBytes ?? Number.POSITIVE_INFINITY));
   }
 
   async *pages({ from, to }: KeyRange, options: PageOptions): AsyncGenerator<Row[], void, undefined> {
     const { pageRows, pageBytes, hasSmallValues = false, reverse = false, keysOnly = false } = options;
     if (Buffer.compare(from, to) >= 0) return;
-    const capacity = rowsPerBoundedTrip(hasSmallValues || keysOnly);
+    const capacity = rowsPerBoundedFetch(hasSmallValues || keysOnly);
     const rows = new RowIterator(this.db.iterator({ gte: from, lt: to }, { reverse, values: !keysOnly, capacity }));
-    this.#walks.add(rows);
+    this.#iterators.add(rows);
     try {
       for (;;) {
-        const page = await named(this.directory, rows.page(pageRows, pageBytes ?? Number.POSITIVE_INFINITY));
+        const page = await withDatabaseErrors(
+          this.directory,
+          rows.page(pageRows, pageBytes ?? Number.POSITIVE_INFINITY),
+        );
         if (page.length === 0) return;
         yield page;
       }
     } finally {
-      this.#walks.delete(rows);
+      this.#iterators.delete(rows);
       rows.close();
     }
   }
 
-  endWalks(): void {
-    for (const rows of this.#walks) rows.close(new Error('it was closed while its rows were being read'));
+  closeIterators(): void {
+    for (const rows of this.#iterators) rows.close(new Error('it was closed while its rows were being read'));
   }
 }
 
 /** Each fetched row could have the maximum size. */
-function rowsPerBoundedTrip(hasSmallRows: boolean): number {
-  return hasSmallRows ? SMALL_ROWS_PER_BOUNDED_TRIP : ROWS_PER_BOUNDED_TRIP;
+function rowsPerBoundedFetch(hasSmallRows: boolean): number {
+  return hasSmallRows ? SMALL_ROWS_PER_BOUNDED_FETCH : ROWS_PER_BOUNDED_FETCH;
 }
 
 class RocksDbSnapshot extends RocksDbReader implements EngineSnapshot {
@@ -146,7 +149,7 @@ class RocksDbSnapshot extends RocksDbReader implements EngineSnapshot {
   }
 
   close(): Promise<void> {
-    this.endWalks();
+    this.closeIterators();
     this.#open.delete(this);
     return this.db.close();
   }
@@ -162,7 +165,7 @@ class RocksDbEngine extends RocksDbReader implements Engine {
       else if (operation.kind === 'Delete') batch.tryDelete(operation.key);
       else if (Buffer.compare(operation.from, operation.to) < 0) batch.tryDeleteRange(operation.from, operation.to);
     }
-    await named(this.directory, batch.flush());
+    await withDatabaseErrors(this.directory, batch.flush());
   }
 
   snapshot(): EngineSnapshot {
@@ -170,11 +173,11 @@ class RocksDbEngine extends RocksDbReader implements Engine {
   }
 
   flush(): Promise<void> {
-    return named(this.directory, this.db.flush());
+    return withDatabaseErrors(this.directory, this.db.flush());
   }
 
   reclaim(options: ReclaimOptions): Promise<number> {
-    return named(this.directory, reclaimSpace(this.db, this, options));
+    return withDatabaseErrors(this.directory, reclaimSpace(this.db, this, options));
   }
 
   async sizeBytes(): Promise<number> {
@@ -184,7 +187,7 @@ class RocksDbEngine extends RocksDbReader implements Engine {
   }
 
   close(): Promise<void> {
-    for (const reader of [this, ...this.#snapshots]) reader.endWalks();
+    for (const reader of [this, ...this.#snapshots]) reader.closeIterators();
     return this.db.close();
   }
 }
@@ -213,7 +216,7 @@ const EMPTY = Buffer.alloc(0);
  * the message. Transient errors, a full disk and permission errors are not corruption, and must not cost a member its
  * data.
  */
-async function named<T>(directory: string, outcome: Promise<T>): Promise<T> {
+async function withDatabaseErrors<T>(directory: string, outcome: Promise<T>): Promise<T> {
   try {
     return await outcome;
   } catch (error) {

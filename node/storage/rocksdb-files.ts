@@ -11,7 +11,7 @@ import { RocksDbReader, reasonOf } from './rocksdb-engine.ts';
 import type { EngineFiles, StateFile } from './types.ts';
 
 /** By default, RocksDB opens all SST files at once and keeps their indexes and filters in memory. */
-const SPARING: RocksDB.Options = {
+const LOW_MEMORY_OPTIONS: RocksDB.Options = {
   createIfMissing: false,
   maxOpenFiles: 32,
   maxBackgroundJobs: 2,
@@ -26,7 +26,7 @@ export const rocksDbFiles: EngineFiles = {
   async keep(from, to, read) {
     const manifest = await linkState(from, to);
     // Some links point to SST files that the engine is still writing, so never open them for writing.
-    const db = new RocksDB(to, { ...SPARING, readOnly: true });
+    const db = new RocksDB(to, { ...LOW_MEMORY_OPTIONS, readOnly: true });
     await db.ready();
     try {
       const names = [CURRENT, manifest, ...tablesIn(await db.getProperty('rocksdb.sstables'))];
@@ -46,7 +46,7 @@ export const rocksDbFiles: EngineFiles = {
   async check(directory, scratch) {
     try {
       await linkState(directory, scratch);
-      const db = new RocksDB(scratch, SPARING);
+      const db = new RocksDB(scratch, LOW_MEMORY_OPTIONS);
       await db.ready();
       try {
         await db.deleteRange(Buffer.from([0]), Buffer.from([0xff]));

@@ -16,15 +16,15 @@ export type FilesPlace = { readonly disk: Disk; readonly states: StateDirectorie
  * Free space reserved for the log and for compactions. It also keeps a member above its default free space limit for
  * writes.
  */
-const SPARED_BYTES = 512 * 1024 * 1024;
+const RESERVED_BYTES = 512 * 1024 * 1024;
 
 /**
  * Whether the disk has enough free space next to hard-linked files of this size, including deleted rows. The links keep
  * the files alive after compaction has rewritten them, which may happen to all of them: on the sender during the
  * transfer, and on the receiver during verification.
  */
-export function hasRoomBesideFiles(freeBytes: number, filesBytes: number): boolean {
-  return freeBytes >= filesBytes + SPARED_BYTES;
+export function hasSpaceToPinFiles(freeBytes: number, filesBytes: number): boolean {
+  return freeBytes >= filesBytes + RESERVED_BYTES;
 }
 
 /**

@@ -12,24 +12,24 @@ const BURST_MS = 10;
 /** The approximate cost of handing a write to a worker thread. Each such write repays this much debt. */
 const HANDOVER_MS = 0.05;
 /** Caps the debt. A longer stall is not the disk's fault: the virtual machine was paused, possibly for hours. */
-const MAX_OWED_MS = 5_000;
+const MAX_DEBT_MS = 5_000;
 
 export class SyncPolicy {
   /** The debt: blocking time above the allowance that has not been repaid. */
-  #owedMs = 0;
-  #isPayingBack = false;
+  #debtMs = 0;
+  #isRepaying = false;
 
   /** Whether the next write runs on the main thread. Call it once per write. */
-  takesNextHere(): boolean {
-    if (!this.#isPayingBack) return true;
-    this.#owedMs -= HANDOVER_MS;
-    this.#isPayingBack = this.#owedMs > 0;
+  shouldBlockNext(): boolean {
+    if (!this.#isRepaying) return true;
+    this.#debtMs -= HANDOVER_MS;
+    this.#isRepaying = this.#debtMs > 0;
     return false;
   }
 
   /** Records how long a write and its fsync blocked the main thread. */
-  tookHere(ms: number): void {
-    this.#owedMs = Math.min(MAX_OWED_MS, Math.max(0, this.#owedMs + ms - ALLOWED_MS));
-    if (this.#owedMs > BURST_MS) this.#isPayingBack = true;
+  recordBlocking(ms: number): void {
+    this.#debtMs = Math.min(MAX_DEBT_MS, Math.max(0, this.#debtMs + ms - ALLOWED_MS));
+    if (this.#debtMs > BURST_MS) this.#isRepaying = true;
   }
 }

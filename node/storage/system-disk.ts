@@ -35,9 +35,9 @@ const DIRECTORY_MODE = 0o700;
 /** @param blocking overridden only by tests of stalled disks */
 export function createSystemDisk(blocking: BlockingCalls = KERNEL): Disk {
   // All files share one policy, because a member's log and records are on the same disk.
-  const pace = new SyncPolicy();
+  const policy = new SyncPolicy();
   return {
-    open: async (path, mode) => new SystemFile(await open(path, OPEN_FLAGS[mode], FILE_MODE), pace, blocking),
+    open: async (path, mode) => new SystemFile(await open(path, OPEN_FLAGS[mode], FILE_MODE), policy, blocking),
     list: async (directory) => (await readdir(directory)).sort(),
     rename,
     remove: unlink,
@@ -65,17 +65,17 @@ const SMALL_BYTES = 128 * 1024;
 
 class SystemFile implements DiskFile {
   readonly #handle: FileHandle;
-  readonly #pace: SyncPolicy;
+  readonly #policy: SyncPolicy;
   readonly #blocking: BlockingCalls;
   #unsyncedBytes = 0;
   /** Whether the writes until the next sync run on the main thread. */
-  #isHere = false;
+  #isBlocking = false;
   /** How long these writes have blocked the main thread so far. A disk can stall in a write as well as in an fsync. */
-  #heldUpMs = 0;
+  #blockedMs = 0;
 
-  constructor(handle: FileHandle, pace: SyncPolicy, blocking: BlockingCalls) {
+  constructor(handle: FileHandle, policy: SyncPolicy, blocking: BlockingCalls) {
     this.#handle = handle;
-    this.#pace = pace;
+    this.#policy = policy;
     this.#blocking = blocking;
   }
 
@@ -83,12 +83,12 @@ class SystemFile implements DiskFile {
     const isFirst = this.#unsyncedBytes === 0;
     for (const chunk of chunks) this.#unsyncedBytes += chunk.length;
     const isSmall = this.#unsyncedBytes <= SMALL_BYTES;
-    if (isFirst) this.#isHere = isSmall && this.#pace.takesNextHere();
-    else if (!isSmall) this.#isHere = false;
+    if (isFirst) this.#isBlocking = isSmall && this.#policy.shouldBlockNext();
+    else if (!isSmall) this.#isBlocking = false;
     let rest = chunks;
     let at = position;
     while (rest.length > 0) {
-      const bytesWritten = this.#isHere ? this.#writeHere(rest, at) : await this.#writeAway(rest, at);
+      const bytesWritten = this.#isBlocking ? this.#writeBlocking(rest, at) : await this.#writeAway(rest, at);
       at += bytesWritten;
       rest = withoutFirst(rest, bytesWritten);
       if (bytesWritten === 0 && rest.length > 0)
@@ -108,13 +108,13 @@ class SystemFile implements DiskFile {
   }
 
   async sync(): Promise<void> {
-    const isHere = this.#isHere;
-    this.#isHere = false;
+    const isBlocking = this.#isBlocking;
+    this.#isBlocking = false;
     this.#unsyncedBytes = 0;
-    if (isHere) this.#holdUp(() => this.#blocking.sync(this.#handle.fd));
-    if (isHere || this.#heldUpMs > 0) this.#pace.tookHere(this.#heldUpMs);
-    this.#heldUpMs = 0;
-    if (!isHere) await syncFileData(this.#handle);
+    if (isBlocking) this.#holdUp(() => this.#blocking.sync(this.#handle.fd));
+    if (isBlocking || this.#blockedMs > 0) this.#policy.recordBlocking(this.#blockedMs);
+    this.#blockedMs = 0;
+    if (!isBlocking) await syncFileData(this.#handle);
   }
 
   truncate(size: number): Promise<void> {
@@ -129,14 +129,14 @@ class SystemFile implements DiskFile {
     return this.#handle.close();
   }
 
-  #writeHere(chunks: readonly Uint8Array[], position: number): number {
+  #writeBlocking(chunks: readonly Uint8Array[], position: number): number {
     return this.#holdUp(() => this.#blocking.write(this.#handle.fd, chunks, position));
   }
 
   #holdUp<T>(call: () => T): T {
     const startedMs = this.#blocking.nowMs();
     const result = call();
-    this.#heldUpMs += this.#blocking.nowMs() - startedMs;
+    this.#blockedMs += this.#blocking.nowMs() - startedMs;
     return result;
   }
 

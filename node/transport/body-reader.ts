@@ -61,12 +61,12 @@ export class BodyReader {
   }
 
   /**
-   * Reads a count of elements that each take at least `leastBytes`, so that a bogus count cannot cause a large
+   * Reads a count of elements that each take at least `minBytes`, so that a bogus count cannot cause a large
    * allocation.
    */
-  count(leastBytes: number): number {
+  count(minBytes: number): number {
     const count = this.natural();
-    if (count * leastBytes > this.remainingBytes) throw truncated();
+    if (count * minBytes > this.remainingBytes) throw truncated();
     return count;
   }
 

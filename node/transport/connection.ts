@@ -65,7 +65,7 @@ export class Connection {
   #isPinging = false;
   #pingSentAtMs: number | null = null;
   #roundTripMs: number | null = null;
-  readonly #lateRoundTripsMs: number[] = [];
+  readonly #recentRoundTripsMs: number[] = [];
 
   /** Buffers frames. Call `flushSoon` after writing to it. */
   readonly writer: FrameWriter;
@@ -100,7 +100,7 @@ export class Connection {
 
   /** The minimum recent round-trip time; null before the first pong. */
   get leastRoundTripMs(): number | null {
-    return this.#lateRoundTripsMs.length === 0 ? null : Math.min(...this.#lateRoundTripsMs);
+    return this.#recentRoundTripsMs.length === 0 ? null : Math.min(...this.#recentRoundTripsMs);
   }
 
   get queuedBytes(): number {
@@ -250,8 +250,8 @@ export class Connection {
     if (sentAtMs !== this.#pingSentAtMs) throw new ProtocolError('received a response to a ping that was not sent');
     this.#pingSentAtMs = null;
     const sampleMs = this.#clock.nowMs() - sentAtMs;
-    this.#lateRoundTripsMs.push(sampleMs);
-    if (this.#lateRoundTripsMs.length > ROUND_TRIPS_KEPT) this.#lateRoundTripsMs.shift();
+    this.#recentRoundTripsMs.push(sampleMs);
+    if (this.#recentRoundTripsMs.length > ROUND_TRIPS_KEPT) this.#recentRoundTripsMs.shift();
     this.#roundTripMs =
       this.#roundTripMs === null ? sampleMs : this.#roundTripMs + ROUND_TRIP_GAIN * (sampleMs - this.#roundTripMs);
   }

@@ -18,7 +18,7 @@ export type DialHandler = {
   failed(reason: string, refusal: RefusedHandshake | null): void;
 };
 
-export type Dialling = {
+export type DialAttempt = {
   cancel(): void;
   /** Whether TCP is still connecting, in which case the peer does not notice a cancellation. */
   readonly isConnecting: boolean;
@@ -41,7 +41,7 @@ export function dial(
   purpose: Purpose,
   handler: DialHandler,
   calledFrom: string | null = null,
-): Dialling {
+): DialAttempt {
   const expected = { id: peer.id, incarnation: peer.incarnation };
   let isOver = false;
   let socket: Socket | null = null;

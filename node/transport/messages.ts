@@ -27,7 +27,7 @@ import { ProtocolError } from './protocol-error.ts';
  */
 export const MESSAGE_FORMAT = 3;
 export const SNAPSHOT_FILES_FORMAT = 3;
-const TELLING_VOTES_FORMAT = 2;
+const VOTE_COMMIT_FORMAT = 2;
 
 const MessageType = {
   AppendRequest: 1,
@@ -40,12 +40,12 @@ const MessageType = {
   ReadIndexRequest: 8,
   ReadIndexResponse: 9,
   TimeoutNow: 10,
-  TellingVoteRequest: 11,
-  TellingVoteResponse: 12,
+  VoteRequestWithCommit: 11,
+  VoteResponseWithCommit: 12,
 } as const;
 
 /** The minimum encoded size of an entry: its term, kind and data length. */
-const LEAST_ENTRY_BYTES = 3;
+const MIN_ENTRY_BYTES = 3;
 
 /**
  * The context of a received message: the stream's endpoints, and how to retain payloads beyond the frame's lifetime.
@@ -116,7 +116,7 @@ export function readMessage(reader: BodyReader, arrival: Arrival): Message {
         hintTerm: reader.natural(),
       };
     case MessageType.VoteRequest:
-    case MessageType.TellingVoteRequest:
+    case MessageType.VoteRequestWithCommit:
       return {
         kind: 'VoteRequest',
         from,
@@ -126,10 +126,10 @@ export function readMessage(reader: BodyReader, arrival: Arrival): Message {
         lastIndex: reader.natural(),
         lastTerm: reader.natural(),
         isTransfer: reader.flag(),
-        committed: type === MessageType.TellingVoteRequest ? readPosition(reader) : null,
+        committed: type === MessageType.VoteRequestWithCommit ? readPosition(reader) : null,
       };
     case MessageType.VoteResponse:
-    case MessageType.TellingVoteResponse:
+    case MessageType.VoteResponseWithCommit:
       return {
         kind: 'VoteResponse',
         from,
@@ -137,7 +137,7 @@ export function readMessage(reader: BodyReader, arrival: Arrival): Message {
         term,
         isPreVote: reader.flag(),
         granted: reader.flag(),
-        committed: type === MessageType.TellingVoteResponse ? readPosition(reader) : null,
+        committed: type === MessageType.VoteResponseWithCommit ? readPosition(reader) : null,
       };
     case MessageType.Heartbeat:
       return { kind: 'Heartbeat', from, to, term, commit: reader.natural(), readCounter: reader.natural() };
@@ -163,8 +163,8 @@ export function readMessage(reader: BodyReader, arrival: Arrival): Message {
 }
 
 function writeVote(writer: FrameWriter, message: VoteRequest | VoteResponse): void {
-  const committed = writer.messageFormat >= TELLING_VOTES_FORMAT ? message.committed : null;
-  writer.byte(MessageType[committed === null ? message.kind : (`Telling${message.kind}` as const)]);
+  const committed = writer.messageFormat >= VOTE_COMMIT_FORMAT ? message.committed : null;
+  writer.byte(MessageType[committed === null ? message.kind : (`${message.kind}WithCommit` as const)]);
   writer.natural(message.term);
   writer.byte(Number(message.isPreVote));
   if (message.kind === 'VoteRequest') {
@@ -200,7 +200,7 @@ function readAppend(reader: BodyReader, arrival: Arrival, term: number): AppendR
   const previousIndex = reader.natural();
   const previousTerm = reader.natural();
   const commit = reader.natural();
-  const count = reader.count(LEAST_ENTRY_BYTES);
+  const count = reader.count(MIN_ENTRY_BYTES);
   if (!Number.isSafeInteger(previousIndex + count)) throw new ProtocolError('an index exceeds 2^53 - 1');
   const entries: Entry[] = [];
   for (let index = previousIndex + 1; index <= previousIndex + count; index++) {

@@ -2,7 +2,7 @@
 import { addressRemedy } from './address.ts';
 import { Backoff } from './backoff.ts';
 import type { Connection, ConnectionEnd, Traffic } from './connection.ts';
-import { type DialHandler, type Dialling, dial } from './dial.ts';
+import { type DialAttempt, type DialHandler, dial } from './dial.ts';
 import type { TcpNetworkOptions } from './options.ts';
 import { ProtocolError } from './protocol-error.ts';
 import type { Hello, Peer, RefusedHandshake } from './types.ts';
@@ -15,7 +15,7 @@ export type OutgoingHandler = {
 
 type State =
   | { readonly kind: 'Waiting'; readonly timer: { cancel(): void } }
-  | { readonly kind: 'Dialling'; readonly attempt: Dialling }
+  | { readonly kind: 'Dialing'; readonly attempt: DialAttempt }
   | { readonly kind: 'Connected'; readonly connection: Connection; readonly sinceMs: number }
   | { readonly kind: 'Stopped' };
 
@@ -53,15 +53,15 @@ export class OutgoingStream {
    * its new address everywhere, so first try the call's source address. If the peer is behind NAT, that attempt fails
    * and the next one uses its name.
    *
-   * @param says the address that the peer advertises, which is where to find a member that has moved
+   * @param advertised the address that the peer advertises, which is where to find a member that has moved
    */
-  hurry(calledFrom: string | null, says: string): void {
+  reconnectNow(calledFrom: string | null, advertised: string): void {
     const state = this.#state;
-    if (says === this.#peer.address) this.#otherAddress = null;
-    else if (says !== this.#otherAddress) this.#noticeMove(says);
+    if (advertised === this.#peer.address) this.#otherAddress = null;
+    else if (advertised !== this.#otherAddress) this.#noticeMove(advertised);
     this.#isOtherNext = true;
     if (state.kind === 'Waiting') state.timer.cancel();
-    else if (state.kind === 'Dialling' && state.attempt.isConnecting && calledFrom !== null) state.attempt.cancel();
+    else if (state.kind === 'Dialing' && state.attempt.isConnecting && calledFrom !== null) state.attempt.cancel();
     else return;
     this.#state = this.#dial(calledFrom);
   }
@@ -71,7 +71,7 @@ export class OutgoingStream {
     const state = this.#state;
     this.#state = { kind: 'Stopped' };
     if (state.kind === 'Waiting') state.timer.cancel();
-    if (state.kind === 'Dialling') state.attempt.cancel();
+    if (state.kind === 'Dialing') state.attempt.cancel();
     if (state.kind !== 'Connected') return;
     state.connection.close({ reason, refusal });
     await state.connection.closed;
@@ -89,14 +89,14 @@ export class OutgoingStream {
     const address = (this.#isOtherNext ? this.#otherAddress : null) ?? this.#peer.address;
     this.#isOtherNext = !this.#isOtherNext;
     const peer = { ...this.#peer, address };
-    return { kind: 'Dialling', attempt: dial(this.#options, this.#own, peer, 'Stream', handler, calledFrom) };
+    return { kind: 'Dialing', attempt: dial(this.#options, this.#own, peer, 'Stream', handler, calledFrom) };
   }
 
-  #noticeMove(says: string): void {
-    this.#otherAddress = says;
+  #noticeMove(advertised: string): void {
+    this.#otherAddress = advertised;
     const { id, address } = this.#peer;
     this.#options.log.warn(
-      { peer: id, listed: address, says, remedy: addressRemedy(id, says) },
+      { peer: id, listed: address, advertised, remedy: addressRemedy(id, advertised) },
       'peer_address_differs',
     );
   }

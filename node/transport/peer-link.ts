@@ -50,7 +50,7 @@ export class PeerLink {
         );
       }
     }
-    const leftOut = connection.isBacklogged ? writeApart(connection, frame) : writeFrame(connection.writer, frame);
+    const leftOut = connection.isBacklogged ? writeByPriority(connection, frame) : writeFrame(connection.writer, frame);
     this.#messagesSent += count - leftOut;
     this.#messagesDropped += leftOut;
     if (leftOut > 0) {
@@ -86,7 +86,7 @@ export class PeerLink {
       this.traffic,
       false,
     );
-    this.#outgoing.hurry(connection.remoteHost, hello.peerAddress);
+    this.#outgoing.reconnectNow(connection.remoteHost, hello.peerAddress);
   }
 
   /** Reconnects to the peer at its new address. */
@@ -150,7 +150,7 @@ export class PeerLink {
  * Lets Raft messages overtake the connection's backlog. A heartbeat, vote or acknowledgement queued behind megabytes of
  * data could cost a leader its leadership. Only AppendRequests must stay in order, so that a follower sees no gaps.
  */
-function writeApart(connection: Connection, frame: PeerFrame): number {
+function writeByPriority(connection: Connection, frame: PeerFrame): number {
   if (frame.kind !== 'Raft') return writeFrame(connection.writer, frame);
   const urgent = frame.messages.filter(({ kind }) => kind !== 'AppendRequest');
   const others = frame.messages.filter(({ kind }) => kind === 'AppendRequest');

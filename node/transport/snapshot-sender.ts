@@ -13,7 +13,7 @@ import type { TokenBucket } from './token-bucket.ts';
 import type { Hello, Peer, SnapshotOffer } from './types.ts';
 
 /** The transfer fails after this many consecutive connections without progress. */
-const MAX_FRUITLESS_ATTEMPTS = 5;
+const MAX_ATTEMPTS_WITHOUT_PROGRESS = 5;
 
 /** Thrown when the receiver declines the snapshot or cannot use it. An immediate retry would fail the same way. */
 export class SnapshotRejected extends Error {
@@ -55,7 +55,7 @@ export class SnapshotTransfer {
   /** Sends the snapshot; resolves when the peer has installed it. */
   async run(): Promise<void> {
     const backoff = new Backoff(this.#options.reconnect, this.#options.random);
-    for (let fruitless = 0; ; ) {
+    for (let failedAttempts = 0; ; ) {
       const acknowledgedBefore = this.#acknowledged;
       try {
         await this.#attempt();
@@ -64,11 +64,11 @@ export class SnapshotTransfer {
         if (this.#stopped !== null) throw this.#stopped;
         if (!(error instanceof ConnectionLost)) throw error;
         if (this.#acknowledged > acknowledgedBefore) {
-          fruitless = 0;
+          failedAttempts = 0;
           backoff.reset();
         }
-        fruitless += 1;
-        if (fruitless === MAX_FRUITLESS_ATTEMPTS) throw error;
+        failedAttempts += 1;
+        if (failedAttempts === MAX_ATTEMPTS_WITHOUT_PROGRESS) throw error;
         this.#options.log.warn({ peer: this.#peer.id, reason: error.message }, 'snapshot_interrupted');
         await this.#wait(backoff.nextMs());
       }

@@ -5,7 +5,7 @@
 import { staticTable } from './static-table.ts';
 
 /** A dynamic table size update to 0, required after the peer lowers SETTINGS_HEADER_TABLE_SIZE (section 4.2). */
-export const FORGET_TABLE: Buffer = Buffer.from([0x20]);
+export const TABLE_SIZE_ZERO: Buffer = Buffer.from([0x20]);
 
 const indexByField = new Map(staticTable.map(({ name, value }, at) => [`${name}\n${value}`, at + 1]));
 const indexByName = new Map(staticTable.map(({ name }, at) => [name, at + 1] as const).toReversed());

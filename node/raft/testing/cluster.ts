@@ -45,7 +45,7 @@ export class Cluster {
   readonly members: Map<MemberId, TestMember> = new Map();
   readonly checker: Checker = new Checker();
   readonly events: { readonly member: MemberId; readonly event: RaftEvent }[] = [];
-  readonly answeredReads: { readonly member: MemberId; readonly requestId: number; readonly index: number }[] = [];
+  readonly confirmedReads: { readonly member: MemberId; readonly requestId: number; readonly index: number }[] = [];
   readonly droppedReads: { readonly member: MemberId; readonly requestId: number }[] = [];
   readonly snapshotsNeeded: { readonly from: MemberId; readonly to: MemberId }[] = [];
   /** In-flight messages, in the order sent. */
@@ -81,7 +81,7 @@ export class Cluster {
         if (event.kind === 'ElectionWon') this.checker.won(from, event.term);
       },
       applied: (from, entry) => this.checker.applied(from, entry),
-      readAnswered: (from, ready) => this.answeredReads.push({ member: from.id, ...ready }),
+      readConfirmed: (from, ready) => this.confirmedReads.push({ member: from.id, ...ready }),
       readDropped: (from, requestId) => this.droppedReads.push({ member: from.id, requestId }),
       snapshotNeeded: (from, to) => this.#sendSnapshot(from, to),
     });
@@ -111,7 +111,7 @@ export class Cluster {
   }
 
   /** Delivers one message and returns the receiver's responses. */
-  answersTo(message: Message): readonly Message[] {
+  responsesTo(message: Message): readonly Message[] {
     this.member(message.to).step(message);
     return this.outputOf(message.to);
   }

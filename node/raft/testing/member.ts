@@ -37,7 +37,7 @@ export type Observer = {
   sent(message: Message): void;
   happened(member: TestMember, event: RaftEvent): void;
   applied(member: TestMember, entry: Entry): void;
-  readAnswered(member: TestMember, ready: ReadReady): void;
+  readConfirmed(member: TestMember, ready: ReadReady): void;
   readDropped(member: TestMember, requestId: number): void;
   snapshotNeeded(member: TestMember, to: MemberId): void;
 };
@@ -113,7 +113,7 @@ export class TestMember {
     if (output.append !== null) this.writes.push(output.append);
     this.committed.push(...output.committed);
     for (const event of output.events) this.observer.happened(this, event);
-    for (const ready of output.reads) this.observer.readAnswered(this, ready);
+    for (const ready of output.reads) this.observer.readConfirmed(this, ready);
     for (const requestId of output.droppedReads) this.observer.readDropped(this, requestId);
     for (const to of output.snapshotsNeeded) this.observer.snapshotNeeded(this, to);
     return true;

@@ -75,7 +75,7 @@ export class RandomRun {
       const requestId = this.#nextRequest++;
       leader.raft.readIndex(requestId);
       cluster.settle();
-      const answer = cluster.answeredReads.find((read) => read.requestId === requestId);
+      const answer = cluster.confirmedReads.find((read) => read.requestId === requestId);
       if (answer !== undefined && this.#haveAllApplied(leader)) return;
     }
     assert.fail(`no progress after the faults: ${JSON.stringify(cluster.up().map(({ raft }) => raft.status()))}`);
@@ -119,7 +119,7 @@ export class RandomRun {
 
   /** Checks linearizability: a read index covers everything that was committed on any member when the read began. */
   #checkReads(): void {
-    for (const { requestId, index } of this.cluster.answeredReads.splice(0)) {
+    for (const { requestId, index } of this.cluster.confirmedReads.splice(0)) {
       const mustSee = this.#reads.get(requestId) ?? 0;
       assert.ok(index >= mustSee, `read ${requestId} saw ${index}, but ${mustSee} was committed before it began`);
     }

@@ -44,7 +44,7 @@ export class LogArchive {
    * never leaves a gap in the log. After a failure, no further segment is taken.
    */
   take(base: number): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#serialized(async () => {
       if (this.#hasFailed) return;
       this.#hasFailed = true;
       for (const segment of this.#inventory.takeDeletable(base)) {
@@ -56,8 +56,8 @@ export class LogArchive {
   }
 
   /** Deletes retained segments, oldest first, until `bytes` are freed. Resolves with the number of bytes freed. */
-  giveUp(bytes: number): Promise<number> {
-    return this.#inTurn(async () => {
+  free(bytes: number): Promise<number> {
+    return this.#serialized(async () => {
       const before = this.sizeBytes;
       await this.#shrinkTo(before - bytes);
       return before - this.sizeBytes;
@@ -66,7 +66,7 @@ export class LogArchive {
 
   /** See `RaftLog.read`. */
   async *read(from: number, through: number): AsyncGenerator<readonly Entry[]> {
-    const segments = await this.#inTurn(async () => [...this.#kept, ...this.#inventory.segments]);
+    const segments = await this.#serialized(async () => [...this.#kept, ...this.#inventory.segments]);
     const first = segments.findLast(({ after }) => after < from) ?? segments[0];
     if (first !== undefined) yield* readCommitted((number) => this.#open(number), first.number, from, through);
   }
@@ -117,14 +117,14 @@ export class LogArchive {
 
   /** Opens a retained or live segment for reading; null if it no longer exists. */
   #open(number: number): Promise<DiskFile | null> {
-    return this.#inTurn(() => {
+    return this.#serialized(() => {
       const { disk, directory } = this.#options;
       const path = this.#kept.find((segment) => segment.number === number)?.path ?? segmentPath(directory, number);
       return disk.open(path, 'read').catch(() => null);
     });
   }
 
-  #inTurn<T>(act: () => Promise<T>): Promise<T> {
+  #serialized<T>(act: () => Promise<T>): Promise<T> {
     const done = this.#last.then(act);
     this.#last = done.catch(() => undefined);
     return done;

@@ -90,7 +90,7 @@ export class SegmentLog implements RaftLog {
   }
 
   giveUpArchive(bytes: number): Promise<number> {
-    return this.#archive.giveUp(bytes);
+    return this.#archive.free(bytes);
   }
 
   async close(): Promise<void> {
@@ -125,7 +125,7 @@ export class SegmentLog implements RaftLog {
       segment = await this.#takeReserve();
     }
     const { bytes, copiedBytes } = measured;
-    const pieces = writeBatch(this.#room(copiedBytes), measured, this.#sequence + 1, segment.seed);
+    const pieces = writeBatch(this.#buffer(copiedBytes), measured, this.#sequence + 1, segment.seed);
     await segment.file.write(pieces, segment.position);
     await segment.file.sync();
     segment.position += bytes;
@@ -137,11 +137,11 @@ export class SegmentLog implements RaftLog {
   }
 
   /** Returns a buffer for encoding a batch. Most batches fit in the previous buffer. */
-  #room(bytes: number): Buffer {
+  #buffer(bytes: number): Buffer {
     if (bytes <= this.#scratch.length) return this.#scratch;
-    const room = Buffer.allocUnsafeSlow(2 * bytes);
-    if (room.length <= MAX_SCRATCH_BYTES) this.#scratch = room;
-    return room;
+    const buffer = Buffer.allocUnsafeSlow(2 * bytes);
+    if (buffer.length <= MAX_SCRATCH_BYTES) this.#scratch = buffer;
+    return buffer;
   }
 
   /** Switches to the next segment when the active one is full or there is none yet. */

@@ -313,7 +313,7 @@ export const bugs: readonly Bug[] = [
     name: 'acts by a removal that it alone knows of',
     finds: /just a majority elects and goes on/,
     file: 'node/raft/commit-notice.ts',
-    find: 'return !hasQuorum(next, (voter) => !knowers.has(voter));',
+    find: 'return !hasQuorum(next, (voter) => !informed.has(voter));',
     replace: 'return next !== null;',
     seeds: 400,
     lastFoundBy: 38,
