@@ -8,11 +8,11 @@ test('a document decodes to the same text regardless of encoding and line ending
   const utf16 = Buffer.from(`\ufeff${TEXT}`, 'utf16le');
   const saved = {
     'UTF-8': Buffer.from(TEXT),
-    'UTF-8 with a mark': Buffer.from(`\ufeff${TEXT}`),
+    'UTF-8 with a byte order mark': Buffer.from(`\ufeff${TEXT}`),
     'UTF-16': utf16,
     'UTF-16, big endian': Buffer.from(utf16).swap16(),
-    'with the line ends of Windows': Buffer.from(TEXT.replace('\n', '\r\n')),
-    'with those of old Macs': Buffer.from(TEXT.replace('\n', '\r')),
+    'with Windows line endings': Buffer.from(TEXT.replace('\n', '\r\n')),
+    'with classic Mac line endings': Buffer.from(TEXT.replace('\n', '\r')),
   };
   for (const [how, bytes] of Object.entries(saved)) assert.equal(documentText(bytes, 'it'), TEXT, how);
   assert.equal(documentText(Buffer.alloc(0), 'it'), '');

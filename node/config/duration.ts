@@ -1,4 +1,4 @@
-/** The duration syntax of all settings and flags: that of Go's `time.ParseDuration`, without negative values and with `d` for days. */
+/** Durations in all settings and flags use Go's `time.ParseDuration` syntax, without negatives and with `d` for days. */
 
 const UNIT_MS: Readonly<Record<string, number>> = {
   ns: 1e-6,
@@ -16,7 +16,7 @@ const UNIT_MS: Readonly<Record<string, number>> = {
 const TERM = new RegExp(String.raw`(\d+(?:\.\d*)?|\.\d+)(${Object.keys(UNIT_MS).join('|')})`, 'g');
 const DURATION = new RegExp(String.raw`^\+?(?:0|(?:${TERM.source})+)$`);
 
-/** Parses a duration such as `500ms`, `1.5s` or `1h30m` into milliseconds, which may be fractional. Returns null for other text. */
+/** Parses a duration such as `500ms`, `1.5s` or `1h30m` into possibly fractional milliseconds; null if invalid. */
 export function parseDuration(text: string): number | null {
   if (!DURATION.test(text)) return null;
   let totalMs = 0;

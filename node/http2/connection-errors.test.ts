@@ -26,16 +26,23 @@ const pseudo: [string, string][] = [
 ];
 
 const ofConnection: Record<string, readonly [code: number, ...frames: Buffer[]]> = {
-  'DATA of no stream (6.1)': [ErrorCode.ProtocolError, frameOf(Data, 0, 0, [1])],
+  'DATA on stream 0 (6.1)': [ErrorCode.ProtocolError, frameOf(Data, 0, 0, [1])],
   'DATA on an idle stream (5.1)': [ErrorCode.ProtocolError, frameOf(Data, 0, 1, [1])],
-  'DATA on a stream of the server’s (5.1.1)': [ErrorCode.ProtocolError, openRequest(3), frameOf(Data, 0, 2, [1])],
-  'more padding than DATA (6.1)': [ErrorCode.ProtocolError, openRequest(1), frameOf(Data, Padded, 1, [2, 0])],
-  'no length of padding (6.1)': [ErrorCode.FrameSizeError, openRequest(1), frameOf(Data, Padded, 1)],
-  'HEADERS of no stream (6.2)': [ErrorCode.ProtocolError, frameOf(Headers, EndHeaders, 0, REQUEST)],
-  'HEADERS of an even number (5.1.1)': [ErrorCode.ProtocolError, openRequest(2)],
-  'HEADERS of a lower number (5.1.1)': [ErrorCode.StreamClosed, ended(5), ended(3)],
+  'DATA on a server-initiated stream ID (5.1.1)': [ErrorCode.ProtocolError, openRequest(3), frameOf(Data, 0, 2, [1])],
+  'DATA with more padding than payload (6.1)': [
+    ErrorCode.ProtocolError,
+    openRequest(1),
+    frameOf(Data, Padded, 1, [2, 0]),
+  ],
+  'padded DATA without a pad length (6.1)': [ErrorCode.FrameSizeError, openRequest(1), frameOf(Data, Padded, 1)],
+  'HEADERS on stream 0 (6.2)': [ErrorCode.ProtocolError, frameOf(Headers, EndHeaders, 0, REQUEST)],
+  'HEADERS with an even stream ID (5.1.1)': [ErrorCode.ProtocolError, openRequest(2)],
+  'HEADERS with a decreasing stream ID (5.1.1)': [ErrorCode.StreamClosed, ended(5), ended(3)],
   'HEADERS on a stream that the client has reset (5.1)': [ErrorCode.StreamClosed, openRequest(1), reset(1), ended(1)],
-  'no room for a priority (6.2)': [ErrorCode.FrameSizeError, frameOf(Headers, EndHeaders | Flag.Priority, 1, [0])],
+  'HEADERS with truncated priority fields (6.2)': [
+    ErrorCode.FrameSizeError,
+    frameOf(Headers, EndHeaders | Flag.Priority, 1, [0]),
+  ],
   'a block that cannot be decoded (4.3)': [ErrorCode.CompressionError, frameOf(Headers, EndHeaders, 1, [0x80])],
   'another frame in a header block (6.2)': [
     ErrorCode.ProtocolError,
@@ -47,50 +54,54 @@ const ofConnection: Record<string, readonly [code: number, ...frames: Buffer[]]>
     frameOf(Headers, 0, 1, REQUEST),
     frameOf(77, 0, 1),
   ],
-  'CONTINUATION of another stream (6.10)': [
+  'CONTINUATION on another stream (6.10)': [
     ErrorCode.ProtocolError,
     frameOf(Headers, 0, 1, REQUEST),
     frameOf(Continuation, EndHeaders, 3),
   ],
   'CONTINUATION of nothing (6.10)': [ErrorCode.ProtocolError, ended(1), frameOf(Continuation, EndHeaders, 1)],
-  'PRIORITY of no stream (6.3)': [ErrorCode.ProtocolError, frameOf(Priority, 0, 0, Buffer.alloc(5))],
-  'RST_STREAM of no stream (6.4)': [ErrorCode.ProtocolError, reset(0)],
+  'PRIORITY on stream 0 (6.3)': [ErrorCode.ProtocolError, frameOf(Priority, 0, 0, Buffer.alloc(5))],
+  'RST_STREAM on stream 0 (6.4)': [ErrorCode.ProtocolError, reset(0)],
   'RST_STREAM on an idle stream (6.4)': [ErrorCode.ProtocolError, reset(1)],
-  'RST_STREAM of wrong size (6.4)': [ErrorCode.FrameSizeError, openRequest(1), frameOf(RstStream, 0, 1, [0, 0, 0])],
+  'RST_STREAM with an invalid size (6.4)': [
+    ErrorCode.FrameSizeError,
+    openRequest(1),
+    frameOf(RstStream, 0, 1, [0, 0, 0]),
+  ],
   'SETTINGS on a stream (6.5)': [ErrorCode.ProtocolError, frameOf(Settings, 0, 1)],
-  'SETTINGS of wrong size (6.5)': [ErrorCode.FrameSizeError, frameOf(Settings, 0, 0, [0, 1, 0])],
-  'an ACK that says something (6.5)': [ErrorCode.FrameSizeError, frameOf(Settings, Ack, 0, Buffer.alloc(6))],
+  'SETTINGS with an invalid size (6.5)': [ErrorCode.FrameSizeError, frameOf(Settings, 0, 0, [0, 1, 0])],
+  'a SETTINGS ACK with a payload (6.5)': [ErrorCode.FrameSizeError, frameOf(Settings, Ack, 0, Buffer.alloc(6))],
   'ENABLE_PUSH of 2 (6.5.2)': [
     ErrorCode.ProtocolError,
     frameOf(Settings, 0, 0, encodeSettings([[Setting.EnablePush, 2]])),
   ],
-  'INITIAL_WINDOW_SIZE above its bound (6.5.2)': [
+  'INITIAL_WINDOW_SIZE above the maximum (6.5.2)': [
     ErrorCode.FlowControlError,
     frameOf(Settings, 0, 0, encodeSettings([[Setting.InitialWindowSize, 2 ** 31]])),
   ],
-  'INITIAL_WINDOW_SIZE that takes a stream above it (6.9.2)': [
+  'INITIAL_WINDOW_SIZE that overflows a stream window (6.9.2)': [
     ErrorCode.FlowControlError,
     openRequest(1),
     frameOf(WindowUpdate, 0, 1, uint32(1000)),
     frameOf(Settings, 0, 0, encodeSettings([[Setting.InitialWindowSize, 2 ** 31 - 1]])),
   ],
-  'MAX_FRAME_SIZE below its bound (6.5.2)': [
+  'MAX_FRAME_SIZE below the minimum (6.5.2)': [
     ErrorCode.ProtocolError,
     frameOf(Settings, 0, 0, encodeSettings([[Setting.MaxFrameSize, 16_383]])),
   ],
-  'MAX_FRAME_SIZE above its bound (6.5.2)': [
+  'MAX_FRAME_SIZE above the maximum (6.5.2)': [
     ErrorCode.ProtocolError,
     frameOf(Settings, 0, 0, encodeSettings([[Setting.MaxFrameSize, 2 ** 24]])),
   ],
-  'PUSH_PROMISE of a client (8.4)': [ErrorCode.ProtocolError, frameOf(PushPromise, EndHeaders, 1, [0, 0, 0, 2])],
+  'PUSH_PROMISE from a client (8.4)': [ErrorCode.ProtocolError, frameOf(PushPromise, EndHeaders, 1, [0, 0, 0, 2])],
   'PING on a stream (6.7)': [ErrorCode.ProtocolError, frameOf(Ping, 0, 1, Buffer.alloc(8))],
-  'PING of wrong size (6.7)': [ErrorCode.FrameSizeError, frameOf(Ping, 0, 0, Buffer.alloc(7))],
+  'PING with an invalid size (6.7)': [ErrorCode.FrameSizeError, frameOf(Ping, 0, 0, Buffer.alloc(7))],
   'GOAWAY on a stream (6.8)': [ErrorCode.ProtocolError, frameOf(GoAway, 0, 1, Buffer.alloc(8))],
-  'GOAWAY of wrong size (6.8)': [ErrorCode.FrameSizeError, frameOf(GoAway, 0, 0, Buffer.alloc(7))],
-  'WINDOW_UPDATE by nothing (6.9)': [ErrorCode.ProtocolError, frameOf(WindowUpdate, 0, 0, uint32(0))],
-  'WINDOW_UPDATE of wrong size (6.9)': [ErrorCode.FrameSizeError, frameOf(WindowUpdate, 0, 0, [0, 0, 1])],
+  'GOAWAY with an invalid size (6.8)': [ErrorCode.FrameSizeError, frameOf(GoAway, 0, 0, Buffer.alloc(7))],
+  'WINDOW_UPDATE of 0 (6.9)': [ErrorCode.ProtocolError, frameOf(WindowUpdate, 0, 0, uint32(0))],
+  'WINDOW_UPDATE with an invalid size (6.9)': [ErrorCode.FrameSizeError, frameOf(WindowUpdate, 0, 0, [0, 0, 1])],
   'WINDOW_UPDATE on an idle stream (5.1)': [ErrorCode.ProtocolError, frameOf(WindowUpdate, 0, 1, uint32(1))],
-  'WINDOW_UPDATE above the bound (6.9.1)': [
+  'WINDOW_UPDATE that overflows the window (6.9.1)': [
     ErrorCode.FlowControlError,
     frameOf(WindowUpdate, 0, 0, uint32(2 ** 31 - 1)),
   ],
@@ -107,8 +118,8 @@ for (const [name, [code, ...frames]] of Object.entries(ofConnection)) {
 }
 
 const ofStream: Record<string, readonly [code: number, ...frames: Buffer[]]> = {
-  'DATA after the end (5.1)': [ErrorCode.StreamClosed, ended(1), frameOf(Data, 0, 1, [1])],
-  'HEADERS after the end, of an answer under way (5.1)': [
+  'DATA after END_STREAM (5.1)': [ErrorCode.StreamClosed, ended(1), frameOf(Data, 0, 1, [1])],
+  'HEADERS after END_STREAM during the response (5.1)': [
     ErrorCode.StreamClosed,
     frameOf(Settings, 0, 0, encodeSettings([[Setting.InitialWindowSize, 0]])),
     openRequest(1),
@@ -121,12 +132,12 @@ const ofStream: Record<string, readonly [code: number, ...frames: Buffer[]]> = {
     reset(1),
     frameOf(Data, 0, 1, [1]),
   ],
-  'trailers that do not end (8.1)': [
+  'a trailer block without END_STREAM (8.1)': [
     ErrorCode.ProtocolError,
     openRequest(1),
     frameOf(Headers, EndHeaders, 1, block(['a', 'b'])),
   ],
-  'trailers with a pseudo-header (8.1)': [ErrorCode.ProtocolError, openRequest(1), ended(1)],
+  'a trailer block with a pseudo-header (8.1)': [ErrorCode.ProtocolError, openRequest(1), ended(1)],
   'a malformed request (8.1.1)': [
     ErrorCode.ProtocolError,
     frameOf(Headers, EndHeaders, 1, block(...pseudo, ['Upper', 'x'])),
@@ -140,27 +151,27 @@ const ofStream: Record<string, readonly [code: number, ...frames: Buffer[]]> = {
     openRequest(1),
     frameOf(Priority, 0, 1, [...uint32(1), 0]),
   ],
-  'PRIORITY of wrong size (6.3)': [ErrorCode.FrameSizeError, openRequest(1), frameOf(Priority, 0, 1, [0])],
-  'less than content-length (8.1.1)': [
+  'PRIORITY with an invalid size (6.3)': [ErrorCode.FrameSizeError, openRequest(1), frameOf(Priority, 0, 1, [0])],
+  'a body shorter than content-length (8.1.1)': [
     ErrorCode.ProtocolError,
     frameOf(Headers, EndHeaders, 1, block(...pseudo, ['content-length', '2'])),
     frameOf(Data, EndStream, 1, [1]),
   ],
-  'more than content-length (8.1.1)': [
+  'a body longer than content-length (8.1.1)': [
     ErrorCode.ProtocolError,
     frameOf(Headers, EndHeaders, 1, block(...pseudo, ['content-length', '2'])),
     frameOf(Data, 0, 1, [1, 2, 3]),
   ],
-  'content-length and nothing (8.1.1)': [
+  'content-length without a body (8.1.1)': [
     ErrorCode.ProtocolError,
     frameOf(Headers, EndHeaders | EndStream, 1, block(...pseudo, ['content-length', '2'])),
   ],
-  'WINDOW_UPDATE of a stream by nothing (6.9)': [
+  'a stream WINDOW_UPDATE of 0 (6.9)': [
     ErrorCode.ProtocolError,
     openRequest(1),
     frameOf(WindowUpdate, 0, 1, uint32(0)),
   ],
-  'WINDOW_UPDATE of a stream above the bound (6.9.1)': [
+  'a stream WINDOW_UPDATE that overflows the window (6.9.1)': [
     ErrorCode.FlowControlError,
     openRequest(1),
     frameOf(WindowUpdate, 0, 1, uint32(2 ** 31 - 1)),

@@ -217,11 +217,11 @@ const small = encodeSettings([[Setting.InitialWindowSize, 0]]);
 const floods: Record<string, readonly Buffer[]> = {
   'pings (CVE-2019-9512)': [frameOf(Ping, 0, 0, Buffer.alloc(8))],
   'SETTINGS (CVE-2019-9515)': [frameOf(Settings, 0, 0)],
-  'SETTINGS that move windows': [frameOf(Settings, 0, 0, small)],
+  'SETTINGS that resize windows': [frameOf(Settings, 0, 0, small)],
   'DATA of nothing (CVE-2019-9518)': [frameOf(Data, 0, 1)],
   'priorities (CVE-2019-9513)': [frameOf(Priority, 0, 1, [0, 0, 0, 9, 1])],
   'WINDOW_UPDATE by one': [frameOf(WindowUpdate, 0, 1, uint32(1))],
-  'frames that are not known': [frameOf(99, 0, 0)],
+  'unknown frames': [frameOf(99, 0, 0)],
 };
 
 for (const [name, frames] of Object.entries(floods)) {

@@ -197,7 +197,7 @@ test('unread responses share one budget across connections, and are aborted when
   // A client that reads gets more time.
   read.send(WindowUpdate, 0, 1, uint32(50 * KIB));
   await read.settled();
-  assert.equal(responseBudget.bytes, 400 * KIB, 'an answer in one buffer is there until all of it has left');
+  assert.equal(responseBudget.bytes, 400 * KIB, 'a single buffer counts in full until it is completely sent');
   responseBudget.assertCapacity();
   assert.equal(responseBudget.bytes, 200 * KIB);
   const trailers = await left.next(({ type, flags }) => type === Headers && (flags & Flag.EndStream) !== 0);

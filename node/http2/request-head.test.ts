@@ -42,22 +42,22 @@ const malformed: Record<string, Pair[]> = {
   'no path': pseudo.slice(0, 2),
   'an empty path': [...pseudo.slice(0, 2), [':path', '']],
   'a pseudo-header twice': [...pseudo, [':path', '/b']],
-  'a pseudo-header of answers': [...pseudo, [':status', '200']],
+  'a response pseudo-header': [...pseudo, [':status', '200']],
   'a pseudo-header after another header': [['a', '1'], ...pseudo],
   'a name in upper case': [...pseudo, ['Te', 'trailers']],
   'a name with a space': [...pseudo, ['a b', '1']],
   'no name': [...pseudo, ['', '1']],
-  'a header of the connection': [...pseudo, ['connection', 'close']],
-  'te of something else': [...pseudo, ['te', 'gzip']],
+  'a connection-specific header': [...pseudo, ['connection', 'close']],
+  'a te header other than trailers': [...pseudo, ['te', 'gzip']],
   'a line break in a value': [...pseudo, ['a', 'b\r\nc: d']],
   'a value that ends in white space': [...pseudo, ['a', 'b ']],
-  'a length that is no number': [...pseudo, ['content-length', '-1']],
+  'an invalid content-length': [...pseudo, ['content-length', '-1']],
   'two lengths': [...pseudo, ['content-length', '1'], ['content-length', '1']],
-  'CONNECT with a path': [[':method', 'CONNECT'], ...pseudo.slice(1), [':authority', 'x']],
+  'CONNECT and a path': [[':method', 'CONNECT'], ...pseudo.slice(1), [':authority', 'x']],
 };
 
 for (const [name, pairs] of Object.entries(malformed)) {
-  test(`${name} is malformed`, () => assert.equal(headOf(...pairs), null));
+  test(`a request with ${name} is malformed`, () => assert.equal(headOf(...pairs), null));
 }
 
 test('trailers must not contain pseudo-headers', () => {

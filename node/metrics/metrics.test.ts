@@ -265,7 +265,7 @@ test('every declared metric has a value', async () => {
   http.observeRequest('PUT', '/v1/kv/:key', 200, 0.002);
   await http.exposition();
   const forgotten = Object.keys(metrics).filter((name) => !filled.has(name));
-  assert.deepEqual(forgotten, [], 'collect.ts or observer.ts has to fill them, else they show 0 for ever');
+  assert.deepEqual(forgotten, [], 'collect.ts or observer.ts must set them, or they stay 0');
 });
 
 test('driver events are counted', async () => {

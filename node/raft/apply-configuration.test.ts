@@ -37,7 +37,11 @@ test('a joint configuration requires both majorities and is left automatically (
   cluster.isLost = isLeave;
   cluster.settle();
   assert.deepEqual(cluster.configurationOf(1), { voters: [1, 4, 5], leaving: [1, 2, 3], learners: [] });
-  assert.equal(cluster.member(1).raft.status().commit, 3, 'the entry that leaves it is on no majority yet');
+  assert.equal(
+    cluster.member(1).raft.status().commit,
+    3,
+    'the entry that leaves the joint configuration has no majority yet',
+  );
   cluster.isLost = ({ from, to }) => [2, 3].includes(from) || [2, 3].includes(to);
   cluster.tick(3);
   assert.equal(cluster.member(1).raft.status().commit, 3, 'the new majority alone does not commit');
@@ -92,7 +96,7 @@ test('a leader’s own removal takes effect only after a quorum knows that it is
   cluster.crash(2);
   cluster.member(2).start();
   cluster.tick(30);
-  assert.equal(cluster.leader()?.id, 2, 'knows it for good');
+  assert.equal(cluster.leader()?.id, 2, 'the commit survives a restart');
 });
 
 test('one of two voters continues alone after the other commits its own removal and never returns', () => {
@@ -119,7 +123,7 @@ test('a removal takes effect once the remaining members can continue without the
   assert.equal(
     cluster.configurationOf(1).voters.length,
     4,
-    'only the one that leaves knows: 2 and 3 would need its vote',
+    'only the removed member knows of the commit, so 2 and 3 would need its vote',
   );
   cluster.isLost = isNews(3);
   cluster.tick(3);
@@ -127,7 +131,7 @@ test('a removal takes effect once the remaining members can continue without the
   cluster.crash(1);
   cluster.crash(4);
   cluster.tick(60);
-  assert.ok([2, 3].includes(cluster.leader()?.id ?? 0), 'whoever knows tells the other when they vote');
+  assert.ok([2, 3].includes(cluster.leader()?.id ?? 0), 'the vote messages spread the commit index');
 });
 
 test('a former leader does not apply a removal that only the removed member knows to be committed', () => {
@@ -141,8 +145,12 @@ test('a former leader does not apply a removal that only the removed member know
   assert.equal(cluster.member(1).raft.status().commit, 3);
   cluster.isLost = isCut;
   cluster.tick(60);
-  assert.notEqual(cluster.member(1).raft.role, 'Leader', 'two of four are no quorum');
-  assert.equal(cluster.configurationOf(1).voters.length, 4, '2 and 3 would need the vote of 4, which may go now');
+  assert.notEqual(cluster.member(1).raft.role, 'Leader', 'two of four are not a quorum');
+  assert.equal(
+    cluster.configurationOf(1).voters.length,
+    4,
+    '2 and 3 would need the vote of 4, which may now disappear',
+  );
   cluster.heal();
   cluster.tick(60);
   for (const id of [1, 2, 3]) assert.equal(cluster.configurationOf(id).voters.length, 3);
@@ -197,7 +205,7 @@ test('a member that withholds a configuration still acknowledges entries, regard
   cluster.heal();
   cluster.elect(2);
   cluster.tick(3);
-  assert.equal(cluster.member(2).raft.status().commit, 4, 'it needs the vote of the other one for that');
+  assert.equal(cluster.member(2).raft.status().commit, 4, 'committing requires the other member');
 });
 
 test('a member removed while offline does not disrupt the cluster when it returns (4.2.3)', () => {

@@ -292,7 +292,7 @@ test('a follower that forgets its leader can vote, and follows the leader again 
   const cluster = new Cluster(THREE);
   cluster.elect(3);
   cluster.member(1).raft.forgetLeader(2);
-  assert.equal(cluster.member(1).raft.leader, 3, 'a late report about another leader says nothing');
+  assert.equal(cluster.member(1).raft.leader, 3, 'a late report about another leader is ignored');
   cluster.member(1).raft.forgetLeader(3);
   assert.equal(answerTo(cluster, voteRequest({ isPreVote: true, term: 9, lastIndex: 99, lastTerm: 8 }))?.granted, true);
   cluster.tick();
@@ -398,7 +398,7 @@ test('a learner does not campaign or count toward quorum', () => {
   assert.equal(cluster.member(3).raft.role, 'Follower');
   cluster.crash(2);
   cluster.tick(100);
-  assert.equal(cluster.leader(), null, 'one of two voters and two learners are no quorum');
+  assert.equal(cluster.leader(), null, 'one of two voters plus two learners is not a quorum');
 });
 
 test('a learner responds to a candidate that considers it a voter', () => {
@@ -427,7 +427,7 @@ test('a member neither campaigns nor votes until it has reapplied the entries th
     entries: [entryOf(2, 4)],
     commit: 3,
   };
-  assert.equal(cluster.responsesTo(append)[0]?.kind, 'AppendResponse', 'it follows all the same');
+  assert.equal(cluster.responsesTo(append)[0]?.kind, 'AppendResponse', 'it still follows the leader');
   member.isApplyHeld = false;
   cluster.outputOf(1);
   member.raft.forgetLeader(2);
@@ -451,10 +451,10 @@ test('vote messages advance the commit index of a member that has the committed 
   const { raft } = cluster.member(1);
   const ask = (index: number, term: number) => answerTo(cluster, voteRequest({ committed: { index, term } }));
   assert.deepEqual(ask(4, 3)?.committed, { index: 1, term: 1 });
-  assert.equal(raft.status().commit, 1, 'entry 4 is another one here');
+  assert.equal(raft.status().commit, 1, 'the local entry 4 has a different term');
   ask(9, 3);
-  assert.equal(raft.status().commit, 1, 'and no entry 9 is there');
-  assert.equal(ask(3, 1)?.granted, false, 'also where the vote is refused');
+  assert.equal(raft.status().commit, 1, 'there is no local entry 9');
+  assert.equal(ask(3, 1)?.granted, false, 'even when the vote is rejected');
   assert.equal(raft.status().commit, 3);
   assert.deepEqual(ask(1, 1)?.committed, { index: 3, term: 1 });
 });
@@ -475,7 +475,7 @@ test('a leader or follower counts as active while it sends a large message', () 
     cluster.member(2).raft.heard(3);
     cluster.tick();
   }
-  assert.notEqual(cluster.eventsOf(2, 'ElectionStarted').length, 0, 'only the leader holds back a campaign');
+  assert.notEqual(cluster.eventsOf(2, 'ElectionStarted').length, 0, 'only messages from the leader defer a campaign');
 });
 
 test('a leader does not step down while the only other voter slowly receives a large message', () => {

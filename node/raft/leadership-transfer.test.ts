@@ -58,7 +58,7 @@ test('a voter that has not applied its promotion yet can still be the successor'
   cluster.settle();
   cluster.member(1).raft.transferLeadership(3);
   cluster.settle();
-  assert.equal(cluster.leader()?.id, 1, 'a learner by what it knows');
+  assert.equal(cluster.leader()?.id, 1, 'it still considers itself a learner');
   cluster.member(3).isApplyHeld = false;
   cluster.tick(1);
   assert.equal(cluster.leader()?.id, 3);
@@ -126,7 +126,7 @@ test('a responsive peer always counts as present, and a silent peer soon stops c
   cluster.tick(1);
   for (let ticks = 0; ticks < 25; ticks++) {
     raft.tick();
-    assert.deepEqual(present(), [2, 3], `before the answers of tick ${ticks}`);
+    assert.deepEqual(present(), [2, 3], `before the responses to tick ${ticks}`);
     cluster.settle();
   }
   cluster.isolate(3);

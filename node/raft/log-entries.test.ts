@@ -81,7 +81,7 @@ test('entries of many terms use no more memory than their accounted size', () =>
 
 const KIB = 1024;
 const wasteful: Readonly<Record<string, (index: number) => Uint8Array>> = {
-  'entries of which a block holds one': (index) => Buffer.alloc(33 * KIB, index),
+  'entries that each fill a block': (index) => Buffer.alloc(33 * KIB, index),
   'small entries between large ones': (index) => Buffer.alloc(index % 2 === 0 ? 65 * KIB : 10, index),
   'large entries in larger buffers': (index) => Buffer.alloc(500 * KIB, index).subarray(0, 100 * KIB),
 };

@@ -39,13 +39,13 @@ test('a read that arrives during a round waits for the next round', () => {
   raft.readIndex(1);
   const [first] = cluster.outputOf(1).filter(isHeartbeat);
   raft.readIndex(2);
-  assert.deepEqual(cluster.outputOf(1).filter(isHeartbeat), [], 'they wait for the round under way');
+  assert.deepEqual(cluster.outputOf(1).filter(isHeartbeat), [], 'they wait for the round in progress');
   cluster.member(1).step(answerOf(first as Heartbeat));
   const [second] = cluster.outputOf(1).filter(isHeartbeat);
   assert.deepEqual(answered(cluster), [[1, 2]]);
   cluster.member(1).step(answerOf(first as Heartbeat));
   cluster.outputOf(1);
-  assert.deepEqual(answered(cluster), [[1, 2]], 'a repeated old answer confirms nothing');
+  assert.deepEqual(answered(cluster), [[1, 2]], 'a duplicate of an old response confirms nothing');
   cluster.member(1).step(answerOf(second as Heartbeat));
   cluster.outputOf(1);
   assert.deepEqual(answered(cluster), [

@@ -42,7 +42,7 @@ test('a paused leader does not confirm a later read with stale heartbeat respons
   assert.deepEqual(
     cluster.confirmedReads.map(({ requestId }) => requestId),
     [1],
-    'only the read that was asked before the confirmation began',
+    'only the read that arrived before the round began',
   );
   cluster.heal();
   cluster.tick(2);
@@ -87,7 +87,7 @@ test('a leader with a stalled disk steps down, and does not campaign until the d
   const cluster = new Cluster({ ...THREE, raft: { diskStallTicks: 15 } });
   cluster.elect(1);
   cluster.tick(100);
-  assert.equal(cluster.leader()?.id, 1, 'an idle disk is no stalled one');
+  assert.equal(cluster.leader()?.id, 1, 'an idle disk is not stalled');
   const member = cluster.member(1);
   member.isDiskHeld = true;
   cluster.propose(1, 'x');
@@ -159,7 +159,7 @@ test('a stuck transfer times out even while other traffic keeps the leader activ
     cluster.member(1).raft.readIndex(tick);
     cluster.tick();
   }
-  assert.equal(cluster.confirmedReads.length, 10, 'reads go on');
+  assert.equal(cluster.confirmedReads.length, 10, 'reads continue');
   assert.equal(cluster.eventsOf(1, 'TransferAborted').length, 1);
   assert.equal(cluster.propose(1, 'x').accepted, true);
 });

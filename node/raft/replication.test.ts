@@ -103,12 +103,12 @@ test('the response to a commit-only append is deferred until the next response o
   cluster.giveLog(1, [1, 1]);
   const news = appendRequest({ previousIndex: 3, commit: 2 });
   assert.deepEqual(cluster.responsesTo(news), []);
-  assert.equal(answerTo(cluster, news)?.index, 3, 'a question, for it brings no news');
+  assert.equal(answerTo(cluster, news)?.index, 3, 'an append with no new commit index is a probe');
   assert.equal(answerTo(cluster, appendRequest({ previousIndex: 3, commit: 3 })), undefined);
   const entries = [entryOf(2, 4)];
   assert.equal(answerTo(cluster, appendRequest({ previousIndex: 3, entries, commit: 3 }))?.index, 4);
   cluster.member(1).raft.tick();
-  assert.deepEqual(cluster.outputOf(1), [], 'the later answer stands for the earlier');
+  assert.deepEqual(cluster.outputOf(1), [], 'the later response covers the earlier one');
   assert.equal(answerTo(cluster, appendRequest({ previousIndex: 4, previousTerm: 2, commit: 4 })), undefined);
   cluster.member(1).raft.tick();
   const late = cluster.outputOf(1) as AppendResponse[];
@@ -159,7 +159,7 @@ test('an acknowledgement is sent only after the entries are durable', () => {
   const cluster = new Cluster(THREE);
   cluster.member(1).isDiskHeld = true;
   assert.equal(answerTo(cluster, appendRequest({ entries: [entryOf(2, 2)] })), undefined);
-  assert.equal(answerTo(cluster, appendRequest({ entries: [entryOf(2, 2)] })), undefined, 'nor for a repeat');
+  assert.equal(answerTo(cluster, appendRequest({ entries: [entryOf(2, 2)] })), undefined, 'nor for a duplicate');
   cluster.member(1).isDiskHeld = false;
   const answers = cluster.outputOf(1) as AppendResponse[];
   assert.deepEqual(
@@ -273,7 +273,7 @@ test('entries count toward commit only once durable, on followers and on the lea
   cluster.member(3).isDiskHeld = false;
   cluster.settle();
   assert.equal(cluster.member(1).raft.status().commit, 3, 'a quorum without the leader’s disk');
-  assert.equal(cluster.member(1).state.index, 2, 'which applies only what it has itself');
+  assert.equal(cluster.member(1).state.index, 2, 'the leader applies only locally durable entries');
   cluster.member(1).isDiskHeld = false;
   cluster.settle();
   assert.equal(cluster.member(1).state.index, 3);
@@ -429,7 +429,7 @@ test('a new commit index alone is not persisted until the next batch', () => {
   cluster.settle();
   assert.equal(cluster.member(1).raft.status().commit, 3);
   const { commit } = cluster.member(1).disk.hardState;
-  assert.ok(commit < 3, `commit ${commit} was written for its own sake`);
+  assert.ok(commit < 3, `commit ${commit} was persisted without other changes`);
   cluster.propose(1, 'y');
   cluster.settle();
   assert.equal(cluster.member(1).disk.hardState.commit, 3);

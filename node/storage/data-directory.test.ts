@@ -378,7 +378,7 @@ test('a snapshot that is corrupt, from another cluster or inconsistent with its 
   const flipped = Buffer.from(chunks[1]!);
   flipped[60]! ^= 1;
   await assert.rejects(damaged.write(flipped), SnapshotDamaged);
-  assert.equal(directory.resumableSnapshot(), null, 'it begins anew');
+  assert.equal(directory.resumableSnapshot(), null, 'the transfer starts over');
 
   const short = await directory.startSnapshot(source.id, source.header);
   await short.write(chunks[0]!);
@@ -470,7 +470,7 @@ test('an initial member can bootstrap from a backup', async () => {
   await directory.acceptBootstrap({ ...BOOTSTRAP, snapshotPath: '/data/backup' }, 1);
   assert.deepEqual(directory.restored.base, { index: 1, term: 1 });
   const row = await directory.engine!.get(Buffer.from('x'));
-  assert.equal(row?.toString(), 'state at 1', 'rows of the backup, then those of the founding');
+  assert.equal(row?.toString(), 'state at 1', 'rows of the backup, then the bootstrap rows');
   await assert.rejects(directory.acceptBootstrap(BOOTSTRAP, 1), GrantConflict);
   await directory.close();
 });

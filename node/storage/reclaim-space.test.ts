@@ -47,7 +47,7 @@ test('reclaiming frees the space of deleted rows and keeps the remaining rows', 
 test('reclaiming rewrites no more than the spare disk space', async (t) => {
   const { engine, diskBytes } = await start(t, ROWS / 2);
   const missing = await engine.reclaim({ ...rest, spareBytes: async () => 4 * MIB });
-  assert.ok(missing > 4 * MIB && missing < 8 * MIB, `what is left are 10 MiB: ${missing}`);
+  assert.ok(missing > 4 * MIB && missing < 8 * MIB, `10 MiB of rows remain: ${missing}`);
   assert.ok(diskBytes() > 15 * MIB);
   assert.equal(await engine.reclaim({ ...rest, spareBytes: async () => 12 * MIB }), 0);
   assert.ok(diskBytes() < 11 * MIB, `${diskBytes()} bytes`);

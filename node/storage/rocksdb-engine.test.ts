@@ -27,7 +27,7 @@ async function inThisProcess(): Promise<EngineHarness> {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-rocksdb-'));
   return {
     open: () => openRocksDbEngine(directory),
-    crash: () => assert.fail('this process is needed'),
+    crash: () => assert.fail('the test process cannot crash'),
     dispose: () => rm(directory, { recursive: true }),
   };
 }
@@ -132,7 +132,7 @@ test('losing older unflushed batches but not newer ones leaves no gap in the sta
       while (!copyWithTwoLogs(directory, crashed)) await write(last++);
       const again = await openRocksDbEngine(crashed);
       const found = Number(await again.get(applied));
-      assert.ok(found >= 2, `what was flushed is there: ${found}`);
+      assert.ok(found >= 2, `flushed batches survive: ${found}`);
       const rows = await again.scan({ from: key(0), to: key(9999) }, { limit: 10_000, keysOnly: true });
       assert.deepEqual(
         rows.map((row) => row.key),

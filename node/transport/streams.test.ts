@@ -245,7 +245,7 @@ test('a heartbeat overtakes 30 MB of queued entries, and the entries stay in ord
     others.map((message) => (message.kind === 'AppendRequest' ? message.previousIndex : null)),
     Array.from({ length: 30 }, (_, index) => index),
   );
-  assert.ok(two.receiving.includes(1), 'an entry that is on its way is a sign of life');
+  assert.ok(two.receiving.includes(1), 'a partially received entry shows liveness');
 });
 
 test('all frames of one event loop iteration are sent in one write', async (t) => {
