@@ -20,7 +20,7 @@ election-timeout: 500ms
 join: [http://10.0.0.1:2379, http://10.0.0.2:2379]
 \`\`\`
 
-- **Durations** need a unit: \`100ms\`, \`1s\`, \`5m\`, \`2h\`, \`1d\`.
+- **Durations** use Go's syntax, with \`d\` for days: \`100ms\`, \`1s\`, \`1h30m\`, \`7d\`.
 - **Sizes** may have a unit: \`512KiB\`, \`64MiB\`, \`1GB\`.
 - **Templates** are allowed in names, addresses and URLs: \`{{hostname}}\`, \`{{private}}\` (this machine's private address) and
   \`{{interface eth0}}\`.

@@ -27,7 +27,7 @@ test('detects lost, duplicated and unknown writes', () => {
   assert.match(written(3).beginRead()(found(3, 4))!, /3 writes were applied 4 times/);
   assert.match(written(3).beginRead()(found(3, 2))!, /only 2 of 3 writes/);
   assert.match(written(3).beginRead()(found(5))!, /returned 5, which was never written/);
-  assert.match(written(3).beginRead()({ value: 'mine', version: 4 })!, /found mine/);
+  assert.match(written(3).beginRead()({ value: 'mine', version: 4 })!, /returned mine/);
 });
 
 test('a read may see concurrent writes, but must not be stale', () => {

@@ -43,6 +43,19 @@ test('an offline migration preserves revisions, and so does the rollback to etcd
   assert.match(await etcdctl(again.url, 'get', 'kept', '--write-out=fields'), /"ModRevision" : 2\n/);
 });
 
+test('the kubeadm guide configures an external etcd that matches the manifest', () => {
+  const page = readFileSync(path.join(root, 'docs/migration/from-etcd.md'), 'utf8');
+  const { etcd } = parse(/```yaml\n( +etcd:\n.*?)```/s.exec(page)![1]!);
+  const { metadata, spec } = parse(readFileSync(path.join(root, 'examples/machines/kubeadm.yaml'), 'utf8'));
+  assert.deepEqual(Object.keys(etcd), ['external']);
+  const pki = spec.volumes.find(({ name }: { name: string }) => name === 'pki').hostPath.path;
+  assert.equal(etcd.external.caFile, `${pki}/ca.crt`);
+  for (const endpoint of etcd.external.endpoints as string[]) {
+    assert.ok(spec.containers[0].args.includes(`--advertise-client-url=${endpoint.replace(/[\d.]+/, 'ADDRESS')}`));
+  }
+  assert.equal(metadata.labels?.component, undefined, 'kubeadm would mistake the pod for a local etcd');
+});
+
 test('the kubeadm manifest uses only valid settings', () => {
   const text = readFileSync(path.join(root, 'examples/machines/kubeadm.yaml'), 'utf8').replaceAll(
     'ADDRESS',
