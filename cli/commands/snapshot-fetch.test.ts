@@ -54,7 +54,7 @@ test('a rejected or interrupted download leaves nothing behind', async (t) => {
     response.writeHead(200, { 'content-length': '1000' });
     response.write('half', () => response.destroy());
   });
-  await assert.rejects(fetchSnapshot(url, join(directory, 'a'), good), /answers 404 Not Found/);
+  await assert.rejects(fetchSnapshot(url, join(directory, 'a'), good), /returned HTTP 404 Not Found/);
   await assert.rejects(
     fetchSnapshot(`${url}/broken`, join(directory, 'b'), good),
     /cannot fetch the snapshot from .*\/broken: /,
@@ -94,7 +94,7 @@ test('resumes a download after a broken connection', async (t) => {
 test('errors do not reveal the secret of a presigned URL', async (t) => {
   const { url, directory } = await serve(t, (_, response) => void response.writeHead(403).end());
   await assert.rejects(fetchSnapshot(`${url}?signature=secret`, join(directory, 'a'), good), ({ message }: Error) => {
-    assert.match(message, /\/snapshot answers 403/);
+    assert.match(message, /\/snapshot returned HTTP 403/);
     return !message.includes('secret');
   });
 });

@@ -1,4 +1,4 @@
-/** Tests what `quorate follow` takes of a folder, in which Kubernetes has mounted a Secret. */
+/** Credentials from a directory, as when Kubernetes mounts a Secret. */
 import assert from 'node:assert/strict';
 import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { temporaryDirectory } from '../../test/cli/testing/temporary-directory.ts';
 import { sourceAccessOf } from './source-access.ts';
 
-test('a folder gives what is in it, and what was typed comes before', async () => {
+test('reads the files in the directory, and flags take precedence', async () => {
   await using directory = await temporaryDirectory();
   const sourceCredentials = directory.path;
   const nothing = { user: null, tokenFile: undefined, ca: undefined, cert: undefined, key: undefined };
@@ -29,9 +29,12 @@ test('a folder gives what is in it, and what was typed comes before', async () =
   assert.deepEqual([access.user, access.ca], [typed.sourceUser, 'own.crt']);
 });
 
-test('a folder that is not there, and half a certificate, are refused', async () => {
+test('rejects a missing directory, and a certificate without its key', async () => {
   await using directory = await temporaryDirectory();
   const sourceCredentials = join(directory.path, 'missing');
   await assert.rejects(sourceAccessOf({ sourceCredentials }), /^UserError: cannot read .*missing$/);
-  await assert.rejects(sourceAccessOf({ sourceCert: 'own.crt' }), /--source-cert and --source-key go together/);
+  await assert.rejects(
+    sourceAccessOf({ sourceCert: 'own.crt' }),
+    /--source-cert and --source-key must be used together/,
+  );
 });

@@ -1,4 +1,4 @@
-/** How `quorate follow` is let in by its source: options of its own, since the cluster that follows has others. */
+/** The credentials for the source of `quorate follow`, which are separate from those for the standby. */
 import { access } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type Command, Option } from 'commander';
@@ -29,21 +29,21 @@ export type SourceAccess = {
 
 export function addSourceOptions(command: Command): void {
   const options = [
-    new Option('--source-user <NAME[:PASSWORD]>', 'a user with the role root').argParser(parseUser),
-    new Option('--source-password-file <FILE>', "file with this user's password"),
-    new Option('--source-token-file <FILE>', 'file with the token for administrative calls, of another Quorate'),
-    new Option('--source-ca <FILE>', 'authorities to trust (PEM), for https'),
-    new Option('--source-cert <FILE>', 'own certificate (PEM)'),
-    new Option('--source-key <FILE>', "the certificate's private key (PEM)"),
+    new Option('--source-user <NAME[:PASSWORD]>', 'user with the root role on the source').argParser(parseUser),
+    new Option('--source-password-file <FILE>', "file with that user's password"),
+    new Option('--source-token-file <FILE>', 'file with the admin token, if the source is a Quorate cluster'),
+    new Option('--source-ca <FILE>', 'CA certificates to trust for https (PEM)'),
+    new Option('--source-cert <FILE>', 'client certificate (PEM)'),
+    new Option('--source-key <FILE>', 'private key of the client certificate (PEM)'),
     new Option(
-      '--source-credentials <FOLDER>',
-      'a folder with all of this, as a Secret is mounted: username, password, token, ca.crt, tls.crt, tls.key',
+      '--source-credentials <DIR>',
+      'directory, such as a mounted Secret, with any of: username, password, token, ca.crt, tls.crt, tls.key',
     ),
   ];
   for (const option of options) command.addOption(option.helpGroup('Connection to the source:'));
 }
 
-/** What was typed counts, and of the folder what is there. */
+/** Flags take precedence over the files in the credentials directory. */
 export async function sourceAccessOf(options: SourceAccessOptions): Promise<SourceAccess> {
   const { sourceCredentials: directory } = options;
   const fileOf = async (typed: string | undefined, name: string): Promise<string | undefined> => {
@@ -58,7 +58,7 @@ export async function sourceAccessOf(options: SourceAccessOptions): Promise<Sour
     await access(directory).catch(() => Promise.reject(new UserError(`cannot read ${directory}`)));
   const [cert, key] = [await fileOf(options.sourceCert, 'tls.crt'), await fileOf(options.sourceKey, 'tls.key')];
   if ((cert === undefined) !== (key === undefined))
-    throw new UserError('--source-cert and --source-key go together', 2);
+    throw new UserError('--source-cert and --source-key must be used together', 2);
   const nameFile = await fileOf(undefined, 'username');
   const user =
     options.sourceUser ??
@@ -76,7 +76,7 @@ export async function sourceAccessOf(options: SourceAccessOptions): Promise<Sour
   };
 }
 
-/** For the API of etcd. */
+/** The credentials for the etcd API. */
 export async function credentialsOf({ tokenFile, ca, cert, key }: SourceAccess): Promise<SourceCredentials> {
   return {
     tls: {
@@ -88,7 +88,7 @@ export async function credentialsOf({ tokenFile, ca, cert, key }: SourceAccess):
   };
 }
 
-/** For the API of another Quorate. */
+/** The connection options for the HTTP API of a Quorate source. */
 export function connectionTo(
   endpoints: readonly string[],
   timeout: number,
@@ -107,5 +107,5 @@ export function connectionTo(
 
 function passwordOf(name: string, file: string | undefined): Promise<string> {
   if (file !== undefined) return readPassword(file);
-  return askPassword(`password of ${name} at the source`, 'give it by --source-password-file');
+  return askPassword(`password for ${name} on the source`, 'use --source-password-file');
 }

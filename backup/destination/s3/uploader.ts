@@ -123,7 +123,7 @@ export class S3Uploader {
   async #uploadTagOf(object: S3Object): Promise<string | null> {
     try {
       const { Metadata } = await this.#client.send(new HeadObjectCommand(object));
-      return Metadata?.[UPLOAD_TAG] ?? 'somebody else';
+      return Metadata?.[UPLOAD_TAG] ?? 'untagged';
     } catch (error) {
       if (error instanceof ObjectMissing) return null;
       throw error;
