@@ -113,7 +113,7 @@ export class Lifecycle {
   async open(): Promise<void> {
     try {
       this.#directory = await this.#with.openDirectory();
-      await this.#takeUp(this.#directory);
+      await this.#startFrom(this.#directory);
     } catch (error) {
       if (error instanceof DataDamaged || error instanceof NewerFormat) this.#identity = error.identity;
       if (error instanceof DataDamaged) this.#become(parked('Damaged', error.message));
@@ -181,7 +181,7 @@ export class Lifecycle {
     });
   }
 
-  async #takeUp(directory: DataDirectory): Promise<void> {
+  async #startFrom(directory: DataDirectory): Promise<void> {
     const { identity } = directory;
     const membership = membershipOf(identity);
     if (identity.isRemoved)

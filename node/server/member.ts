@@ -95,7 +95,7 @@ export class LocalMember implements Member {
       () => dependencies.clock.nowMs(),
       dependencies.options.limits.maxBufferedResponseBytes,
     );
-    this.#turns = new RangeReadLimiter(dependencies.clock, () => this.responseBudget.makeRoom());
+    this.#turns = new RangeReadLimiter(dependencies.clock, () => this.responseBudget.ensureCapacity());
     this.#conditions = new Conditions(dependencies.clock);
     this.#leaderCalls = new LeaderCalls({
       serving: () => this.#serving(),

@@ -44,12 +44,12 @@ export class ResponseBudget {
   }
 
   /**
-   * @param breakOff closes the response's connection or stream if it is overdue and the budget is exhausted
+   * @param abort closes the response's connection or stream if it is overdue and the budget is exhausted
    * @param isWhole whether the response is already complete, so that only its end will be reported
    */
-  hold(bytes: number, breakOff: () => void, { isWhole }: { readonly isWhole: boolean }): BufferedResponse {
+  hold(bytes: number, abort: () => void, { isWhole }: { readonly isWhole: boolean }): BufferedResponse {
     const takesMs = isWhole ? bytes / SLOWEST_BYTES_PER_MS : 0;
-    const held = new Held(this.#nowMs() + MAX_WAIT_MS + takesMs, breakOff, (change) => {
+    const held = new Held(this.#nowMs() + MAX_WAIT_MS + takesMs, abort, (change) => {
       this.#bytes += change;
       if (held.isOver) this.#held.delete(held);
     });
@@ -59,14 +59,14 @@ export class ResponseBudget {
   }
 
   /** Whether the budget allows another read. If it is exhausted, overdue responses are aborted first. */
-  makeRoom(): boolean {
-    if (this.#bytes >= this.#maxBytes) this.#breakOffLate();
+  ensureCapacity(): boolean {
+    if (this.#bytes >= this.#maxBytes) this.#abortOverdue();
     return this.#bytes < this.#maxBytes;
   }
 
   /** @throws RequestError `overloaded` while the budget is exhausted */
   assertCapacity(): void {
-    if (this.makeRoom()) return;
+    if (this.ensureCapacity()) return;
     throw new RequestError(
       'overloaded',
       `this member is overloaded: ${this.#bytes} bytes of responses are buffered for slow clients; retry later ` +
@@ -74,14 +74,14 @@ export class ResponseBudget {
     );
   }
 
-  #breakOffLate(): void {
+  #abortOverdue(): void {
     const nowMs = this.#nowMs();
     if (nowMs - this.#lastLookMs < LOOK_EVERY_MS) return;
     this.#lastLookMs = nowMs;
     for (const held of this.#held) {
       if (this.#bytes < this.#maxBytes) return;
       if (held.dueMs > nowMs) continue;
-      held.breakOff();
+      held.abort();
       // Release the response now. The connection's close event comes later, and until then every overdue response would
       // be aborted.
       held.end();
@@ -90,15 +90,15 @@ export class ResponseBudget {
 }
 
 class Held implements BufferedResponse {
-  readonly breakOff: () => void;
+  readonly abort: () => void;
   dueMs: number;
   isOver = false;
   readonly #changed: (bytes: number) => void;
   #bytes = 0;
 
-  constructor(dueMs: number, breakOff: () => void, changed: (bytes: number) => void) {
+  constructor(dueMs: number, abort: () => void, changed: (bytes: number) => void) {
     this.dueMs = dueMs;
-    this.breakOff = breakOff;
+    this.abort = abort;
     this.#changed = changed;
   }
 

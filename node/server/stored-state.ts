@@ -9,7 +9,7 @@ import { decodeProposal } from '../store/codec/codec.ts';
 import type { Engine, EngineReader } from '../store/engine.ts';
 import { FORMAT } from '../store/formats.ts';
 import { bootstrapRows, recoveryOperations, restoredRows, standbyRows } from '../store/initial-state.ts';
-import { isAmidDelete, readMeta } from '../store/rows/meta.ts';
+import { isDeleteInProgress, readMeta } from '../store/rows/meta.ts';
 import { Store } from '../store/store.ts';
 import type { Membership } from '../store/types.ts';
 
@@ -38,7 +38,7 @@ export async function describeState(reader: EngineReader): Promise<LogPosition &
 
 /** The snapshot header for this state. Null during a large delete, because a snapshot must contain all events. */
 export async function snapshotHeaderOf(reader: EngineReader): Promise<SnapshotHeader | null> {
-  if (await isAmidDelete(reader)) return null;
+  if (await isDeleteInProgress(reader)) return null;
   const { applied, cluster } = await readMeta(reader);
   const { format, clusterId, membership } = cluster;
   return { format, clusterId, index: applied.index, term: applied.term, membership, revision: applied.revision };

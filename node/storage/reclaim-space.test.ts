@@ -13,7 +13,7 @@ import { openRocksDbEngine } from './rocksdb-engine.ts';
 const MIB = 1024 * 1024;
 const ROWS = 200;
 const keyOf = (at: number): Buffer => Buffer.from(`h${String(at).padStart(4, '0')}`);
-const rest: ReclaimOptions = { spareBytes: async () => Number.POSITIVE_INFINITY, mayGoOn: async () => true };
+const rest: ReclaimOptions = { spareBytes: async () => Number.POSITIVE_INFINITY, shouldContinue: async () => true };
 
 /** An engine with 20 MiB of rows, of which all but the first `kept` are deleted. */
 async function start(t: TestContext, kept: number): Promise<{ engine: Engine; diskBytes: () => number }> {
@@ -41,7 +41,7 @@ test('reclaiming frees the space of deleted rows and keeps the remaining rows', 
     rows.map(({ key }) => key),
     [0, 1, 2, 3, 4].map(keyOf),
   );
-  assert.equal(await engine.reclaim({ ...rest, mayGoOn: async () => assert.fail('nothing is left to do') }), 0);
+  assert.equal(await engine.reclaim({ ...rest, shouldContinue: async () => assert.fail('nothing is left to do') }), 0);
 });
 
 test('reclaiming rewrites no more than the spare disk space', async (t) => {
@@ -55,7 +55,7 @@ test('reclaiming rewrites no more than the spare disk space', async (t) => {
 
 test('reclaiming stops between two compactions when canceled', async (t) => {
   const { engine, diskBytes } = await start(t, 5);
-  await engine.reclaim({ ...rest, mayGoOn: async () => false });
+  await engine.reclaim({ ...rest, shouldContinue: async () => false });
   assert.ok(diskBytes() > 15 * MIB);
 });
 

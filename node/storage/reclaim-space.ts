@@ -8,7 +8,7 @@
  */
 import type RocksDB from 'rocksdb-native';
 import type { EngineReader, ReclaimOptions } from '../store/engine.ts';
-import { MergesStopped } from '../store/errors.ts';
+import { CompactionsStopped } from '../store/errors.ts';
 
 /** Approximate input size of one compaction. */
 const PIECE_BYTES = 128 * 1024 * 1024;
@@ -30,14 +30,14 @@ const END: Boundary = '\x7f';
 export async function reclaimSpace(
   db: RocksDB,
   reader: EngineReader,
-  { spareBytes, mayGoOn }: ReclaimOptions,
+  { spareBytes, shouldContinue }: ReclaimOptions,
 ): Promise<number> {
   await db.flush();
   if (await isFullyCompacted(db)) return 0;
   let missingBytes = 0;
   for (let from = BEGIN; from < END; ) {
     const to = await endOfPiece(db, from);
-    if (!(await mayGoOn())) return missingBytes;
+    if (!(await shouldContinue())) return missingBytes;
     const spare = await spareBytes();
     const needed = await neededBytes(db, reader, from, to, spare);
     if (needed <= spare) {
@@ -57,7 +57,7 @@ export async function reclaimSpace(
 async function assertCanCompact(db: RocksDB, spareBytes: number): Promise<void> {
   if (Number(await db.getProperty('rocksdb.background-errors')) === 0) return;
   const total = Number(await db.getProperty('rocksdb.live-sst-files-size'));
-  if (spareBytes < 3 * total) throw new MergesStopped();
+  if (spareBytes < 3 * total) throw new CompactionsStopped();
 }
 
 /** Whether all rows are in the bottom level, which holds no deleted rows. */

@@ -17,7 +17,7 @@ import type {
   Row,
   ScanOptions,
 } from '../store/engine.ts';
-import { MergesStopped } from '../store/errors.ts';
+import { CompactionsStopped } from '../store/errors.ts';
 import { DataDamaged } from './errors.ts';
 import { reclaimSpace } from './reclaim-space.ts';
 import { RowIterator } from './row-iterator.ts';
@@ -220,7 +220,7 @@ async function withDatabaseErrors<T>(directory: string, outcome: Promise<T>): Pr
   try {
     return await outcome;
   } catch (error) {
-    if (error instanceof MergesStopped) throw error;
+    if (error instanceof CompactionsStopped) throw error;
     const message = reasonOf(error as Error);
     if (DAMAGE.test(message) && !NO_DAMAGE.test(message))
       throw new DataDamaged(directory, 0, message, { cause: error });

@@ -20,7 +20,7 @@ const INCARNATION = '0123456789abcdef0123456789abcdef';
 const CLUSTER = '00000000000000aa';
 const MEMBERSHIP = { configIndex: 1, lastMemberId: 2, members: [], voters: [1], leaving: null };
 const INDEX_ROW = Buffer.from('m');
-const ALL_SPACE = { spareBytes: async () => Number.POSITIVE_INFINITY, mayGoOn: async () => true };
+const ALL_SPACE = { spareBytes: async () => Number.POSITIVE_INFINITY, shouldContinue: async () => true };
 const ROOMY: Disk = { ...systemDisk, freeBytes: async () => 2 ** 40 };
 
 type Place = { readonly path: string; readonly directory: DataDirectory };

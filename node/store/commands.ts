@@ -235,12 +235,12 @@ export function namesKeys(command: Command): command is KeyCommand {
 }
 
 /** Whether any user may request the command, given permission for the keys that it touches. */
-export function isOfUsers(command: Command): command is UserCommand {
+export function isUserCommand(command: Command): command is UserCommand {
   return traitsOf(command).proposer === 'User';
 }
 
 /** Whether members propose the command on their own, without a user request. */
-export function isOfMembers(command: Command): boolean {
+export function isMemberCommand(command: Command): boolean {
   return traitsOf(command).proposer === 'Member';
 }
 

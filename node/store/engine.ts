@@ -71,7 +71,7 @@ export type ReclaimOptions = {
   /** Returns the disk space that is currently available for the work. */
   readonly spareBytes: () => Promise<number>;
   /** Called before each step, which can take seconds. Returning false skips the remaining work. */
-  readonly mayGoOn: () => Promise<boolean>;
+  readonly shouldContinue: () => Promise<boolean>;
 };
 
 export interface Engine extends EngineReader {
@@ -88,7 +88,7 @@ export interface Engine extends EngineReader {
    * need more space than is available.
    *
    * @returns the additional bytes that the skipped steps would have needed, or 0 if none was skipped
-   * @throws MergesStopped
+   * @throws CompactionsStopped
    */
   reclaim(options: ReclaimOptions): Promise<number>;
   /** The approximate size of the rows on disk and in memory. */

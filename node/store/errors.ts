@@ -48,9 +48,9 @@ export function invariant(condition: boolean, message: string | (() => string)):
 }
 
 /** Thrown when the engine cannot reclaim disk space until it is reopened. */
-export class MergesStopped extends Error {
+export class CompactionsStopped extends Error {
   constructor() {
     super('RocksDB ran out of disk space and has stopped compacting until this process is restarted');
-    this.name = 'MergesStopped';
+    this.name = 'CompactionsStopped';
   }
 }

@@ -32,7 +32,7 @@ const GAP_BEFORE_FORMAT_4 = 1_000_000;
  * Marks a snapshot taken from another store that has been shut down, whose clients keep using their revisions. The
  * marker is part of the snapshot, so that all initial members behave the same.
  */
-const GOES_ON = metaKey('goes-on');
+const KEEP_REVISIONS_ROW = metaKey('goes-on');
 
 const BOOTSTRAPPED: Applied = {
   index: 1,
@@ -51,7 +51,7 @@ const BOOTSTRAPPED: Applied = {
 
 /** Makes a cluster that is restored from this state keep its revisions and history. */
 export function goingOn(): EngineOperation {
-  return { kind: 'Put', key: GOES_ON, value: Buffer.alloc(0) };
+  return { kind: 'Put', key: KEEP_REVISIONS_ROW, value: Buffer.alloc(0) };
 }
 
 /** The state of a new cluster before its first entry. Every initial member writes it to its empty engine. */
@@ -80,10 +80,10 @@ export async function restoredRows(
 ): Promise<EngineOperation[]> {
   const { applied, cluster } = await readMeta(reader);
   invariant(membership.configIndex === 1, 'the initial membership must have index 1');
-  const goesOn = (await reader.get(GOES_ON)) !== null;
+  const goesOn = (await reader.get(KEEP_REVISIONS_ROW)) !== null;
   return [
     putApplied({ ...(goesOn ? applied : raised(applied, cluster)), index: 1, term: 1 }),
-    { kind: 'Delete', key: GOES_ON },
+    { kind: 'Delete', key: KEEP_REVISIONS_ROW },
     putCluster({ clusterId, format: cluster.format, membership }),
     // A restored cluster has a new ID and no follower, so it is no standby.
     ...putReplication(PRIMARY),

@@ -249,7 +249,7 @@ export class Store {
     this.#isApplying = true;
     try {
       this.#assertNext(offered);
-      await this.#writeBuffer.makeRoom();
+      await this.#writeBuffer.waitForCapacity();
       const entries = await this.#avoidRangeTombstones(offered);
       const { blocks } = this.#storedBlocks;
       blocks.joinIfMany();
@@ -365,7 +365,7 @@ export class Store {
     return this.#options.maxHeldEvents ?? MAX_HELD_EVENTS;
   }
 
-  get isWrittenOut(): boolean {
+  get isWrittenBack(): boolean {
     return this.#writeBuffer.isEmpty;
   }
 

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { setImmediate as turn } from 'node:timers/promises';
 import { ManualClock } from '../../../test/harness/manual-clock.ts';
 import type { Engine, ReclaimOptions } from '../../store/engine.ts';
-import { MergesStopped } from '../../store/errors.ts';
+import { CompactionsStopped } from '../../store/errors.ts';
 import { silentObserver } from '../observer.ts';
 import { SpaceReclaimer } from './space-reclaimer.ts';
 
@@ -11,17 +11,17 @@ const PIECES = 4;
 const PIECE_MS = 1000;
 
 /** A reclaimer whose engine needs several steps, each of which takes time. */
-function start({ missingBytes = 0, areMergesStopped = false } = {}) {
+function start({ missingBytes = 0, areCompactionsStopped = false } = {}) {
   const clock = new ManualClock();
   const pieces: number[] = [];
   const fatal: unknown[] = [];
   const engine = {
-    reclaim: async ({ mayGoOn }: ReclaimOptions) => {
-      for (let piece = 0; piece < PIECES && (await mayGoOn()); piece++) {
+    reclaim: async ({ shouldContinue }: ReclaimOptions) => {
+      for (let piece = 0; piece < PIECES && (await shouldContinue()); piece++) {
         pieces.push(clock.nowMs());
         await new Promise<void>((resolve) => void clock.after(PIECE_MS, resolve));
       }
-      if (areMergesStopped) throw new MergesStopped();
+      if (areCompactionsStopped) throw new CompactionsStopped();
       return missingBytes;
     },
   } as unknown as Engine;
@@ -31,7 +31,7 @@ function start({ missingBytes = 0, areMergesStopped = false } = {}) {
     engine: () => engine,
     freeBytes: async () => 1e9,
     fatal: (error) => {
-      assert.ok(areMergesStopped, String(error));
+      assert.ok(areCompactionsStopped, String(error));
       fatal.push(error);
     },
   });
@@ -106,7 +106,7 @@ test('a requested reclamation is not throttled, and closing the engine waits for
 });
 
 test('a member whose engine stopped compacting on a full disk restarts only after something was deleted', async () => {
-  const { fatal, reclaimer, pass } = start({ areMergesStopped: true });
+  const { fatal, reclaimer, pass } = start({ areCompactionsStopped: true });
   await pass(60, true);
   assert.equal(fatal.length, 0);
   reclaimer.erased();
@@ -119,5 +119,5 @@ test('a member whose engine stopped compacting on a full disk restarts only afte
     asked.catch(() => {});
     await pass(10);
     await asked;
-  }, MergesStopped);
+  }, CompactionsStopped);
 });

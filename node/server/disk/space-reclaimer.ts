@@ -3,7 +3,7 @@
  * request, and otherwise throttled so that clients are not affected.
  */
 import type { Engine } from '../../store/engine.ts';
-import { MergesStopped } from '../../store/errors.ts';
+import { CompactionsStopped } from '../../store/errors.ts';
 import type { Clock } from '../clock.ts';
 import type { Observer } from '../observer.ts';
 import { RequestError } from '../request-error.ts';
@@ -54,7 +54,7 @@ export class SpaceReclaimer {
     this.#start(isLow).catch((error: unknown) => {
       // A restart helps only if something was deleted since the disk filled up. Otherwise it would fail the same way
       // again.
-      if (!(error instanceof MergesStopped) || (isLow && wasDeleted)) return this.#with.fatal(error);
+      if (!(error instanceof CompactionsStopped) || (isLow && wasDeleted)) return this.#with.fatal(error);
       this.#with.observer.log('warn', 'space_not_reclaimed', { reason: error.message });
     });
   }
@@ -79,7 +79,7 @@ export class SpaceReclaimer {
     return this.#start(true);
   }
 
-  /** Pauses the work until `goOn`. Resolves when none is in progress, so that the engine can be closed. */
+  /** Pauses the work until `resume`. Resolves when none is in progress, so that the engine can be closed. */
   async hold(): Promise<void> {
     this.#isHeld = true;
     await this.#running?.catch(() => {}); // the caller that started the work gets the error
@@ -116,7 +116,7 @@ export class SpaceReclaimer {
     try {
       const missingBytes = await present.reclaim({
         spareBytes: async () => Math.max(0, (await freeBytes()) - KEPT_FREE_BYTES),
-        mayGoOn: async () => {
+        shouldContinue: async () => {
           if (pieceStartedMs !== null) await this.#pause(PAUSE_FACTOR * (clock.nowMs() - pieceStartedMs));
           pieceStartedMs = clock.nowMs();
           return !this.#isHeld;

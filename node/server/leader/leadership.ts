@@ -53,14 +53,14 @@ export class Leadership {
     const { raft } = this.#with;
     if (this.#duties !== null) this.#duties.entriesApplied(entries, results);
     // Once the leader has applied an entry of its own term, it has applied all entries of earlier terms.
-    else if (raft.role === 'Leader' && entries.at(-1)?.term === raft.term) this.#duties = this.#takeUpDuties();
+    else if (raft.role === 'Leader' && entries.at(-1)?.term === raft.term) this.#duties = this.#startDuties();
   }
 
   tick(): void {
     this.#duties?.tick();
   }
 
-  #takeUpDuties(): LeaderDuties {
+  #startDuties(): LeaderDuties {
     const { raft, state, writes, peers, hashes, clock, observer, options } = this.#with;
     const { term } = raft;
     // These proposals are valid only for this term. If this member is reelected, a queued one could expire leases that

@@ -51,7 +51,7 @@ export class RangeReadLimiter {
     deadlineMs: number,
     isWanted: () => boolean = () => true,
   ): Promise<T> {
-    if (this.#waiting.size === 0 && this.#hasRoom) return this.#start(read, sizeOf);
+    if (this.#waiting.size === 0 && this.#hasCapacity) return this.#start(read, sizeOf);
     return new Promise((resolve, reject) => {
       const waiting: Waiting = {
         start: () => (isWanted() ? resolve(this.#start(read, sizeOf)) : reject(late())),
@@ -65,7 +65,7 @@ export class RangeReadLimiter {
     });
   }
 
-  get #hasRoom(): boolean {
+  get #hasCapacity(): boolean {
     const running = this.#running;
     const fits = running === 0 || (running + 1) * this.#expectedBytes <= MAX_RUNNING_BYTES;
     return running < MAX_RUNNING && fits && this.#mayHoldMore();
@@ -93,7 +93,7 @@ export class RangeReadLimiter {
 
   #startWaiting(): void {
     for (const waiting of this.#waiting) {
-      if (!this.#hasRoom) break;
+      if (!this.#hasCapacity) break;
       this.#waiting.delete(waiting);
       waiting.deadline.cancel();
       waiting.start();

@@ -67,7 +67,7 @@ export class Housekeeping {
     return this.#reclaimer.reclaim();
   }
 
-  /** Pauses all work until `goOn`. Resolves when none is in progress, so that the engine can be closed. */
+  /** Pauses all work until `resume`. Resolves when none is in progress, so that the engine can be closed. */
   async hold(): Promise<void> {
     const reclaimerRests = this.#reclaimer.hold();
     for (const { underWay } of [this.#erasing, this.#learning, this.#settling]) await underWay;

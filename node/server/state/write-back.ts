@@ -32,7 +32,7 @@ export class WriteBack {
 
   /** Starts a write if there are changes and no write is in progress. Does not wait for it. */
   start(store: Store): void {
-    if (this.#underWay !== null || store.isWrittenOut) return;
+    if (this.#underWay !== null || store.isWrittenBack) return;
     const { clock, observer, fatal } = this.#with;
     const startedMs = clock.nowMs();
     this.#underWay = { idleTicks: 0 };

@@ -33,7 +33,7 @@ export class BatchesInFlight {
   }
 
   /** The number of bytes that may currently be added to the log. */
-  get roomBytes(): number {
+  get availableBytes(): number {
     return MAX_BYTES - this.#bytes;
   }
 

@@ -33,14 +33,14 @@ export class CommitNotifier {
   /** Records whether the last iteration delayed a notification. */
   iterationEnded(isHeld: boolean): void {
     if (isHeld) {
-      this.#timer ??= this.#clock.after(MAX_WAIT_MS, this.#waitedInVain);
+      this.#timer ??= this.#clock.after(MAX_WAIT_MS, this.#delayExpired);
     } else if (this.#timer !== null) {
       this.#timer.cancel();
       this.#timer = null;
     }
   }
 
-  readonly #waitedInVain = (): void => {
+  readonly #delayExpired = (): void => {
     this.#timer = null;
     this.#mayWaitFromMs = this.#clock.nowMs() + AT_ONCE_MS;
     this.#send();

@@ -179,12 +179,12 @@ test('a queued write waits until its deadline while others make progress, and un
   const { proposals, add } = setUp();
   const patient = add({ deadlineMs: 5000, timeoutMs: 1000 });
   const impatient = add({ deadlineMs: 1500, timeoutMs: 1000 });
-  const notItsTurn = () => new RequestError('overloaded', 'not its turn');
+  const queueTimeout = () => new RequestError('overloaded', 'not its turn');
   proposals.lastAppliedMs = 900;
-  proposals.expire(1500, notItsTurn);
+  proposals.expire(1500, queueTimeout);
   assert.equal(impatient.outcome.error?.code, 'overloaded');
   assert.equal(proposals.count, 1);
-  proposals.expire(1900, notItsTurn);
+  proposals.expire(1900, queueTimeout);
   assert.equal(patient.outcome.error?.code, 'overloaded');
 });
 

@@ -96,11 +96,11 @@ export class PendingWrites {
    * them to the leader or put them back.
    * @param gone creates the error for a write whose caller has left; such a write is dropped
    */
-  takeWaiting(roomBytes: number, gone: () => RequestError): Pending[] {
+  takeWaiting(availableBytes: number, gone: () => RequestError): Pending[] {
     const taken: Pending[] = [];
     let bytes = 0;
     let count = 0;
-    while (count < this.#waiting.length && bytes < roomBytes) {
+    while (count < this.#waiting.length && bytes < availableBytes) {
       const pending = this.#waiting[count]!;
       count += 1;
       this.#waitingBytes -= pending.data.length;

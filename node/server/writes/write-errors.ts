@@ -53,6 +53,6 @@ export function noSpace(): RequestError {
 }
 
 /** The error for a write that timed out on the leader before it could be handed to the core. */
-export function notItsTurn(): RequestError {
+export function queueTimeout(): RequestError {
   return new RequestError('overloaded', 'earlier writes were not committed and applied in time: retry later');
 }

@@ -18,7 +18,7 @@ import type { WriteOptions } from '../types.ts';
 import { BatchesInFlight } from './batches-in-flight.ts';
 import { type Forwarded, ForwardedWrites } from './forwarded-writes.ts';
 import { type Pending, PendingWrites } from './pending-writes.ts';
-import { errorFor, noSpace, notItsTurn, refusedConfiguration } from './write-errors.ts';
+import { errorFor, noSpace, queueTimeout, refusedConfiguration } from './write-errors.ts';
 
 export type WritePathDependencies = {
   readonly raft: RaftCore;
@@ -142,7 +142,7 @@ export class WritePath {
     const waitingBytes = this.#own.waitingBytes + this.#forwarded.waitingBytes;
     if (this.#inFlight.isFull && waitingBytes < MAX_HANDOVER_BYTES) return;
     let isAnyLeft = true;
-    while (isAnyLeft && this.#inFlight.roomBytes > 0) isAnyLeft = this.#proposeNext();
+    while (isAnyLeft && this.#inFlight.availableBytes > 0) isAnyLeft = this.#proposeNext();
     this.#inFlight.endBatch();
   }
 
@@ -224,7 +224,7 @@ export class WritePath {
   expire(nowMs: number): void {
     const { leader, network } = this.#with;
     if (leader.isSelf) this.#inFlight.adaptTo(network.peers());
-    this.#own.expire(nowMs, () => (leader.isKnown ? notItsTurn() : leader.noLeader()));
+    this.#own.expire(nowMs, () => (leader.isKnown ? queueTimeout() : leader.noLeader()));
   }
 
   /** Rejects all pending and future writes. */
@@ -283,7 +283,7 @@ export class WritePath {
 
   #proposeOwn(): void {
     const { raft, observer, clock } = this.#with;
-    let taken = this.#own.takeWaiting(Math.min(this.#inFlight.roomBytes, MAX_HANDOVER_BYTES), notItsTurn);
+    let taken = this.#own.takeWaiting(Math.min(this.#inFlight.availableBytes, MAX_HANDOVER_BYTES), queueTimeout);
     if (this.#with.isGrowthRefused()) {
       taken = taken.filter((pending) => {
         if (!growsStore(decodeProposal(pending.data).command)) return true;
@@ -325,7 +325,7 @@ export class WritePath {
 
   #forward(leader: MemberId): void {
     const { raft, network, clock } = this.#with;
-    const waiting = this.#own.takeWaiting(MAX_FORWARDED_BYTES - this.#own.handedOverBytes, notItsTurn);
+    const waiting = this.#own.takeWaiting(MAX_FORWARDED_BYTES - this.#own.handedOverBytes, queueTimeout);
     const forwardable = waiting.filter((pending) => {
       if (!pending.mayForward) this.#own.reject(pending, this.#with.leader.notLeader());
       return pending.mayForward;

@@ -2,7 +2,7 @@
  * Makes all authorization decisions. Each command, including its nested operations, is flattened into the keys that it
  * touches and the permission that it needs for them. Anything not granted is denied.
  */
-import { isOfUsers } from '../commands.ts';
+import { isUserCommand } from '../commands.ts';
 import { isOpenEnded, keyAfter } from '../key-range.ts';
 import type { Command, Keys, Txn, TxnOperation } from '../types.ts';
 import { type AuthState, type Permission, type PermissionType, ROOT } from './state.ts';
@@ -18,7 +18,7 @@ export type Needs = {
 };
 
 export function needsOf(command: Command): Needs {
-  if (!isOfUsers(command)) return { rank: 'Root', keys: [], leases: [] };
+  if (!isUserCommand(command)) return { rank: 'Root', keys: [], leases: [] };
   switch (command.kind) {
     case 'Put':
     case 'DeleteRange':

@@ -22,7 +22,7 @@ export function mayWriteTombstone(draft: Draft, entry: CommittedEntry): boolean 
     hasRange ||= isRange;
     mostEvents += isRange ? draft.mostKeys(write) : 1;
   }
-  return hasRange && !draft.hasRoomFor(mostEvents);
+  return hasRange && !draft.canHold(mostEvents);
 }
 
 function writesOfEntry({ proposal }: CommittedEntry): ReturnType<typeof writesOf> {

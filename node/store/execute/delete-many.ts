@@ -9,7 +9,7 @@ export const KEYS_PER_PIECE = 1000;
 
 /**
  * The keys are usually contiguous, so a range tombstone deletes them without blocking. Otherwise they are split into
- * contiguous groups.
+ * halves until each part is contiguous or small enough for `deleteAhead`.
  */
 export async function deleteMany(draft: Draft, keyTexts: readonly string[]): Promise<void> {
   const [first, last] = buffersOf([keyTexts[0]!, keyTexts.at(-1)!]) as [Buffer, Buffer];

@@ -187,7 +187,7 @@ export class Draft {
   }
 
   /** How many more events of the current command fit in memory. */
-  get roomForEvents(): number {
+  get eventCapacity(): number {
     return this.#maxHeldEvents - this.#sub;
   }
 
@@ -202,7 +202,7 @@ export class Draft {
   }
 
   /** Whether this many more events fit in memory along with those of the batch. */
-  hasRoomFor(events: number): boolean {
+  canHold(events: number): boolean {
     return this.events.length + events <= this.#maxHeldEvents;
   }
 
@@ -217,7 +217,7 @@ export class Draft {
   }
 
   async isTooLarge(keys: Keys): Promise<boolean> {
-    if (this.hasRoomFor(this.mostKeys(keys))) return false;
+    if (this.canHold(this.mostKeys(keys))) return false;
     return this.#sub + (await this.source(0, keys).count(keys)) > this.#maxHeldEvents;
   }
 

@@ -44,7 +44,7 @@ export function executeLeaseCheckpoint(draft: Draft, { leases }: LeaseCheckpoint
 /** Removes leases and deletes all their keys, in one revision and in key order. */
 async function drop(draft: Draft, ids: readonly LeaseId[]): Promise<LeasesResult> {
   const keyTexts = draft.notTombstoned(await draft.leases.keyTextsOf(ids));
-  if (keyTexts.length > draft.roomForEvents) await deleteMany(draft, keyTexts);
+  if (keyTexts.length > draft.eventCapacity) await deleteMany(draft, keyTexts);
   else await deleteFew(draft, keyTexts, new Set(ids));
   for (const id of ids) draft.leases.remove(id);
   return { kind: 'Leases', revision: draft.readRevision, affected: ids };

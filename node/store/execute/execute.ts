@@ -2,7 +2,7 @@
 
 import { applyAuthChange } from '../auth/change.ts';
 import type { AuthState } from '../auth/state.ts';
-import { failsIfCorrupt, failsIfFollowing, isOfMembers } from '../commands.ts';
+import { failsIfCorrupt, failsIfFollowing, isMemberCommand } from '../commands.ts';
 import { failed, invariant } from '../errors.ts';
 import { AUTHORS_FORMAT } from '../formats.ts';
 import { withLimit } from '../quotas/prefix-quotas.ts';
@@ -82,7 +82,7 @@ function authorshipOf({ user, command }: Proposal, draft: Draft): Authorship | n
 /** Rejects a command that was authorized at a different auth revision, whichever member authorized it. */
 function refuseByAuth(auth: AuthState, { authRevision, command }: Proposal): Failed | null {
   if (!auth.isEnabled || authRevision === auth.revision) return null;
-  if (authRevision === undefined && isOfMembers(command)) return null;
+  if (authRevision === undefined && isMemberCommand(command)) return null;
   return failed('auth_outdated', 'users or roles changed while the request was in flight, so it had no effect');
 }
 

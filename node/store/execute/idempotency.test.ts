@@ -48,7 +48,7 @@ test('reusing an idempotency key for a different request is rejected', async () 
   assert.equal(result.kind === 'Failed' && result.code, 'idempotency_key_reused');
 });
 
-test('a failure that depends on the state is stored, and one that depends only on the request is not required to be', async () => {
+test('a failure that depends on the state is stored, and one that depends only on the request is not', async () => {
   const subject = await StoreUnderTest.found();
   const refused = await subject.apply({ kind: 'LeaseRevoke', id: 5n }, keyed('k'));
   await subject.apply({ kind: 'LeaseGrant', id: 5n, ttlSeconds: 10 });

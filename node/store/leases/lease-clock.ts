@@ -117,7 +117,7 @@ export class LeaseClock {
 
   /** Returns the leases to expire in one entry and marks them as expiring. Later calls return the rest. */
   due(nowMs: number): Expiry[] {
-    if (this.#over.length === 0) this.#over = this.#takeOver(nowMs);
+    if (this.#over.length === 0) this.#over = this.#takeOverdue(nowMs);
     const due: Expiry[] = [];
     while (due.length < MAX_EXPIRIES_PER_ENTRY) {
       const lease = this.#over.pop();
@@ -134,7 +134,7 @@ export class LeaseClock {
   }
 
   /** Takes the leases whose alarm has fired, highest ID first. */
-  #takeOver(nowMs: number): Running[] {
+  #takeOverdue(nowMs: number): Running[] {
     const over: Running[] = [];
     while (over.length < MAX_ORDERED_EXPIRIES) {
       const alarm = this.#expiries.peek();

@@ -7,7 +7,7 @@ import type { Applied } from '../rows/meta.ts';
 import { toKeyValue } from '../rows/row-values.ts';
 import type { Keys, Range, RangeResult, Txn, TxnResult } from '../types.ts';
 import type { CountCache } from './count-cache.ts';
-import { isOneByOne, PageBudget, pointResult } from './range-read.ts';
+import { isStreamable, PageBudget, pointResult } from './range-read.ts';
 import { MAX_WRITE_RESULT_BYTES } from './result-budget.ts';
 import { textSpan } from './text-span.ts';
 
@@ -32,7 +32,7 @@ export function cachedRange(recent: Recent, range: Range): RangeResult | null {
     const count = recentCount(recent, range);
     return count === null ? null : { kind: 'Range', revision, items: [], count, more: false };
   }
-  return isOneByOne(range) && !range.sort?.descending ? recentPage(recent, range) : null;
+  return isStreamable(range) && !range.sort?.descending ? recentPage(recent, range) : null;
 }
 
 /** @returns null also if the result is too large, because only the engine read path computes its exact size */

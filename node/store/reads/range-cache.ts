@@ -1,20 +1,20 @@
 /**
- * Caches recently read key ranges (stretches) with the newest version of every key in them, so that a repeated range
+ * Caches recently read key ranges (segments) with the newest version of every key in them, so that a repeated range
  * read does not touch the engine. The cache always matches the applied state, because the store updates it when each
  * change becomes visible to readers.
  *
- * Keys are latin1 strings, which sort in byte order. Overlapping or adjacent stretches are merged. When the cache is
- * full, the least recently read stretch is evicted.
+ * Keys are latin1 strings, which sort in byte order. Overlapping or adjacent segments are merged. When the cache is
+ * full, the least recently read segment is evicted.
  */
 import { MAX_KEPT_VALUE_BYTES, type Version } from '../rows/row-values.ts';
 import { isInSpan, type TextSpan } from './text-span.ts';
 
-type Stretch = TextSpan & {
+type Segment = TextSpan & {
   readonly keys: string[];
   versions: Version[];
   /** The approximate memory use, including `unusedBytes`. */
   sizeBytes: number;
-  /** The bytes that removed versions still occupy in a shared buffer. See `inOnePiece`. */
+  /** The bytes that removed versions still occupy in a shared buffer. See `packVersions`. */
   unusedBytes: number;
 };
 
@@ -24,15 +24,15 @@ export type Filling = { readonly changes: (readonly [string, Version | null])[];
 /** The matching versions are those at [start, end). Valid only until the next change. */
 export type Found = { readonly versions: readonly Version[]; readonly start: number; readonly end: number };
 
-/** The approximate memory overhead of each version and of each stretch. */
+/** The approximate memory overhead of each version and of each segment. */
 const OVERHEAD_BYTES = 400;
 
 export class RangeCache {
   readonly #maxBytes: number;
   /** Sorted by key, without overlaps. */
-  readonly #stretches: Stretch[] = [];
-  /** The same stretches, least recently read first. */
-  readonly #byAge = new Set<Stretch>();
+  readonly #segments: Segment[] = [];
+  /** The same segments, least recently read first. */
+  readonly #byAge = new Set<Segment>();
   readonly #fillings = new Set<Filling>();
   #sizeBytes = 0;
 
@@ -48,24 +48,24 @@ export class RangeCache {
    */
   find(from: string, to: string | null, limit: number): Found | null {
     if (to !== null && to <= from) return null;
-    const stretch = this.#stretches[this.#stretchAt(from)];
-    if (stretch === undefined) return null;
-    const { keys, versions } = stretch;
+    const segment = this.#segments[this.#segmentAt(from)];
+    if (segment === undefined) return null;
+    const { keys, versions } = segment;
     const start = firstAtOrAfter(keys, from);
-    const isWhole = stretch.to === null || (to !== null && to <= stretch.to);
+    const isWhole = segment.to === null || (to !== null && to <= segment.to);
     const end = isWhole && to !== null ? firstAtOrAfter(keys, to) : keys.length;
     if (!isWhole && end - start < limit) return null;
-    this.#byAge.delete(stretch);
-    this.#byAge.add(stretch);
+    this.#byAge.delete(segment);
+    this.#byAge.add(segment);
     return { versions, start, end: Math.min(end, start + limit) };
   }
 
-  /** Returns the newest version of a key, null if it does not exist, or undefined if no cached stretch covers it. */
+  /** Returns the newest version of a key, null if it does not exist, or undefined if no cached segment covers it. */
   get(keyText: string): Version | null | undefined {
-    const stretch = this.#stretches[this.#stretchAt(keyText)];
-    if (stretch === undefined) return undefined;
-    const at = firstAtOrAfter(stretch.keys, keyText);
-    return stretch.keys[at] === keyText ? stretch.versions[at]! : null;
+    const segment = this.#segments[this.#segmentAt(keyText)];
+    if (segment === undefined) return undefined;
+    const at = firstAtOrAfter(segment.keys, keyText);
+    return segment.keys[at] === keyText ? segment.versions[at]! : null;
   }
 
   /** Call when a cacheable read starts, and call `endFilling` when it ends. */
@@ -90,33 +90,33 @@ export class RangeCache {
     const sizeBytes = sizeOfAll({ from, to }, versions);
     if (sizeBytes > this.#maxBytes) return;
     const keys = versions.map(({ key }) => key.toString('latin1'));
-    let stretch: Stretch = { from, to, keys, versions: inOnePiece(versions), sizeBytes, unusedBytes: 0 };
+    let segment: Segment = { from, to, keys, versions: packVersions(versions), sizeBytes, unusedBytes: 0 };
     for (const [keyText, version] of filling.changes) {
-      if (isInSpan(stretch, keyText)) change(stretch, keyText, version);
+      if (isInSpan(segment, keyText)) change(segment, keyText, version);
     }
-    // The stretches that touch the new one are adjacent, ending with the last one that starts at or before `to`.
+    // The segments that touch the new one are adjacent, ending with the last one that starts at or before `to`.
     for (let n = this.#firstAfter(to) - 1; n >= 0; n -= 1) {
-      const other = this.#stretches[n]!;
-      if (!meets(other, stretch)) break;
+      const other = this.#segments[n]!;
+      if (!meets(other, segment)) break;
       this.#remove(n);
-      const joined = join(other, stretch);
-      if (joined.sizeBytes <= this.#maxBytes) stretch = joined;
+      const joined = join(other, segment);
+      if (joined.sizeBytes <= this.#maxBytes) segment = joined;
     }
-    this.#add(stretch);
+    this.#add(segment);
     while (this.#sizeBytes > this.#maxBytes) this.#removeOldest();
   }
 
   /** Records a key's newest version, or null for a delete. */
   set(keyText: string, version: Version | null): void {
-    const at = this.#stretchAt(keyText);
+    const at = this.#segmentAt(keyText);
     if (at === -1 && this.#fillings.size === 0) return;
     const kept = version === null ? null : owned(version);
     if (this.#fillings.size > 0) this.#noteChange(keyText, kept);
-    const stretch = this.#stretches[at];
-    if (stretch === undefined) return;
-    const before = stretch.sizeBytes;
-    change(stretch, keyText, kept);
-    this.#sizeBytes += stretch.sizeBytes - before;
+    const segment = this.#segments[at];
+    if (segment === undefined) return;
+    const before = segment.sizeBytes;
+    change(segment, keyText, kept);
+    this.#sizeBytes += segment.sizeBytes - before;
     while (this.#sizeBytes > this.#maxBytes) this.#removeOldest();
   }
 
@@ -133,37 +133,37 @@ export class RangeCache {
     }
   }
 
-  /** The index of the stretch that contains the key, or -1. */
-  #stretchAt(keyText: string): number {
+  /** The index of the segment that contains the key, or -1. */
+  #segmentAt(keyText: string): number {
     const at = this.#firstAfter(keyText) - 1;
-    const stretch = this.#stretches[at];
-    return stretch !== undefined && isInSpan(stretch, keyText) ? at : -1;
+    const segment = this.#segments[at];
+    return segment !== undefined && isInSpan(segment, keyText) ? at : -1;
   }
 
-  /** The index of the first stretch that starts after the key. Null sorts after all keys. */
+  /** The index of the first segment that starts after the key. Null sorts after all keys. */
   #firstAfter(keyText: string | null): number {
     let low = 0;
-    let high = this.#stretches.length;
+    let high = this.#segments.length;
     if (keyText === null) return high;
     while (low < high) {
       const middle = (low + high) >>> 1;
-      if (this.#stretches[middle]!.from <= keyText) low = middle + 1;
+      if (this.#segments[middle]!.from <= keyText) low = middle + 1;
       else high = middle;
     }
     return low;
   }
 
-  #add(stretch: Stretch): void {
-    this.#stretches.splice(this.#firstAfter(stretch.from), 0, stretch);
-    this.#byAge.add(stretch);
-    this.#sizeBytes += stretch.sizeBytes;
+  #add(segment: Segment): void {
+    this.#segments.splice(this.#firstAfter(segment.from), 0, segment);
+    this.#byAge.add(segment);
+    this.#sizeBytes += segment.sizeBytes;
   }
 
   #remove(at: number): void {
-    const stretch = this.#stretches[at]!;
-    this.#stretches.splice(at, 1);
-    this.#byAge.delete(stretch);
-    this.#sizeBytes -= stretch.sizeBytes;
+    const segment = this.#segments[at]!;
+    this.#segments.splice(at, 1);
+    this.#byAge.delete(segment);
+    this.#sizeBytes -= segment.sizeBytes;
   }
 
   #removeOldest(): void {
@@ -172,13 +172,13 @@ export class RangeCache {
   }
 }
 
-/** Whether two stretches overlap or are adjacent. */
-function meets(a: Stretch, b: Stretch): boolean {
+/** Whether two segments overlap or are adjacent. */
+function meets(a: Segment, b: Segment): boolean {
   return (a.to === null || b.from <= a.to) && (b.to === null || a.from <= b.to);
 }
 
-/** Merges two stretches. They agree wherever they overlap. */
-function join(a: Stretch, b: Stretch): Stretch {
+/** Merges two segments. They agree wherever they overlap. */
+function join(a: Segment, b: Segment): Segment {
   const [first, second] = a.from <= b.from ? [a, b] : [b, a];
   const isSecondInside = first.to === null || (second.to !== null && second.to <= first.to);
   const from = firstAtOrAfter(first.keys, second.from);
@@ -193,16 +193,16 @@ function join(a: Stretch, b: Stretch): Stretch {
   return { ...span, keys, versions, sizeBytes: sizeOfAll(span, versions) + unusedBytes, unusedBytes };
 }
 
-function change(stretch: Stretch, keyText: string, version: Version | null): void {
-  const { keys, versions } = stretch;
+function change(segment: Segment, keyText: string, version: Version | null): void {
+  const { keys, versions } = segment;
   const at = firstAtOrAfter(keys, keyText);
   const replaced = keys[at] === keyText ? versions[at]! : null;
   if (replaced !== null) {
     const unusedBytes = sharedBytesOf(replaced);
-    stretch.unusedBytes += unusedBytes;
-    stretch.sizeBytes += unusedBytes - sizeOf(replaced);
+    segment.unusedBytes += unusedBytes;
+    segment.sizeBytes += unusedBytes - sizeOf(replaced);
   }
-  if (version !== null) stretch.sizeBytes += sizeOf(version);
+  if (version !== null) segment.sizeBytes += sizeOf(version);
   if (version === null) {
     if (replaced === null) return;
     keys.splice(at, 1);
@@ -212,10 +212,10 @@ function change(stretch: Stretch, keyText: string, version: Version | null): voi
     versions.splice(at, 0, version);
   } else versions[at] = version;
   // Repack, or one small surviving key would pin the buffer of all keys that were read with it.
-  if (2 * stretch.unusedBytes <= stretch.sizeBytes) return;
-  stretch.versions = inOnePiece(versions);
-  stretch.sizeBytes -= stretch.unusedBytes;
-  stretch.unusedBytes = 0;
+  if (2 * segment.unusedBytes <= segment.sizeBytes) return;
+  segment.versions = packVersions(versions);
+  segment.sizeBytes -= segment.unusedBytes;
+  segment.unusedBytes = 0;
 }
 
 /** Copies a version that came from a log entry. The original is a view that would pin the entry's whole buffer. */
@@ -232,7 +232,7 @@ function owned(version: Version): Version {
  * Copies versions into one buffer. The engine returns two buffers per row, whose overhead exceeds the size of small
  * values.
  */
-function inOnePiece(versions: readonly Version[]): Version[] {
+function packVersions(versions: readonly Version[]): Version[] {
   const bytes = Buffer.allocUnsafeSlow(
     versions.reduce((sum, { key, value }) => sum + key.length + (value?.length ?? 0), 0),
   );
@@ -259,7 +259,7 @@ function firstAtOrAfter(keys: readonly string[], keyText: string): number {
   return low;
 }
 
-/** The approximate memory use of a stretch. Empty stretches count too, because their number is unbounded. */
+/** The approximate memory use of a segment. Empty segments count too, because their number is unbounded. */
 function sizeOfAll({ from, to }: TextSpan, versions: readonly Version[]): number {
   let sizeBytes = OVERHEAD_BYTES + from.length + (to?.length ?? 0);
   for (const version of versions) sizeBytes += sizeOf(version);

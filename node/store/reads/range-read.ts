@@ -82,7 +82,7 @@ export function unreadable(
 type Selection = { readonly versions: readonly Version[]; readonly count: number; readonly more: boolean };
 
 function select(source: RowSource, range: Range, revision: number, memory: ReadMemory | null): Promise<Selection> {
-  if (!isOneByOne(range)) return selectAll(source, range);
+  if (!isStreamable(range)) return selectAll(source, range);
   return selectPage(source, range, revision, memory);
 }
 
@@ -201,7 +201,7 @@ export class PageBudget {
  * Whether a read can process versions one at a time in key order. Revision filters and other sort orders need all
  * versions of the range first.
  */
-export function isOneByOne(range: Range): boolean {
+export function isStreamable(range: Range): boolean {
   const hasBounds =
     range.minModRevision !== 0 ||
     range.maxModRevision !== null ||

@@ -12,7 +12,7 @@ export class BloomFilter {
   /** The bits of each level. A string is in one level, and new strings go to the last and largest. */
   readonly #levels: Uint32Array[] = [];
   /** The remaining capacity of the last level. */
-  #room = 0;
+  #remaining = 0;
   #count = 0;
 
   /** @param capacity the capacity of the first level: a power of two, up to 2^27 */
@@ -35,7 +35,7 @@ export class BloomFilter {
     const first = hashText(text, SEED);
     const step = stepOf(first);
     if (this.#find(first, step)) return;
-    if (this.#room === 0) this.#addLevel(2 * capacityOf(this.#levels.at(-1)!));
+    if (this.#remaining === 0) this.#addLevel(2 * capacityOf(this.#levels.at(-1)!));
     const bits = this.#levels.at(-1)!;
     const mask = bits.length * 32 - 1;
     let probe = first;
@@ -44,13 +44,13 @@ export class BloomFilter {
       bits[bit >>> 5]! |= 1 << (bit & 31);
       probe = (probe + step) | 0;
     }
-    this.#room -= 1;
+    this.#remaining -= 1;
     this.#count += 1;
   }
 
   #addLevel(capacity: number): void {
     this.#levels.push(new Uint32Array((capacity * BITS_PER_TEXT) / 32));
-    this.#room = capacity;
+    this.#remaining = capacity;
   }
 
   #find(first: number, step: number): boolean {

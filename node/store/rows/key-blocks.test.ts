@@ -119,7 +119,7 @@ function countRows({ engine }: StoreUnderTest): () => number {
 }
 
 for (const [how, order] of [
-  ['one after the other', (n: number) => n],
+  ['in order', (n: number) => n],
   ['in mixed order', (n: number) => (n * 7919) % 3000],
 ] as const) {
   test(`the first page of keys inserted ${how} reads only the page and two blocks, even after a restart`, async () => {

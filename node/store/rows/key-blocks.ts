@@ -252,7 +252,7 @@ function piecesOf(from: string, keys: readonly Buffer[], size: number): { readon
   const pieces = [{ from, count: 0 }];
   const step = Math.min(size, keys.length - 1);
   keys.forEach((key, n) => {
-    const parting = n > 0 && pieces.at(-1)!.count >= step ? partingText(keys[n - 1]!, key) : null;
+    const parting = n > 0 && pieces.at(-1)!.count >= step ? separatorOf(keys[n - 1]!, key) : null;
     if (parting !== null) pieces.push({ from: parting, count: 0 });
     pieces.at(-1)!.count += 1;
   });
@@ -260,7 +260,7 @@ function piecesOf(from: string, keys: readonly Buffer[], size: number): { readon
 }
 
 /** The shortest string that is greater than `key` and not greater than `next`, or null if it would be too long. */
-function partingText(key: Buffer, next: Buffer): string | null {
+function separatorOf(key: Buffer, next: Buffer): string | null {
   let common = 0;
   while (common < key.length && key[common] === next[common]) {
     common += 1;

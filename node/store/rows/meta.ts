@@ -74,7 +74,7 @@ export async function readMeta(engine: EngineReader): Promise<Meta> {
 }
 
 /** Whether a large delete was in progress when the metadata was written. */
-export async function isAmidDelete(engine: EngineReader): Promise<boolean> {
+export async function isDeleteInProgress(engine: EngineReader): Promise<boolean> {
   return (await engine.get(APPLIED))?.[0] === VERSION_WHILE_DELETING;
 }
 

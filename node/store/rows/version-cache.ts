@@ -71,11 +71,11 @@ export class VersionCache {
     if (known !== -1) return known;
     const added = this.#young.keys.add(keyText);
     if (added !== -1) return added;
-    this.#makeRoom();
+    this.#growOrRotate();
     return this.#young.keys.add(keyText);
   }
 
-  #makeRoom(): void {
+  #growOrRotate(): void {
     if (this.#young.maxKeys < this.#maxKeys) {
       this.#young = this.#young.enlarged();
       return;

@@ -20,7 +20,7 @@ function versionOf(key: string, revision: number, bytes = 1): Version {
   return { key: Buffer.from(key), value, valueBytes: bytes, ...numbers };
 }
 
-/** An engine whose writes start but do not complete until `goOn`. */
+/** An engine whose writes start but do not complete until `resume`. */
 class Stalled {
   readonly engine = new MemoryEngine();
   readonly writeBuffer = new WriteBuffer(this.engine, new Mutex(), appliedAt(0));
@@ -39,7 +39,7 @@ class Stalled {
     this.writeBuffer.add({ operations: [], versions, answers: [], applied: appliedAt(index) });
   }
 
-  goOn(): void {
+  resume(): void {
     this.#waiting.resolve();
     this.#waiting = Promise.withResolvers();
   }
@@ -65,7 +65,7 @@ test('changes in flight to the engine stay readable, and newer changes take prec
     ['a', 'b', 'c', 'd'].map((key) => writeBuffer.find(key)?.modRevision ?? writeBuffer.find(key)),
     [1, 2, null, undefined],
   );
-  stalled.goOn();
+  stalled.resume();
   await first;
   assert.equal(await stalled.appliedIndex(), 1);
   assert.deepEqual(
@@ -74,7 +74,7 @@ test('changes in flight to the engine stay readable, and newer changes take prec
   );
   const second = writeBuffer.write();
   await new Promise(setImmediate);
-  stalled.goOn();
+  stalled.resume();
   await second;
   assert.ok(writeBuffer.isEmpty && writeBuffer.write() === null);
   assert.equal(await stalled.appliedIndex(), 2);
@@ -90,10 +90,10 @@ test('all write requests during a write share the next one', async () => {
     stalled.add(index);
     asked.push(stalled.writeBuffer.write());
   }
-  stalled.goOn();
+  stalled.resume();
   await asked[0];
   await new Promise(setImmediate);
-  stalled.goOn();
+  stalled.resume();
   for (const write of asked) await write;
   assert.equal(stalled.writes, 2);
   assert.equal(await stalled.appliedIndex(), 9);
@@ -104,7 +104,7 @@ test('a stalled engine applies backpressure before memory grows', async () => {
   let index = 0;
   const pour = async (): Promise<void> => {
     while (index < 1000) {
-      await stalled.writeBuffer.makeRoom();
+      await stalled.writeBuffer.waitForCapacity();
       stalled.add(++index, [`k${index}`, versionOf('k', index, 100_000)]);
     }
   };
@@ -113,7 +113,7 @@ test('a stalled engine applies backpressure before memory grows', async () => {
   await new Promise(setImmediate);
   assert.ok(index > 10 && index < 30, `${index} values of 100 KB were taken`);
   stalled.engine.beforeWrite = async () => {};
-  stalled.goOn();
+  stalled.resume();
   await poured;
   await stalled.writeBuffer.write();
   assert.equal(await stalled.appliedIndex(), 1000);
@@ -131,7 +131,7 @@ test('after a failed write, nothing more is written and every caller gets the er
   await assert.rejects(first!, /no space/);
   await assert.rejects(next!, /no space/);
   await assert.rejects(writeBuffer.write()!, /no space/);
-  await assert.rejects(writeBuffer.makeRoom(), /no space/);
+  await assert.rejects(writeBuffer.waitForCapacity(), /no space/);
   await assert.rejects(writeBuffer.reader.get(Buffer.from('a')), /no space/);
   assert.equal(stalled.writes, 1);
   assert.equal(writeBuffer.find('a')?.modRevision, 1);

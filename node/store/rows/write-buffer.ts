@@ -49,7 +49,7 @@ export class WriteBuffer {
   /** The applied state that has been written to the engine. */
   #written: Applied;
   #gathered: Gathered = nothing();
-  #onItsWay: Gathered = NOTHING;
+  #inFlight: Gathered = NOTHING;
   /**
    * The most recently started write, settled if none is in progress. A failure is permanent, because nothing may be
    * written after it.
@@ -76,11 +76,11 @@ export class WriteBuffer {
   }
 
   get isEmpty(): boolean {
-    return this.#gathered.applied === null && this.#onItsWay.applied === null;
+    return this.#gathered.applied === null && this.#inFlight.applied === null;
   }
 
   get bytes(): number {
-    return this.#gathered.bytes + this.#onItsWay.bytes;
+    return this.#gathered.bytes + this.#inFlight.bytes;
   }
 
   add({ operations, versions, answers, applied }: Changes): void {
@@ -100,19 +100,19 @@ export class WriteBuffer {
   /** The buffered version of a key: null if it is deleted, undefined if the engine has the newest version. */
   find(keyText: string): Version | null | undefined {
     const version = this.#gathered.versions.get(keyText);
-    return version === undefined ? this.#onItsWay.versions.get(keyText) : version;
+    return version === undefined ? this.#inFlight.versions.get(keyText) : version;
   }
 
   /** The buffered row of an idempotent result, or undefined if the engine must be read. */
   findStoredResult(rowKeyText: string): Buffer | undefined {
-    return this.#gathered.answers.get(rowKeyText) ?? this.#onItsWay.answers.get(rowKeyText);
+    return this.#gathered.answers.get(rowKeyText) ?? this.#inFlight.answers.get(rowKeyText);
   }
 
   /**
    * Applies backpressure: resolves immediately unless the engine has fallen behind the log. Rejects if an engine write
    * fails.
    */
-  async makeRoom(): Promise<void> {
+  async waitForCapacity(): Promise<void> {
     if (this.#gathered.bytes < MAX_GATHERED_BYTES) return;
     const before = this.#write;
     this.write()?.catch(() => {}); // the next caller gets the error
@@ -157,7 +157,7 @@ export class WriteBuffer {
 
   #begin(): Promise<void> {
     const batch = this.#gathered;
-    this.#onItsWay = batch;
+    this.#inFlight = batch;
     this.#gathered = nothing();
     this.#nextWrite = null;
     for (const operation of this.#alongWith(batch.applied!)) batch.operations.push(operation);
@@ -170,7 +170,7 @@ export class WriteBuffer {
         this.#written = batch.applied!;
       })
       .then(() => {
-        this.#onItsWay = NOTHING;
+        this.#inFlight = NOTHING;
       });
     return this.#write;
   }

@@ -84,14 +84,14 @@ export class WatchHub implements WatchedStore, ReadStore {
   publish(events: readonly DraftEvent[], { revision, compactedRevision }: State): void {
     this.compactedRevision = compactedRevision;
     if (this.synced.size > 0) this.synced.give(events, true);
-    if (this.#waiting.size > 0) this.#goOnWith(events);
+    if (this.#waiting.size > 0) this.#resumeWaiting(events);
     this.synced.position = startOf(revision + 1);
     this.#recent.add(events, revision);
     if (events.some(({ event }) => event.item.value.length > MAX_SMALL_VALUE_BYTES)) this.largeValueRevision = revision;
   }
 
   /** Resumes waiting watches after a put under a range tombstone, because history then has all events of that key. */
-  #goOnWith(events: readonly DraftEvent[]): void {
+  #resumeWaiting(events: readonly DraftEvent[]): void {
     const { completeness } = this.history;
     this.#waiting.forEachOf(events, (watcher) => {
       if (!completeness.lacks(watcher.keys, watcher.position.revision)) watcher.leave();
@@ -126,7 +126,7 @@ export class WatchHub implements WatchedStore, ReadStore {
     }
   }
 
-  bringOn(watcher: Watcher): void {
+  catchUp(watcher: Watcher): void {
     const { position } = watcher;
     if (position.revision < this.compactedRevision) {
       watcher.fail(compacted(position.revision, this.compactedRevision));

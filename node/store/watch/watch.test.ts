@@ -121,11 +121,11 @@ test('a watch detects compaction that runs while history is read', async () => {
   const { engine } = subject;
   const pages = engine.pages.bind(engine);
   const hasRead = Promise.withResolvers<void>();
-  const mayGoOn = Promise.withResolvers<void>();
+  const shouldContinue = Promise.withResolvers<void>();
   engine.pages = async function* (range, options) {
     for await (const rows of pages(range, options)) {
       hasRead.resolve();
-      await mayGoOn.promise;
+      await shouldContinue.promise;
       yield rows;
     }
   };
@@ -133,7 +133,7 @@ test('a watch detects compaction that runs while history is read', async () => {
   await hasRead.promise;
   await subject.apply({ kind: 'Compact', revision: 4 });
   await subject.compactFully();
-  mayGoOn.resolve();
+  shouldContinue.resolve();
   await assert.rejects(reading, { code: 'compacted', compactedRevision: 4 });
 });
 

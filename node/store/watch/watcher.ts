@@ -33,7 +33,7 @@ export type WatchedStore = {
   /** True while `history` cannot be read, because its engine is about to be replaced. */
   readonly isHeld: boolean;
   /** Adds a watch to a group, now or later. Called when its consumer is waiting and it is not in a group. */
-  bringOn(watcher: Watcher): void;
+  catchUp(watcher: Watcher): void;
   forget(watcher: Watcher): void;
 };
 
@@ -131,7 +131,7 @@ export class Watcher implements Watch {
   }
 
   /** Leaves the group, and resumes from this position once the consumer has drained the queue. */
-  goOnFrom(position: Position): void {
+  resumeFrom(position: Position): void {
     this.group?.remove(this);
     this.#gathered = null;
     if (isBefore(this.position, position)) this.position = position;
@@ -143,7 +143,7 @@ export class Watcher implements Watch {
    * again.
    */
   leave(): void {
-    this.goOnFrom(this.#gathered?.first ?? this.group?.position ?? this.position);
+    this.resumeFrom(this.#gathered?.first ?? this.group?.position ?? this.position);
   }
 
   /** Moves the watch to another store of the same log. Queued batches remain valid. */
@@ -155,7 +155,7 @@ export class Watcher implements Watch {
   /** Fails the watch with this error once the consumer has drained the queue. */
   fail(error: Error): void {
     this.#failure = error;
-    this.goOnFrom(this.position);
+    this.resumeFrom(this.position);
   }
 
   async #nextLater(): Promise<WatchBatch | null> {
@@ -165,7 +165,7 @@ export class Watcher implements Watch {
         const next = this.#dequeue();
         if (next !== undefined) return await this.#delivered(next);
         if (this.#failure !== null) throw this.#failure;
-        if (this.group === null && !this.#store.isHeld) this.#store.bringOn(this);
+        if (this.group === null && !this.#store.isHeld) this.#store.catchUp(this);
         if (this.#queue.length === 0 && this.#failure === null) await new Promise<void>(this.#sleep);
       }
     } catch (error) {
@@ -190,13 +190,13 @@ export class Watcher implements Watch {
       return;
     }
     if (!this.#isSynced) {
-      this.goOnFrom(batch.first);
+      this.resumeFrom(batch.first);
       return;
     }
     // Release the queue of a consumer that has stopped pulling.
     this.#queue = [];
     this.#queuedBytes = 0;
-    this.goOnFrom(next.first);
+    this.resumeFrom(next.first);
   }
 
   #wants(event: StoredEvent): boolean {
