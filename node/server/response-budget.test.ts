@@ -36,7 +36,7 @@ test('at the limit, overdue responses are aborted oldest first and only as neede
   read.took(MIB, MIB);
   read.add(MIB);
   assert.throws(() => answers.assertCapacity(), overloaded);
-  assert.deepEqual(broken, [], 'within its time nobody is broken off');
+  assert.deepEqual(broken, [], 'no response is aborted before its deadline');
   nowMs = 5500;
   answers.assertCapacity();
   assert.deepEqual(broken, ['left']);

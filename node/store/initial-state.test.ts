@@ -37,7 +37,7 @@ async function assertCarriedOn(subject: StoreUnderTest, before: number): Promise
     ['a 1 7', 'b 2000 0'],
   );
   assert.deepEqual(await store.leaseKeys(7n), [Buffer.from('a')]);
-  assert.equal(store.lease(7n)?.remainingSeconds, 60, 'nobody knows what its holder was promised since');
+  assert.equal(store.lease(7n)?.remainingSeconds, 60, 'the lease may have been renewed since');
   const resumed = store.watch({
     key: Buffer.from('a'),
     rangeEnd: null,

@@ -189,8 +189,8 @@ test('a small value stored only in history is read once, by a point read or a ra
   const { getMany, snapshot } = subject.engine;
   for (const read of [range('a'), range('a', 'b'), range('a', 'c', { limit: 1 })]) {
     assert.deepEqual(await subject.values(read), [`a=${value}`]);
-    subject.engine.getMany = () => Promise.reject(new Error('the engine is asked again'));
-    subject.engine.snapshot = () => assert.fail('the engine is asked again');
+    subject.engine.getMany = () => Promise.reject(new Error('the engine is read again'));
+    subject.engine.snapshot = () => assert.fail('the engine is read again');
     assert.deepEqual(await subject.values(read), [`a=${value}`]);
     Object.assign(subject.engine, { getMany, snapshot });
   }

@@ -122,7 +122,7 @@ test('the log of a large store is kept for an unavailable follower until it lags
   await apply(1);
   assert.deepEqual(truncations, [{ index: 115, term: 3 }]);
   await apply(49);
-  assert.equal(truncations.length, 2, 'it is not kept for one that needs a snapshot anyway');
+  assert.equal(truncations.length, 2, 'the log is not kept for a follower that needs a snapshot anyway');
 });
 
 test('a lagging follower is abandoned when disk space is low or the store shrinks, even without new entries', async () => {

@@ -55,7 +55,7 @@ test('erased space is reclaimed with throttling, and not again until more is era
   for (let at = 1; at < PIECES; at++) assert.ok(pieces[at]! - pieces[at - 1]! >= 4 * PIECE_MS, `${pieces}`);
   reclaimer.erased();
   await pass(60);
-  assert.equal(pieces.length, PIECES, 'it rests in proportion to its work');
+  assert.equal(pieces.length, PIECES, 'the pause is proportional to the work');
   await pass(300);
   assert.equal(pieces.length, 2 * PIECES);
 });
@@ -111,7 +111,7 @@ test('a member whose engine stopped compacting on a full disk restarts only afte
   assert.equal(fatal.length, 0);
   reclaimer.erased();
   await pass(60, false);
-  assert.equal(fatal.length, 0, 'there is room');
+  assert.equal(fatal.length, 0, 'there is free space');
   await pass(60, true);
   assert.ok(fatal.length > 0);
   await assert.rejects(async () => {

@@ -27,7 +27,7 @@ test('leases renewed in one iteration after a leader change share a few entries'
   );
   assert.ok(portions.flat().every(({ remainingSeconds }) => remainingSeconds === 60));
   await Promise.all(leases.map((lease) => manager.renew(lease)));
-  assert.equal(proposed.length, 3, 'the log has the whole time of each now');
+  assert.equal(proposed.length, 3, 'the log now has the full TTL of each lease');
 });
 
 test('a renewal is not acknowledged if its entry was refused', async () => {

@@ -30,9 +30,9 @@ test('large reads run a few at a time, in order, and yield to the event loop', a
   assert.equal(begun.length, 16);
   for (let n = 0; n < 16; n += 1) end(n);
   await setImmediate();
-  assert.equal(begun.length, 16, 'those that are answered are sent first');
+  assert.equal(begun.length, 16, 'completed results are sent first');
   clock.advance(0);
-  assert.equal(begun.length, 17, 'as large as they are, one at a time');
+  assert.equal(begun.length, 17, 'reads of this size run one at a time');
   for (let n = 16; n < 40; n += 1) {
     end(n);
     await setImmediate();

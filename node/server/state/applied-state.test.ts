@@ -120,7 +120,7 @@ test('the state is stalled after the engine blocks applying for the limit, and r
   await apply(5, 700_000);
   await apply(6, 1);
   const { appliedIndex } = store;
-  assert.ok(appliedIndex < 6, 'there is no room for more');
+  assert.ok(appliedIndex < 6, 'the write buffer is full');
   assert.equal(ticksUntilStalled(state, 100), LIMIT_TICKS);
   stalled.resolve();
   await store.writeBack();

@@ -63,7 +63,7 @@ test('a standby rejects all other changes to its keys and leases', async () => {
   assert.equal(sourceOf(subject.store.replication), SOURCE);
   await subject.apply(follow(null, 5));
   assert.deepEqual(await subject.apply(put('a', 'y')), { kind: 'Put', revision: 6, previous: null });
-  assert.deepEqual(await subject.apply(follow(null, 5)), { kind: 'Follow', revision: 6 }, 'it is asked again');
+  assert.deepEqual(await subject.apply(follow(null, 5)), { kind: 'Follow', revision: 6 }, 'the request is retried');
   assert.equal(codeOf(await subject.apply(replay(5, 7, putEvent('b', 7)))), 'follower');
 });
 
@@ -184,6 +184,6 @@ test("the source's users and roles replace those of the standby", async () => {
   await subject.apply(late);
   assert.equal(subject.store.auth.revision, 10);
   await subject.apply(follow(null, 1));
-  assert.equal(codeOf(await subject.apply(late)), 'follower', 'it has taken over, and must not follow again');
+  assert.equal(codeOf(await subject.apply(late)), 'follower', 'a promoted cluster must not follow again');
   assert.equal(sourceOf(subject.store.replication), null);
 });

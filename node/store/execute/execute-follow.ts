@@ -136,7 +136,7 @@ async function deleteStaged(draft: Draft, { revision, events }: Replay): Promise
   draft.stagedRows.push({ kind: 'DeleteRange', ...range });
 }
 
-/** @param keyTexts sorted, as latin1 text */
+/** @param keyTexts sorted latin1 strings */
 async function deleteIfPresent(draft: Draft, keyTexts: readonly string[]): Promise<void> {
   const present: string[] = [];
   for (let start = 0; start < keyTexts.length; start += KEYS_PER_PIECE) {
@@ -147,7 +147,7 @@ async function deleteIfPresent(draft: Draft, keyTexts: readonly string[]): Promi
   if (present.length > 0) await deleteMany(draft, present);
 }
 
-/** A key may still be attached if the source has granted the same lease ID again. */
+/** Keeps a lease that still has keys, which happens if the source has granted the same lease ID again. */
 async function endIfUnused(draft: Draft, id: LeaseId): Promise<void> {
   if (draft.leases.get(id) === null) return;
   const attached = draft.notTombstoned(await draft.leases.keyTextsOf([id]));

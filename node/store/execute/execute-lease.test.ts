@@ -109,7 +109,7 @@ test('a crash while a large lease ends is rolled back, and the entry is applied 
       () => true,
     );
     if (!isCutShort) {
-      assert.ok(failing >= 2, 'there was no piece to lose');
+      assert.ok(failing >= 2, 'no chunk was written');
       return;
     }
     const left = await copyOf(engine);

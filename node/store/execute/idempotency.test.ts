@@ -26,7 +26,7 @@ test('a retry gets the original result and changes nothing, even after a restart
 
 test('a retry gets the original result before it reaches the engine, without forcing a write', async () => {
   const subject = await StoreUnderTest.found();
-  subject.engine.beforeWrite = () => assert.fail('a write was asked for');
+  subject.engine.beforeWrite = () => assert.fail('a write was requested');
   const first = await subject.apply(put('a', '1'), keyed('k'));
   await subject.apply(put('b', '2'), keyed('l'));
   assert.deepEqual(await subject.apply(put('a', '1'), keyed('k')), first);

@@ -160,7 +160,7 @@ test('key counts are correct after two large deletes in one transaction, wheneve
     await store.settle();
     await learnKeys();
     const { count } = await store.range(range('a', '\0', { countOnly: true }));
-    assert.equal(count, 15, `cut before scan ${cutAt}`);
+    assert.equal(count, 15, `split before scan ${cutAt}`);
     const result = await subject.apply(del('a', '\0'));
     assert.deepEqual(result, { kind: 'DeleteRange', revision: store.revision, deleted: 15, previous: [] });
   }

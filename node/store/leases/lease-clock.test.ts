@@ -117,7 +117,7 @@ test('a renewal after a checkpoint must be in the log before it is acknowledged'
   assert.deepEqual(
     clock.checkpointsDue(2 * CHECKPOINT_INTERVAL_MS),
     [],
-    'a shorter time must not follow the full one into the log',
+    'a shorter TTL must not follow the full TTL into the log',
   );
   clock.endRestore(1n, true);
   assert.equal(clock.startRestore(1n), false);

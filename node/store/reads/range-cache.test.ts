@@ -97,7 +97,7 @@ test('cached ranges and keys match a sorted map, whatever changes during reads',
     ),
     { numRuns: 500 },
   );
-  assert.ok(known > 1000, 'the ranges that were read met');
+  assert.ok(known > 1000, 'too few reads hit the cache');
 });
 
 test('the cache evicts the least recently read range and does not accept oversized ones', () => {

@@ -118,7 +118,7 @@ test('reads concurrent with writes match the revision that they report and are n
       for (const one of founding) model.apply(one);
       await scheduler.waitFor(applyAll(store, founding));
       const check = (range: Range, { revision, items, count, more }: RangeResult, atLeast: number): void => {
-        assert.ok(revision >= atLeast, `revision ${revision} was told when ${atLeast} was applied`);
+        assert.ok(revision >= atLeast, `revision ${revision} was reported when ${atLeast} was applied`);
         const { kind: _, revision: __, ...expected } = model.range({ ...range, revision }) as RangeResult;
         assert.deepEqual({ items, count, more }, expected);
       };

@@ -4,7 +4,7 @@
  */
 import type { AuthState } from '../auth/state.ts';
 
-/** The standby equaled its source at this revision, and lacked nothing that the source had written before this time. */
+/** The standby matched its source at this revision, and had every write that the source made before this time. */
 export type SyncPoint = { readonly revision: number; readonly wallMs: number };
 
 export type Promotion = {
@@ -27,14 +27,19 @@ export type Role =
   | { readonly state: 'AwaitingSource' }
   /** The keys are an incomplete or not yet verified copy. */
   | ({ readonly state: 'Copying' } & Standby)
-  /** The keys are those of the source at the store's revision. */
+  /** The keys match the source's keys at the store's revision. */
   | ({ readonly state: 'Following' } & Standby)
   /** A standby of data format 5, which recorded only the source. It may be incomplete, or a fenced former source. */
   | ({ readonly state: 'Unverified' } & Standby)
-  /** The source has another history. `isComplete`: the keys are a consistent state of the earlier history. */
+  /**
+   * The source has a different history. `isComplete` means that the keys are a consistent state of the earlier history.
+   */
   | ({ readonly state: 'Diverged'; readonly reason: string; readonly isComplete: boolean } & Standby)
   | { readonly state: 'Promoted'; readonly promotion: Promotion }
-  /** A former primary that refuses writes in favor of `source`, whose epoch `attempt` requested the fence. */
+  /**
+   * A former primary that refuses writes in favor of `source`. `attempt` is the epoch of the session that requested the
+   * fence.
+   */
   | {
       readonly state: 'Fenced';
       readonly source: string;

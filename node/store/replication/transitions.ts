@@ -1,4 +1,4 @@
-/** The state machine of replication between clusters: which change is valid in which state. Pure. */
+/** Pure functions that define which changes are valid in each state of replication between clusters. */
 import { failed } from '../errors.ts';
 import type { Failed } from '../types.ts';
 import {
@@ -48,7 +48,10 @@ export function refuseSession(current: Replication, epoch: number): Failed | nul
   return failed('revision_mismatch', `follower session ${epoch} was replaced by session ${current.follower.epoch}`);
 }
 
-/** The state after the source turned out to have another history. It ends the session, so that no delayed request undoes it. */
+/**
+ * The state after the source is found to have a different history. This ends the session, so that no delayed request
+ * undoes it.
+ */
 export function diverged(current: Replication, reason: string): Replication {
   const { role, follower } = current;
   const ended = { ...follower, epoch: follower.epoch + 1 };
@@ -152,7 +155,8 @@ function fence(current: Replication, change: Change<'Fence'>, { clusterId }: Sto
   }
   if (role.state === 'Fenced')
     return { ...current, role: { ...role, attempt: Math.max(role.attempt, attempt) }, follower };
-  // Already a standby of the successor. Ending its session keeps a switchover in the opposite direction from completing.
+  // This cluster is already a standby of the successor. Ending its session keeps a switchover in the opposite direction
+  // from completing.
   return { ...current, role, follower: { ...follower, epoch: follower.epoch + 1 } };
 }
 

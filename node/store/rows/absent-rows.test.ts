@@ -33,7 +33,7 @@ test('a reopened store rebuilds its filter without losing keys in the meantime',
   const trips = countTrips(tested);
   assert.equal(await tested.store.learnKeysStep(7), true);
   await tested.apply(put('between', 'x'));
-  assert.equal(trips(), 1, 'until all rows are known the engine is asked');
+  assert.equal(trips(), 1, 'the engine is read until the filter is complete');
   await tested.apply(del('key/1'));
   while (await tested.store.learnKeysStep(7));
   const before = trips();

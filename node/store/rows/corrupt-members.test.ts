@@ -80,7 +80,7 @@ test('a rejection for corruption is not stored, so a retry with the same idempot
   const first = await subject.apply(put('a', '1'), { idempotency });
   assert.equal(first.kind, 'Put');
   await subject.apply(mark(0));
-  assert.deepEqual(await subject.apply(put('a', '1'), { idempotency }), first, 'what was done before is told');
+  assert.deepEqual(await subject.apply(put('a', '1'), { idempotency }), first, 'an earlier result is still returned');
 });
 
 test('initial members of a restored cluster start unmarked, but a survivor keeps its own mark', async () => {

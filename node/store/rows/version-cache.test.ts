@@ -106,7 +106,8 @@ test('a lookup returns the latest version or a miss, whatever the generation siz
           cache.set(key, newest.get(key)!);
         }
         const found = find(cache, key);
-        if (found === undefined) assert.ok(step === 'Get' || key.length > 4096, 'what was just set is there');
+        if (found === undefined)
+          assert.ok(step === 'Get' || key.length > 4096, 'the version that was just set is cached');
         else assert.deepEqual(found, newest.get(key));
       }
     }),
