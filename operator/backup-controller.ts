@@ -1,6 +1,6 @@
 /**
- * Carries out what is decided about the backups of each RaftCluster. It has a queue of its own, so that a bucket that is
- * away never keeps members waiting.
+ * Performs the backup decisions for each RaftCluster. It has its own queue, so an unavailable bucket never delays work
+ * on the members.
  */
 import { type Fence, fenceOf } from './actions/fence.ts';
 import { isRefusal } from './actions/refusal.ts';
@@ -39,7 +39,7 @@ import { childMeta } from './resources/child-meta.ts';
 export type BackupControllerParts = {
   readonly api: KubeApi;
   readonly clusters: Cache<RaftClusterObject>;
-  /** Null where the API server does not have the kind, or the operator may not use it. */
+  /** Null if the CRD is not installed or the operator lacks permission for it. */
   readonly backups: BackupCaches | null;
   readonly deployments: Cache<Deployment> | null;
   readonly leadership: Leadership;
@@ -49,16 +49,16 @@ export type BackupControllerParts = {
   readonly image: string;
   readonly operatorName: string;
   readonly metrics: Pick<OperatorMetrics, 'backupRuns'>;
-  /** Reaches pods. */
+  /** Sends HTTP requests to pods. */
   readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
 };
 
 const KIND_MISSING =
   'the RaftBackup CRD is not installed, or the operator lacks permission to use it: apply the CRDs and RBAC ' +
   'roles of this version, then restart the operator';
-/** How soon it is looked at again what others have changed meanwhile. */
+/** The requeue delay after a concurrent change. */
 const STALE_VIEW_MS = 1000;
-/** How often it is looked why the log is not archived: pods tell nobody. */
+/** The polling interval while the log is not being archived, because pods send no notifications. */
 const LOG_AGAIN_MS = 10_000;
 
 export class BackupController {
@@ -71,7 +71,7 @@ export class BackupController {
     this.#warnings = new Warnings(parts.api, parts.clock);
   }
 
-  /** @param key `NAMESPACE/NAME` of a RaftCluster, which need not be there */
+  /** @param key `NAMESPACE/NAME` of a RaftCluster, which may not exist */
   async reconcile(key: string): Promise<Work> {
     const { leadership, clock } = this.#parts;
     if (!leadership.isLeader) return {};
@@ -80,7 +80,7 @@ export class BackupController {
       return await this.#reconcile({ namespace, name }, fenceOf(leadership, clock));
     } catch (error) {
       if (isStaleView(error) || isKubeError(error, 'TooLate')) return { againAfterMs: STALE_VIEW_MS };
-      // The members' own passes tell of such a spec.
+      // The main reconciler reports an unparsable spec.
       if (error instanceof SpecNotUnderstood) return {};
       throw error;
     }
@@ -139,7 +139,9 @@ export class BackupController {
     );
   }
 
-  /** A Job whose pod is refused, or waits for a Secret or a volume: neither of the two says that. */
+  /**
+   * Uses events to explain a pod that is rejected or waits for a Secret or volume. Neither Job nor pod status says why.
+   */
   async #explained(namespace: string, job: BackupJob): Promise<BackupJob> {
     if (job.hasStarted || job.waitingFor !== null || job.outcome !== null) return job;
     const [warning = null] = await this.#warnings.of({ namespace, by: { uid: job.newestUid } });
@@ -181,7 +183,7 @@ export class BackupController {
     }
   }
 
-  /** Makes the Job. A run of a user's becomes the cluster's own first, so that it goes with it. */
+  /** Creates the Job. A user-created RaftBackup first gets the cluster as its owner, so that it is deleted with it. */
   async #start(run: BackupRun, cluster: RaftCluster, fence: Fence): Promise<void> {
     const { api, image } = this.#parts;
     const { name, uid, resourceVersion } = run;
@@ -210,7 +212,7 @@ export class BackupController {
     this.#record(cluster, { type: 'Normal', reason: 'BackupStarted', message: `Started backup ${name}.` });
   }
 
-  /** Whose Job has the name already; null when it is this run's own, which the cache does not have yet. */
+  /** Explains a Job name conflict; null if the Job belongs to this run and is just not cached yet. */
   async #whyTaken(
     { namespace, name }: ObjectName,
     run: string,

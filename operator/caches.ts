@@ -1,4 +1,4 @@
-/** The caches of everything that the operator reads. They also tell which RaftCluster a change concerns. */
+/** The caches of all objects that the operator reads, and the mapping from changes to the affected RaftClusters. */
 import { labels } from './api/names.ts';
 import { type CacheObserver, startCache } from './kube/cache.ts';
 import { isKubeError } from './kube/errors.ts';
@@ -39,16 +39,16 @@ export type OperatorCaches = Caches & {
   readonly secrets: Cache<Secret>;
   readonly services: Cache<Service>;
   readonly endpointSlices: Cache<EndpointSlice>;
-  /** Null where the operator's role is of a release that made none. */
+  /** Null if the operator's RBAC role comes from a release that did not create this kind. */
   readonly deployments: Cache<Deployment> | null;
   readonly networkPolicies: Cache<NetworkPolicy> | null;
-  /** Null where the API server does not have this kind. */
+  /** Null if the CRD is not installed. */
   readonly podMonitors: Cache<KubeObject> | null;
   readonly prometheusRules: Cache<KubeObject> | null;
   readonly grafanaDashboards: Cache<KubeObject> | null;
-  /** Null where the API server does not have the kind RaftBackup, or the operator may not use it. */
+  /** Null if the RaftBackup CRD is not installed or the operator lacks permission for it. */
   readonly backups: BackupCaches | null;
-  /** Null where the API server does not have the kind RaftUser, or the operator may not use it. */
+  /** Null if the RaftUser CRD is not installed or the operator lacks permission for it. */
   readonly users: Cache<RaftUserObject> | null;
   readonly all: readonly Cache<KubeObject>[];
 };
@@ -59,12 +59,12 @@ export type CacheParts = {
   readonly api: KubeApi;
   readonly clock: Clock;
   readonly random: Random;
-  /** The one namespace that is read; null when all are. */
+  /** The namespace to watch; null for all namespaces. */
   readonly namespace: string | null;
   readonly observer: CacheObserver;
 };
 
-/** @throws KubeError when the API server cannot say what may be read */
+/** @throws KubeError if the API server cannot tell which kinds are readable */
 export async function startCaches({ api, clock, random, namespace, observer }: CacheParts): Promise<OperatorCaches> {
   const scope: Scope = namespace === null ? {} : { namespace };
   const ours: Scope = { ...scope, labelSelector: labels.cluster };
@@ -125,7 +125,7 @@ export async function startCaches({ api, clock, random, namespace, observer }: C
   };
 }
 
-/** Calls with the key of each RaftCluster that a change concerns; keys are `NAMESPACE/NAME`. */
+/** Calls `changed` with the `NAMESPACE/NAME` key of each RaftCluster that a change affects. */
 export function onClusterChange(caches: OperatorCaches, changed: (key: string) => void): void {
   caches.clusters.onChange(({ namespace, name }) => changed(`${namespace}/${name}`));
   const owned = [
@@ -160,7 +160,7 @@ export function onClusterChange(caches: OperatorCaches, changed: (key: string) =
   });
 }
 
-/** Calls with the key of each RaftCluster whose backups a change concerns, also when there is none of that name. */
+/** Calls `changed` with the key of each RaftCluster whose backups a change affects, even if it does not exist. */
 export function onBackupChange(
   { clusters, backups, deployments }: OperatorCaches,
   changed: (key: string) => void,
@@ -178,7 +178,7 @@ export function onBackupChange(
   }
 }
 
-/** Calls with the key of each RaftCluster whose RaftUsers a change concerns, also when there is none of that name. */
+/** Calls `changed` with the key of each RaftCluster whose RaftUsers a change affects, even if it does not exist. */
 export function onUserChange({ clusters, users, secrets }: OperatorCaches, changed: (key: string) => void): void {
   clusters.onChange(({ namespace, name, before, after }) => {
     if (factsForUsers(before) !== factsForUsers(after)) changed(`${namespace}/${name}`);
@@ -193,7 +193,7 @@ export function onUserChange({ clusters, users, secrets }: OperatorCaches, chang
   });
 }
 
-/** What RaftUsers depend on of their RaftCluster, whose status says something new at each step of a rollout. */
+/** The RaftCluster fields that RaftUsers depend on. The full status changes at every step of a rollout. */
 function factsForUsers(cluster: Stored<RaftClusterObject> | null): string {
   const { clusterID, conditions, plan, follow, members } = cluster?.status ?? {};
   const isAvailable = conditions?.find(({ type }) => type === 'Available')?.status === 'True';
@@ -203,10 +203,7 @@ function factsForUsers(cluster: Stored<RaftClusterObject> | null): string {
   return JSON.stringify([uid, generation, clusterID, isAvailable, hasReadyVoter, hasNewRights, follow?.state]);
 }
 
-/**
- * Whether a change may concern a cluster. Kubelets renew their nodes all the time, and a change of metadata alone
- * concerns none.
- */
+/** Whether a change may affect a cluster. Metadata-only changes do not, and kubelets update their nodes constantly. */
 function saysSomethingNew({ before, after }: Change<KubeObject>): boolean {
   const said = (object: KubeObject | null) => JSON.stringify({ ...object, metadata: undefined });
   return said(before) !== said(after);

@@ -1,11 +1,11 @@
-/** Reads the present state of all RaftClusters into the gauges, once a scrape. */
+/** Updates the gauges with the current state of all RaftClusters on each scrape. */
 
 import type { Cache, KubeObject } from './kube/types.ts';
 import type { OperatorMetrics } from './metrics.ts';
 import { isOfAnother } from './observe/cluster-kind.ts';
 import type { Caches } from './observe/source.ts';
 
-/** @param operatorName the clusters of other operators are theirs to count */
+/** @param operatorName used to exclude clusters that another operator manages */
 export function collectClusters(
   metrics: OperatorMetrics,
   { clusters }: Caches,
@@ -19,7 +19,7 @@ export function collectClusters(
   metrics.certificateExpiry.reset();
   metrics.backupProved.reset();
   metrics.logArchived.reset();
-  // Operators that only wait for the lease would count every cluster once more, so they count none.
+  // Only the leader reports clusters, so that none is counted twice.
   if (!isLeader) return;
   for (const state of ['True', 'False', 'Unknown']) metrics.clusters.set({ state }, 0);
   for (const object of clusters.list()) {

@@ -1,23 +1,23 @@
-/** The settings of the operator: flags, or variables of the same names; validated once. */
+/** The operator's settings, read from flags or environment variables and validated once. */
 import { type Command, Option } from 'commander';
 import { ConfigError, type Environment, type Flags } from '../node/config/parse-config.ts';
 import { bool, hostAndPort, integer, oneOf, type TextType, textMatching } from '../node/config/values.ts';
 
 export type OperatorConfig = {
-  /** The one namespace to look after; null for all of them. */
+  /** The namespace to manage; null for all namespaces. */
   readonly namespace: string | null;
-  /** The image of this operator; null when it shall be read from its own pod. */
+  /** The operator's image; null to read it from the operator's pod. */
   readonly image: string | null;
   readonly workers: number;
-  /** Whether the chart brings the alerts of all members. */
+  /** Whether the Helm chart provides the alerts for all members. */
   readonly chartAlerts: boolean;
   readonly listen: string;
   readonly leaderElection: boolean;
   readonly leaseName: string;
-  /** The namespace of the lease; null for the one in which the operator runs. */
+  /** The namespace of the Lease; null for the operator's namespace. */
   readonly leaseNamespace: string | null;
   readonly logLevel: 'debug' | 'info' | 'warn' | 'error';
-  /** A kubeconfig to use; null for the pod's service account, or outside of a pod for KUBECONFIG or ~/.kube/config. */
+  /** The kubeconfig path. If null, uses the pod's service account or, outside a pod, KUBECONFIG or ~/.kube/config. */
   readonly kubeconfig: string | null;
   readonly context: string | null;
 };
@@ -131,11 +131,11 @@ export function operatorFlags(command: Command): Flags {
   );
 }
 
-/** @throws ConfigError naming each wrong setting, its value and what is allowed */
+/** @throws ConfigError that lists each invalid setting, its value and the allowed values */
 export function parseOperatorConfig(flags: Flags, env: Environment): OperatorConfig {
   const problems: string[] = [];
   const values = all.map(([name, { flag, type, fallback }]) => {
-    // An empty variable counts as unset: that is how manifests leave one out.
+    // An empty variable counts as unset, which is how manifests omit one.
     const text = flags[flag] ?? (env[variableOf(flag)] || undefined);
     if (text === undefined) return [name, fallback];
     const result = type.safeParse(String(text));

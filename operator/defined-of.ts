@@ -1,4 +1,4 @@
-/** Leaves out fields that are undefined: to whoever compares or keeps an object, they are not there. */
+/** Removes undefined fields, so that they do not affect comparison or storage. */
 export type Defined<T> = { [K in keyof T]?: Exclude<T[K], undefined> };
 
 export function definedOf<T extends object>(fields: T): Defined<T> {

@@ -3,21 +3,21 @@ import { once } from 'node:events';
 import { createServer } from 'node:http';
 
 export type Health = {
-  /** Why the operator is not ready; null when it is. */
+  /** Why the operator is not ready; null if it is. */
   readonly notReady: () => string | null;
   readonly metrics: () => Promise<{ readonly contentType: string; readonly text: string }>;
 };
 
 export type HealthServer = { readonly port: number; close(): Promise<void> };
 
-/** @throws Error of the system when it cannot listen there */
+/** @throws a system error if the address cannot be bound */
 export async function startHealthServer(host: string, port: number, health: Health): Promise<HealthServer> {
   const server = createServer((request, response) => {
     const answer = (status: number, text: string, type = 'text/plain; charset=utf-8') => {
       response.writeHead(status, { 'content-type': type }).end(text);
     };
     switch (request.url?.split('?')[0]) {
-      // A process that answers is alive: neither the API server nor the lease is its fault, and a restart mends none.
+      // A responding process is alive. A restart would not fix an unreachable API server or a lost lease.
       case '/livez':
         return answer(200, 'ok\n');
       case '/readyz': {
@@ -34,7 +34,7 @@ export async function startHealthServer(host: string, port: number, health: Heal
         answer(404, 'Not found. Available paths: /livez, /readyz and /metrics.\n');
     }
   });
-  // Without a host Node takes every address, of IPv4 alone where IPv6 is switched off.
+  // Without a host, Node listens on all addresses, and falls back to IPv4 if IPv6 is disabled.
   await once(server.listen(host === '::' ? { port } : { host, port }), 'listening');
   const address = server.address();
   return {

@@ -1,4 +1,4 @@
-/** Turns what the parts report into metrics and log lines. */
+/** Adapts the components' observer callbacks to metrics and log lines. */
 import { errorCode } from './error-code.ts';
 import type { CacheObserver } from './kube/cache.ts';
 import type { EventsObserver } from './kube/events.ts';

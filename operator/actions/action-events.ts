@@ -1,17 +1,17 @@
-/** Writes the Kubernetes event by which the user learns of an act: a sentence each. Pure. */
+/** Builds the Kubernetes event that reports an action to the user. Pure. */
 import { sentence } from '../api/sentence.ts';
 import type { Action, ActionEvent, Plan } from '../decide/types.ts';
 
-/** The plan that an act was made for: whom it concerns, and why. People look here first when their pod has gone. */
+/** The subject and reason of an action. Users look here first when a pod disappears. */
 type Why = Pick<Plan, 'subject' | 'reason'>;
 
-/** The event of an act. Every act has one, so that nothing is done in silence: one without a case does not compile. */
+/** The event for a completed action. Every action has one: a missing case does not compile. */
 export function doneEvent(action: Action, plan: Why): ActionEvent {
   const { type = 'Normal', reason, done } = describe(action, plan);
   return { type, reason, message: sentence(done) };
 }
 
-/** The event of an act to which a budget or a member has said `not now`. That is ordinary, so it is no warning. */
+/** The event for an action that a PodDisruptionBudget or a member deferred. This is routine, so it is not a warning. */
 export function refusedEvent(action: Action, plan: Why, why: string): ActionEvent {
   return {
     type: 'Normal',
@@ -33,7 +33,7 @@ export function taskOf(action: Action, plan: Why): string {
 type Description = {
   readonly type?: ActionEvent['type'];
   readonly reason: string;
-  /** The task in words that follow `could not`. */
+  /** The action as a phrase that follows "could not". */
   readonly task: string;
   readonly done: string;
 };

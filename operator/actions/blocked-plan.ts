@@ -1,10 +1,10 @@
-/** The plan that a pass shows when it could not carry out what it had decided. Pure. */
+/** Builds the plan to show when a reconciliation could not carry out its decision. Pure. */
 import type { Plan } from '../decide/types.ts';
 
-/** @param problem a sentence, without parts that differ each time */
+/** @param problem a sentence that does not vary between attempts */
 export function blockedPlan(plan: Plan, problem: string): Plan {
   const blockers = [...plan.blockers, problem];
-  // The members need nothing, but something could not be written. A plan that says Steady would never be overdue.
+  // The members need no action, but a write failed. A Steady plan would never exceed the progress deadline.
   if (plan.action === 'Steady') {
     return { action: 'Wait', subject: '', reason: 'a resource that the spec requires could not be written', blockers };
   }

@@ -1,7 +1,7 @@
 /**
- * Makes the child objects what they shall be, and writes nothing when they are. Each object carries a hash of what was
- * applied, which finds what the operator wants otherwise now; a comparison with the object as it is finds what others
- * have changed.
+ * Reconciles the child objects, and writes nothing if they are up to date. Each object carries a hash of the last
+ * applied state, which detects changes to the desired state. A comparison with the live object detects external
+ * changes.
  */
 
 import { annotations, labels } from '../api/names.ts';
@@ -15,34 +15,28 @@ import { upgradeManagedFields } from './field-ownership.ts';
 import { differences, holds, partNamedBy, withoutAdditions } from './object-diff.ts';
 
 export type ChildWrite = {
-  /**
-   * What the write does. `Change`: the operator wants the object otherwise than it has applied it. `PutBack`: others
-   * have changed it since.
-   */
+  /** `Change`: the desired state differs from the last applied one. `PutBack`: the object was changed externally. */
   readonly verb: 'Create' | 'Change' | 'PutBack' | 'Delete';
   readonly kind: Kind<KubeObject>;
-  /** The object as it shall be; for a deletion, the object as it is. */
+  /** The desired object or, for a deletion, the live object. */
   readonly object: KubeObject & { readonly metadata: ObjectMeta & { readonly name: string } };
   readonly live: Stored<KubeObject> | null;
-  /**
-   * Paths of the fields that differ from what they shall be, for the reader. Fields that shall be removed are not among
-   * them.
-   */
+  /** Paths of the fields that differ from the desired state, for messages. Excludes fields that must be removed. */
   readonly fields: readonly string[];
 };
 
-/** A child object as the API server has kept it when it was written. */
+/** A child object as the API server stored it in response to a write. */
 export type KeptChild = { readonly write: ChildWrite; readonly stored: Stored<KubeObject> };
 
 export type OwnedChild = { readonly kind: Kind<KubeObject>; readonly object: Stored<KubeObject> };
 
-/** Finds the object of this kind and name as it is; null when it is not there. */
+/** Looks up the live object by kind and name; null if it does not exist. */
 export type Live = (kind: Kind<KubeObject>, name: string) => Stored<KubeObject> | null;
 
 /**
- * The writes that are to be made, in order; none once the objects are as they shall be. Pure.
+ * Returns the pending writes in order; empty if the objects are up to date. Pure.
  *
- * @param owned objects that belong to the RaftCluster, of the kinds that are deleted when they are no longer wanted
+ * @param owned the RaftCluster's objects of the kinds that are pruned when no longer desired
  */
 export function childWrites(
   wanted: readonly ChildObject[],
@@ -70,8 +64,8 @@ export function childWrites(
 }
 
 /**
- * @returns the object as the API server has kept it; null once it is deleted
- * @throws KubeError; `Conflict` when something has changed since it was read
+ * @returns the object as the API server stored it; null after a deletion
+ * @throws KubeError; `Conflict` if the object changed since it was read
  */
 export async function writeChild(write: ChildWrite, api: KubeApi, fence: Fence): Promise<Stored<KubeObject> | null> {
   const { kind, object, live } = write;
@@ -81,31 +75,31 @@ export async function writeChild(write: ChildWrite, api: KubeApi, fence: Fence):
     return null;
   }
   if (live === null) await refuseForeign(kind, object, api);
-  // A StatefulSet is applied with the size that it had when it was read, so it must still have that size: an apply that
-  // comes late would undo a change of size, and one that creates would give the size of a new cluster to an old one.
+  // A StatefulSet is applied with the size that was read, so that size must still be current. A late apply would undo
+  // scaling, and an apply that creates the object would give an existing cluster the size of a new one.
   if (isSized(kind) && live === null) return api.create(kind, object, fence.options);
   const asRead = isSized(kind) && live !== null ? versionOf(await upgradeManagedFields(kind, live, api, fence)) : {};
   const applied = await api.apply(kind, object, { ...asRead, ...fence.options });
   return undoAdditions(kind, object, applied, api, fence);
 }
 
-/** Fields that the API server has not kept as they were written, since an admission webhook wants them otherwise. */
+/** The fields that a mutating admission webhook changed during the write. */
 export function mutatedFields({ write, stored }: KeptChild): readonly string[] {
   return differingFields(write.kind, stored, write.object);
 }
 
-/** Whether a write had no effect, because an admission webhook has undone it again. */
+/** Whether an admission webhook reverted the write. */
 export function hadNoEffect({ write, stored }: KeptChild): boolean {
   return write.verb === 'PutBack' && contentOf(write, write.live!) === contentOf(write, stored);
 }
 
-/** What an object has in the fields that the operator writes, as a text to compare. */
+/** Serializes the operator-managed fields of an object for comparison. */
 export function contentOf({ kind, object }: ChildWrite, stored: Stored<KubeObject>): string {
   return JSON.stringify(partNamedBy(withoutSize(kind, object), stored));
 }
 
 /**
- * Refuses to touch an object that has the name already, but does not belong to this RaftCluster.
+ * Refuses to modify an existing object of the same name that does not belong to this RaftCluster.
  *
  * @throws KubeError, NameTaken
  */
@@ -116,8 +110,7 @@ async function refuseForeign(kind: Kind<KubeObject>, object: ChildWrite['object'
   const owner = controllerOf(present.metadata);
   const isLabelled = present.metadata.labels?.[labels.cluster] === wanted?.[labels.cluster];
   if (owner === undefined ? isLabelled : owner.uid === ownerReferences[0]?.uid) return;
-  // An object that should be gone may hang, as a Service does whose load balancer nobody takes down: nothing waits for
-  // it.
+  // Deletion of an old object can hang, as with a Service whose load balancer is never removed, so do not wait for it.
   if (isLabelled && owner?.kind === ownerReferences[0]?.kind) {
     throw new NameTaken(`${kind.kind} ${name} still belongs to a deleted RaftCluster`);
   }
@@ -131,10 +124,7 @@ export class NameTaken extends Error {
   override readonly name = 'NameTaken';
 }
 
-/**
- * Removes what others have added to a list or a selector: server-side apply would leave such a container, port or
- * label.
- */
+/** Removes external additions to lists and selectors. Server-side apply would keep such a container, port or label. */
 async function undoAdditions(
   kind: Kind<KubeObject>,
   object: KubeObject,
@@ -153,12 +143,12 @@ function isAsWanted(kind: Kind<KubeObject>, live: Stored<KubeObject>, wanted: Ku
   return isApplied(live, wanted) && holds(live, withoutSize(kind, wanted));
 }
 
-/** Whether what the operator applied last is what it wants now. */
+/** Whether the last applied state equals the desired state. */
 function isApplied(live: Stored<KubeObject>, wanted: KubeObject): boolean {
   return appliedHash(live) === appliedHash(wanted);
 }
 
-/** The hash of what shall be applied, or was: it stays the same for as long as the operator wants the same. */
+/** The hash of the desired or last applied state. It changes only when the desired state does. */
 export function appliedHash({ metadata }: KubeObject): string | undefined {
   return metadata?.annotations?.[annotations.appliedHash];
 }

@@ -1,4 +1,4 @@
-/** What is needed to carry out acts, and how an act can end. */
+/** The dependencies and possible outcomes of actions. */
 import type { KubeApi } from '../kube/types.ts';
 import type { Members } from '../members/types.ts';
 import type { Fence } from './fence.ts';
@@ -7,7 +7,7 @@ export type ActionContext = { readonly api: KubeApi; readonly members: Members; 
 
 export type Outcome =
   | { readonly kind: 'Done' }
-  /** The view on which the act was decided does not hold any more. */
+  /** The action was based on a stale view. */
   | { readonly kind: 'Superseded'; readonly why: string }
-  /** A budget or a member has said that the act must not be done at present. */
+  /** A PodDisruptionBudget or a member does not allow the action right now. */
   | { readonly kind: 'Refused'; readonly why: string };

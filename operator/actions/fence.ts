@@ -1,19 +1,19 @@
-/** Limits every write of a pass to the time in which this operator surely is the only one that acts. */
+/** Restricts the writes of a reconciliation to the period in which this process is guaranteed to be the leader. */
 import { KubeError } from '../kube/errors.ts';
 import type { Clock, Leadership } from '../kube/types.ts';
 
 export type Fence = {
-  /** Options for each write to the Kubernetes API, to be spread into its own. */
+  /** Options to spread into every Kubernetes API write. */
   readonly options: { readonly notAfterMs: number };
   /**
-   * Asks whether a call to a member may still be made; to be called before each of them.
+   * Checks that the lease is still valid. Call it before every request to a member.
    *
    * @throws KubeError `TooLate`
    */
   check(what: string): void;
 };
 
-/** Makes the fence of one pass: leadership that is won anew later is no licence for what was decided before. */
+/** Creates the fence for one reconciliation. Regaining leadership later does not authorize earlier decisions. */
 export function fenceOf(leadership: Leadership, clock: Pick<Clock, 'nowMs'>): Fence {
   const notAfterMs = leadership.validUntilMs;
   return {

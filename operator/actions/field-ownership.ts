@@ -1,15 +1,15 @@
 /**
- * Makes fields that were created by POST removable. They belong to the operator as one who updates, and a later apply
- * could never take them away. So the entry is made one of applying, as client-go's csaupgrade does it.
+ * Makes fields that were created by POST removable. They are owned by the operator's Update entry in `managedFields`,
+ * so a later apply could never remove them. This converts the entry to Apply, like client-go's csaupgrade.
  */
 import { operatorName } from '../api/names.ts';
 import type { Kind, KubeApi, KubeObject, Stored } from '../kube/types.ts';
 import type { Fence } from './fence.ts';
 
 /**
- * Converts the entry of an object; to be called before its first apply.
+ * Converts the object's `managedFields` entry. Call it before the first apply.
  *
- * @returns the object as it is then; the same when there was nothing to do
+ * @returns the updated object, or the same object if no conversion was needed
  */
 export async function upgradeManagedFields<T extends KubeObject>(
   kind: Kind<T>,

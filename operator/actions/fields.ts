@@ -1,4 +1,4 @@
-/** Tells objects of JSON from lists and from what is no object. */
+/** Distinguishes JSON objects from arrays and primitives. */
 export type Fields = Readonly<Record<string, unknown>>;
 
 export function isFields(value: unknown): value is Fields {

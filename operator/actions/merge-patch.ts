@@ -1,7 +1,7 @@
-/** Makes the JSON merge patch (RFC 7396) that turns one value into another. Pure. */
+/** Computes the JSON merge patch (RFC 7396) between two values. Pure. */
 import { type Fields, isFields } from './fields.ts';
 
-/** The patch, which is empty when both are the same. A field that is undefined counts as absent. */
+/** Returns an empty patch if the values are equal. An undefined field counts as absent. */
 export function mergePatch(before: Fields, after: Fields): Record<string, unknown> {
   const patch: Record<string, unknown> = {};
   for (const key of new Set([...Object.keys(before), ...Object.keys(after)])) {

@@ -1,6 +1,6 @@
 /**
- * Tells whether an object holds everything that it shall. Fields that the API server has added do not matter; entries
- * of lists and of selectors do, as nobody else adds to those that the operator sets. Pure.
+ * Reports whether an object contains its desired state. Extra fields added by the API server are ignored. Extra entries
+ * in lists and selectors count as differences, because only the operator should set those. Pure.
  */
 import { quantityValue } from '../api/quantity.ts';
 import { isFields } from './fields.ts';
@@ -9,10 +9,7 @@ export function holds(actual: unknown, wanted: unknown): boolean {
   return differences(actual, wanted).length === 0;
 }
 
-/**
- * Paths of the fields that are not as they shall be, such as `spec.ports[0].port`; empty when the object holds all of
- * them.
- */
+/** Paths of the fields that differ from the desired state, such as `spec.ports[0].port`. */
 export function differences(actual: unknown, wanted: unknown, path = '', isQuantity = false): readonly string[] {
   if (wanted === undefined || wanted === null) return [];
   if (Array.isArray(wanted)) {
@@ -32,7 +29,7 @@ export function differences(actual: unknown, wanted: unknown, path = '', isQuant
     });
   }
   if (wanted === actual) return [];
-  // The API server leaves out what is empty.
+  // The API server omits empty values.
   if (actual === undefined && (wanted === '' || wanted === false || wanted === 0)) return [];
   return isQuantity && sameQuantity(actual, wanted) ? [] : [path];
 }
@@ -42,7 +39,7 @@ function pathOf(path: string, key: string): string {
   return path === '' ? key : `${path}.${key}`;
 }
 
-/** A merge patch of what is wanted, with null for each key that a stranger has added to a selector. */
+/** A merge patch of the desired state, with null for each key that was added to a selector externally. */
 export function withoutAdditions(actual: unknown, wanted: unknown, isSelector = false): unknown {
   if (!isFields(wanted) || !isFields(actual)) return wanted;
   const kept = Object.entries(wanted).map(([key, value]) => [
@@ -53,7 +50,7 @@ export function withoutAdditions(actual: unknown, wanted: unknown, isSelector = 
   return Object.fromEntries([...kept, ...taken]);
 }
 
-/** The part of an object that `wanted` names; all of a list or a selector to which somebody has added. */
+/** Projects an object onto the fields in `wanted`. A list or selector with external additions is returned whole. */
 export function partNamedBy(wanted: unknown, actual: unknown): unknown {
   if (Array.isArray(wanted) && Array.isArray(actual) && wanted.length === actual.length) {
     return wanted.map((entry, index) => partNamedBy(entry, actual[index]));
@@ -67,7 +64,7 @@ export function partNamedBy(wanted: unknown, actual: unknown): unknown {
   );
 }
 
-/** Fields that select objects. With one key more they select other pods or none, and a Service leads nowhere. */
+/** Selector fields. An extra key makes them match other pods or none, which leaves a Service without endpoints. */
 const selectors: ReadonlySet<string> = new Set(['selector', 'matchLabels', 'nodeSelector']);
 
 function additions(actual: unknown, wanted: unknown): string[] {
@@ -75,7 +72,7 @@ function additions(actual: unknown, wanted: unknown): string[] {
   return Object.keys(actual).filter((key) => !(key in wanted));
 }
 
-/** Fields whose texts are quantities, of which `1Gi` and `1024Mi` are the same. */
+/** Fields that hold quantities, where `1Gi` equals `1024Mi`. */
 const quantityFields: ReadonlySet<string> = new Set(['requests', 'limits', 'sizeLimit', 'divisor']);
 
 function sameQuantity(actual: unknown, wanted: unknown): boolean {

@@ -1,6 +1,6 @@
 /**
- * Carries out one act, with the preconditions that it brings. If it was decided on a view that is no longer true,
- * whoever receives it refuses it. That is no error: the next pass looks again.
+ * Performs one action with its preconditions. The API server or member rejects an action based on a stale view. That is
+ * not an error: the next reconciliation observes the cluster again.
  */
 
 import { QuorateError } from '../../client/errors.ts';
@@ -24,10 +24,10 @@ import {
   shieldWhereAllowed,
 } from './volumes.ts';
 
-/** All acts but `Record`, which the pass itself writes, with the rest of the status. */
+/** Every action except `Record`, which the reconciler writes as part of the status. */
 export type ExternalAction = Exclude<Action, { kind: 'Record' }>;
 
-/** @throws KubeError, QuorateError when the act did not work, or nobody knows whether it did */
+/** @throws KubeError, QuorateError if the action failed or its outcome is unknown */
 export async function perform(action: ExternalAction, observed: Observed, context: ActionContext): Promise<Outcome> {
   try {
     return (await attempt(action, observed, context)) ?? { kind: 'Done' };
@@ -123,9 +123,9 @@ async function attempt(
       return;
     }
     case 'EvictPod': {
-      // The eviction names only the uid. The API server takes an eviction out of the budget before it looks at the
-      // preconditions, and gives it back minutes later: a resourceVersion, which any new label changes, would block
-      // drains meanwhile.
+      // The only precondition is the UID. The API server charges an eviction to the PodDisruptionBudget before it
+      // checks preconditions, and refunds it minutes later. A resourceVersion precondition would fail after any label
+      // change and block drains during that time.
       const { uid } = action.pod;
       const eviction = await api.evict({ namespace, name: action.pod.name }, { uid, ...fence.options });
       return eviction.outcome === 'Refused' ? { kind: 'Refused', why: eviction.message } : undefined;
@@ -153,16 +153,16 @@ async function attempt(
       return setFinalizers(observed, context, (present) => present.filter((name) => name !== foregroundFinalizer));
     case 'RemoveFinalizer':
       await shieldWhereAllowed(action.toShield, observed, context);
-      // The StatefulSets go with the RaftCluster, which owns them, so the members are told first. Members that stay must go on
-      // waiting for their quorum when a drain stops one of them.
+      // The StatefulSets are deleted with their owner, the RaftCluster, so notify the members first. Orphaned members
+      // must keep waiting for quorum when a drain stops one of them.
       if (!action.podsStay) await letStop(running(observed), context);
       return setFinalizers(observed, context, (present) => present.filter(isOther));
   }
 }
 
 /**
- * Tells the members that all of them are about to be stopped: without this the last of a quorum would wait for the
- * others to come back. A member that cannot be told waits, and its wait is bounded; nothing depends on it.
+ * Notifies the members that all of them are about to stop. Otherwise the last members of a quorum would wait for the
+ * others to return. This is best effort: a member that misses the notification waits only for a bounded time.
  */
 async function letStop(slots: readonly string[], { members, fence }: ActionContext): Promise<void> {
   fence.check('let the members stop together');
@@ -174,8 +174,8 @@ function running({ slots }: Observed): readonly string[] {
 }
 
 /**
- * Tells all founders the same record; one that was told before says so again. The first founder says which snapshot it
- * has read, and the others are held to that.
+ * Sends the same bootstrap record to all initial members; the request is idempotent. The first member reports which
+ * snapshot it read, and the others must read the same one.
  */
 async function bootstrap(
   action: Extract<Action, { kind: 'Bootstrap' }>,

@@ -1,7 +1,7 @@
-/** Tells which members to ask when a call needs a leader. */
+/** Selects the members to contact for a request that needs the leader. */
 import type { Observed } from '../observe/types.ts';
 
-/** The names of the members of this cluster that answer, the leader first. Each of the others would forward the call. */
+/** The names of this cluster's responding members, leader first. The others would forward the request. */
 export function reachableMembers({ slots, cluster, configuration }: Observed): readonly string[] {
   const clusterId = configuration?.cluster_id ?? cluster.status.clusterID;
   const answering = slots.flatMap(({ name, report }) =>

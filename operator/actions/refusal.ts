@@ -1,7 +1,4 @@
-/**
- * Tells which failures of a write are about the one object that was to be written, and what the user may do about it.
- * Pure.
- */
+/** Identifies write failures that are specific to one object, and advises the user on them. Pure. */
 import type { RefusedWrite } from '../api/refused-write.ts';
 import { stableMessage } from '../api/stable-message.ts';
 import { isKubeError } from '../kube/errors.ts';
@@ -10,15 +7,15 @@ import { NameTaken } from './children.ts';
 import { objectOf, type ResourceWrite } from './resource-writes.ts';
 
 /**
- * The refusal that a failure means. Null when it is no judgement of this object: the view was old, leadership is
- * uncertain, the API server is away. Then the pass ends, as the next write would meet the same.
+ * Converts a failure to a refusal. Returns null if the failure is not specific to the object: a stale view, uncertain
+ * leadership or an unavailable API server. The reconciliation then ends, because the next write would fail too.
  */
 export function refusalOf(write: ResourceWrite, error: unknown): RefusedWrite | null {
   const advice = adviceOn(error);
   return advice === null ? null : { ...objectOf(write), words: stableMessage(error), advice };
 }
 
-/** Whether the API server does not want this one object, and would take others. */
+/** Whether the API server rejects this particular object but would accept others. */
 export function isRefusal(error: unknown): boolean {
   return adviceOn(error) !== null;
 }
@@ -34,8 +31,8 @@ export function adviceOn(error: unknown): string | null {
 
 const advices: { readonly [Code in KubeErrorCode]?: string } = {
   Forbidden: 'Check resource quotas, admission policies and RBAC. The operator retries automatically.',
-  // An admission policy may answer so. It is not the operator's own login that failed: then its reads before would
-  // fail.
+  // An admission policy can return this code. If the operator's own credentials were invalid, the preceding reads would
+  // have failed.
   Unauthorized: 'Check the admission policies. The operator retries automatically.',
   Invalid: 'Check the spec field that configures this object. The operator retries automatically.',
   BadRequest:

@@ -1,6 +1,6 @@
 /**
- * Writes the Kubernetes events by which the user learns of the upkeep: one sentence a pass for each kind of write,
- * whatever the number of objects. Pure.
+ * Builds the Kubernetes events for resource writes: one event per kind of write and reconciliation, regardless of the
+ * number of objects. Pure.
  */
 
 import { type RefusedWrite, refusalWithAdvice } from '../api/refused-write.ts';
@@ -11,7 +11,7 @@ import { endpointSliceKind } from '../kube/kinds.ts';
 import type { ChildWrite } from './children.ts';
 import { objectOf, type ResourceWrite, type RoleLabel, type SecretIssue } from './resource-writes.ts';
 
-/** The events of what was written, in the order in which it was written. */
+/** The events for completed writes, in write order. */
 export function writeEvents(done: readonly ResourceWrite[]): readonly ActionEvent[] {
   const byVerb = Map.groupBy(done, (write) => write.verb);
   return [...byVerb].flatMap(([of, writes]) => {
@@ -20,12 +20,12 @@ export function writeEvents(done: readonly ResourceWrite[]): readonly ActionEven
   });
 }
 
-/** The event of a write that the API server refuses, with its words and with what there is to do. */
+/** The event for a refused write, with the API server's message and advice. */
 export function refusedWriteEvent(refused: RefusedWrite): ActionEvent {
   return { type: 'Warning', reason: 'WriteRefused', message: refusalWithAdvice(refused) };
 }
 
-/** The event of objects in which others have the last word while they are written. */
+/** The event for objects that an admission webhook modified during the write. */
 export function mutatedEvent(writes: readonly ChildWrite[]): ActionEvent {
   const message =
     'An admission webhook or policy modified these objects, and the operator keeps the changes: ' +
@@ -34,17 +34,16 @@ export function mutatedEvent(writes: readonly ChildWrite[]): ActionEvent {
 }
 
 /**
- * The event of a new leader. It holds the name alone, so that leadership that goes to and fro is counted in one event
- * for each member.
+ * The event for a leader change. It contains only the name, so repeated changes aggregate into one event per member.
  */
 export function leaderEvent(leader: string): ActionEvent {
   return normal('LeaderChanged', `${leader} is the leader`);
 }
 
-/** Reasons that are not told here: the act that notes them in the status tells them. */
+/** Reasons that need no event here, because the action that records them in the status emits one. */
 const reportedByAction: readonly string[] = ['QuorumLost', 'MembersDiffer', 'NoQuorumAgrees'];
 
-/** The event of a cluster that stays as it is until its user does something; null unless that, or its cause, is new. */
+/** The event for a cluster that needs user intervention; null unless the condition or its cause is new. */
 export function stalledEvent(before: RaftClusterStatus, after: RaftClusterStatus): ActionEvent | null {
   const [was, is] = [before, after].map(({ conditions }) =>
     conditions?.find(({ type, status }) => type === 'Stalled' && status === 'True'),
@@ -57,13 +56,13 @@ type WriteOf<Verb extends ResourceWrite['verb']> = Verb extends ChildWrite['verb
   ? ChildWrite
   : Extract<ResourceWrite, { verb: Verb }>;
 
-/** A sentence for each kind of write; one without a sentence does not compile. */
+/** An event builder for each kind of write. A missing one does not compile. */
 const eventBuilders: {
   readonly [Verb in ResourceWrite['verb']]: (writes: readonly WriteOf<Verb>[]) => ActionEvent | null;
 } = {
   Issue: (writes) => normal('SecretsIssued', `Issued ${listed(writes.flatMap(secretsOf))}`),
   Create: (writes) => normal('ObjectsCreated', `Created ${listed(writes.map(nameOf))}`),
-  // A change of the leader's Service is left out: it follows an election, which is told as LeaderChanged.
+  // Omit updates to the leader Service: they follow an election, which is reported as LeaderChanged.
   Change: (writes) => {
     const told = writes.filter(({ kind }) => kind.kind !== endpointSliceKind.kind);
     return told.length === 0 ? null : normal('ObjectsChanged', `Updated ${listed(told.map(withFields))}`);
@@ -90,10 +89,10 @@ function secretsOf({ names }: SecretIssue): readonly string[] {
   return names.map((name) => `Secret ${name}`);
 }
 
-/** The most fields that are named: more say no more to a reader. */
+/** The maximum number of fields to list in an event. */
 const MOST_FIELDS = 3;
 
-/** The object with the fields that differ. One without a field to name has something that shall be removed. */
+/** Names the object and its differing fields. If no field is listed, the write only removes fields. */
 function withFields(write: ChildWrite): string {
   const { fields } = write;
   if (fields.length === 0) return nameOf(write);

@@ -1,7 +1,6 @@
 /**
- * The writes of a pass beside its one act: Secrets, child objects, and the labels by which the disruption budget counts
- * pods. They keep what belongs to the cluster as it shall be. Each is written by itself, and one that the API server
- * refuses keeps none of the others waiting.
+ * The writes that a reconciliation makes in addition to its action: Secrets, child objects, and the pod labels that the
+ * PodDisruptionBudget selects. The writes are independent, so a refused one does not block the others.
  */
 
 import { labels } from '../api/names.ts';
@@ -25,7 +24,7 @@ export type RoleLabel = {
   readonly role: DesiredState['roleLabels'][string];
 };
 
-/** Pods whose label does not say what their members are. A pod that is being deleted does not count. */
+/** The pods whose role label does not match their member's role. Terminating pods are ignored. */
 export function roleLabels({ slots }: Observed, desired: Pick<DesiredState, 'roleLabels'>): readonly RoleLabel[] {
   return slots.flatMap(({ pod }) => {
     const role = pod === null ? undefined : desired.roleLabels[pod.name];
@@ -36,7 +35,7 @@ export function roleLabels({ slots }: Observed, desired: Pick<DesiredState, 'rol
 }
 
 /**
- * @returns the child object that was written; null when the write was of something else, or a deletion
+ * @returns the written child object; null for a deletion or another kind of write
  * @throws KubeError, NameTaken
  */
 export async function applyResourceWrite(
@@ -65,7 +64,7 @@ export async function applyResourceWrite(
   }
 }
 
-/** The object that a write is about; of several Secrets the first one. */
+/** The target object of a write. For a group of Secrets, this is the first one. */
 export function objectOf(write: ResourceWrite): Pick<RefusedWrite, 'kind' | 'name' | 'task'> {
   switch (write.verb) {
     case 'Issue':
@@ -86,7 +85,7 @@ export function objectOf(write: ResourceWrite): Pick<RefusedWrite, 'kind' | 'nam
 
 const tasks = { Create: 'create', Change: 'change', PutBack: 'revert', Delete: 'delete' } as const;
 
-/** A text that changes when the operator wants something else of the object: an earlier refusal says nothing of that. */
+/** A fingerprint of the desired content. When it changes, an earlier refusal no longer applies. */
 export function contentOf(write: ResourceWrite): string {
   switch (write.verb) {
     case 'Issue':

@@ -1,6 +1,6 @@
 /**
- * Makes the Secrets of a RaftCluster whose content is drawn at random or issued. They are made once, and never
- * overwritten by a guess.
+ * Creates the Secrets of a RaftCluster that hold random tokens or issued certificates. They are generated once and
+ * never overwritten on the basis of uncertain state.
  */
 import { randomBytes } from 'node:crypto';
 import {
@@ -34,37 +34,33 @@ import type { Fence } from './fence.ts';
 
 export type ReadSecret = (name: string) => Stored<Secret> | null;
 
-/** What the certificates depend on in addition to the RaftCluster. */
+/** The inputs to certificates other than the RaftCluster. */
 export type Surroundings = {
   readonly nowMs: number;
-  /** The domain of the Kubernetes cluster's DNS. */
+  /** The DNS domain of the Kubernetes cluster. */
   readonly clusterDomain: string;
 };
 
-/** How many random bytes make a token. */
 const TOKEN_BYTES = 32;
 const uses = ['peer', 'client'] as const;
 type Use = (typeof uses)[number];
 
-/**
- * Secrets that belong together: the token for administrative calls, or the authority of a use and the certificate that
- * it signs.
- */
+/** Secrets that are written together: the admin token, or the peer or client CA and the certificate that it signs. */
 export type SecretGroup = 'token' | Use;
 
 export type DueSecrets = {
   readonly group: SecretGroup;
-  /** The names of those Secrets that are missing or due for renewal; never empty. */
+  /** The names of the Secrets that are missing or due for renewal; never empty. */
   readonly names: readonly string[];
 };
 
 export type SecretsState = {
   readonly due: readonly DueSecrets[];
-  /** The certificates that are still good, as the status names them. */
+  /** The certificates that are still valid, as listed in the status. */
   readonly certificates: { name: string; notAfter: string }[];
 };
 
-/** Finds what is missing or due. Pure: only `writeSecrets` issues anything. */
+/** Finds the Secrets that are missing or due for renewal. Pure: only `writeSecrets` issues them. */
 export function checkSecrets(cluster: RaftCluster, read: ReadSecret, around: Surroundings): SecretsState {
   const { name } = cluster.metadata;
   const due: DueSecrets[] = [];
@@ -88,8 +84,8 @@ export function checkSecrets(cluster: RaftCluster, read: ReadSecret, around: Sur
 }
 
 /**
- * Writes the Secrets of a group that are due. They are read anew first, as a cache that is behind would have a token
- * drawn twice.
+ * Writes the due Secrets of a group. It rereads them first, because a stale cache could cause a token to be generated
+ * twice.
  *
  * @throws KubeError
  */
@@ -119,14 +115,17 @@ export async function writeSecrets(
   );
   // The template gets a write of its own, so that an invalid label never blocks a renewal.
   if (!isCaChanged && !isCertificateChanged) return applyTemplate(cluster, present.values(), api, fence);
-  // The authority is written first: a certificate whose authority was lost on the way could not be followed by another.
+  // Write the CA first: if it were lost after the certificate was written, the certificate could not be renewed.
   if (isCaChanged) await write(cluster, caSecret(name, group), 'Opaque', ca, read, api, fence);
   if (isCertificateChanged) {
     await write(cluster, tlsSecret(name, group), 'kubernetes.io/tls', certificate, read, api, fence);
   }
 }
 
-/** Whether a deleted RaftCluster has let the Secret go, with its pods. Without an owner it would outlive every other of this name. */
+/**
+ * Whether the Secret was orphaned along with the pods of a deleted RaftCluster. Without a new owner it would never be
+ * garbage collected.
+ */
 function isLetGo(secret: Stored<Secret> | null): boolean {
   return (
     secret !== null &&
@@ -182,14 +181,14 @@ function currentOf({ metadata: { name } }: RaftCluster, use: Use, read: ReadSecr
   };
 }
 
-/** When the certificate ends, as RFC 3339 writes it. */
+/** The certificate's expiry time in RFC 3339 format. */
 function endOf({ certificate }: CurrentCertificates): string {
   return new Date(notAfterMs(certificate!['tls.crt'])).toISOString();
 }
 
 /**
- * The names in the certificate. One certificate serves all members, whatever their ordinals; clients come by the names
- * of Services, too.
+ * The certificate's subject alternative names. All members share one certificate, regardless of ordinal. Clients also
+ * connect through the Service names.
  */
 function hostsOf({ metadata, spec }: RaftCluster, use: Use, clusterDomain: string): readonly string[] {
   const { name, namespace } = metadata;
@@ -230,7 +229,7 @@ async function write(
     return;
   }
   const { uid, resourceVersion } = present.metadata;
-  // Keys that are no longer wanted are taken out, as `next.key` is once that authority signs.
+  // Remove obsolete keys, such as `next.key` after that CA has become the signer.
   const gone = Object.keys(present.data ?? {}).filter((key) => !(key in data));
   const patch = { data: { ...data, ...Object.fromEntries(gone.map((key) => [key, null])) } };
   await api.patch(secretKind, { namespace: cluster.metadata.namespace, name }, patch, {

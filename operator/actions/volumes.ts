@@ -1,4 +1,4 @@
-/** The acts on volumes, which are the only ones that can lose data. */
+/** Actions on volumes. These are the only actions that can lose data. */
 import { annotations, argoCdProtection } from '../api/names.ts';
 import type { Action, VolumeRef } from '../decide/types.ts';
 import { isKubeError } from '../kube/errors.ts';
@@ -17,11 +17,11 @@ export async function markVolume(
 ): Promise<undefined> {
   const marks = {
     [annotations.incarnation]: action.incarnation,
-    // A null removes an annotation that an earlier incarnation has left.
+    // Null removes an annotation left by an earlier incarnation.
     [annotations.clusterId]: action.clusterId,
     [annotations.memberId]: action.memberId === null ? null : String(action.memberId),
     [annotations.restoredFrom]: action.restoredFrom,
-    // A volume that is adopted is this RaftCluster's from now on.
+    // An adopted volume now belongs to this RaftCluster.
     [annotations.ownerUid]: observed.cluster.metadata.uid,
     [annotations.home]: `${observed.cluster.metadata.namespace}/${observed.cluster.metadata.name}`,
     ...argoCdProtection,
@@ -30,10 +30,7 @@ export async function markVolume(
   await api.patch(persistentVolumeClaimKind, nameOf(action, observed), patch, { ...only(action), ...fence.options });
 }
 
-/**
- * Deletes a volume. Immediately before, it checks once more that no member has this incarnation and that this is still
- * its volume.
- */
+/** Deletes a volume after rechecking that it still holds this incarnation and that no member has the incarnation. */
 export async function deleteVolume(
   action: Of<'DeleteVolume'>,
   observed: Observed,
@@ -56,10 +53,7 @@ export async function deleteVolume(
   return;
 }
 
-/**
- * Deletes a volume if it was made for this RaftCluster, and nothing has been written into its object since it was
- * looked at.
- */
+/** Deletes a volume if it was created for this RaftCluster and its claim has not changed since it was observed. */
 export async function disposeVolume(
   action: Of<'DisposeVolume'>,
   observed: Observed,
@@ -98,9 +92,9 @@ export async function shieldVolumes(
 }
 
 /**
- * Shields volumes from Argo CD, but for those of which the API server or an admission policy forbids it.
+ * Protects volumes from Argo CD, skipping those for which the API server or an admission policy forbids the change.
  *
- * @throws KubeError when it may work the next time: an unshielded volume could be lost
+ * @throws KubeError if a retry may succeed, because an unprotected volume could be lost
  */
 export async function shieldWhereAllowed(
   volumes: readonly VolumeRef[],

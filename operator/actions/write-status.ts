@@ -1,4 +1,4 @@
-/** Writes the status of a RaftCluster when it says something new. */
+/** Writes the status of a RaftCluster if it has changed. */
 import type { RaftCluster, RaftClusterStatus } from '../api/types.ts';
 import type { KubeApi } from '../kube/types.ts';
 import { raftClusterKind } from '../observe/cluster-kind.ts';
@@ -7,8 +7,8 @@ import { type Fields, isFields } from './fields.ts';
 import { mergePatch } from './merge-patch.ts';
 
 /**
- * @returns the cluster with the new status; null when there was nothing to write
- * @throws KubeError; `Conflict` when the RaftCluster has changed since it was read
+ * @returns the cluster with the new status; null if no write was needed
+ * @throws KubeError; `Conflict` if the RaftCluster changed since it was read
  */
 export async function writeStatus(
   cluster: RaftCluster,
@@ -28,7 +28,10 @@ export async function writeStatus(
   };
 }
 
-/** Whether the status has to be written. A time alone is no news: each pass would write it, and wake the next one. */
+/**
+ * Whether the status needs a write. Timestamps are ignored: otherwise every reconciliation would write the status and
+ * trigger the next one.
+ */
 export function differs(before: RaftClusterStatus, after: RaftClusterStatus): boolean {
   return Object.keys(mergePatch(timeless(before), timeless(after))).length > 0;
 }
@@ -43,10 +46,7 @@ function timeless(status: RaftClusterStatus): RaftClusterStatus {
   };
 }
 
-/**
- * The fields that were written down but are not there. An API server leaves out, without a word, what its
- * CustomResourceDefinition does not know.
- */
+/** The fields that were written but not stored. The API server silently prunes fields that are missing from the CRD. */
 export function fieldsNotKept(written: Fields, kept: Fields, path = 'status'): readonly string[] {
   return Object.entries(written).flatMap(([key, value]) => {
     const found = kept[key];

@@ -1,7 +1,7 @@
-/** Whether the log of a cluster shall be archived now. */
+/** Determines whether a cluster's log should be archived now. */
 import type { RaftCluster } from './types.ts';
 
-/** It begins with the first backup: before, nothing leads to the log. */
+/** Archiving starts after the first backup, because the log is useless without one. */
 export function archivesLog({ spec, status }: Pick<RaftCluster, 'spec' | 'status'>): boolean {
   return spec.backup?.continuous === true && status.backup?.lastProved !== undefined && spec.replicas > 0;
 }

@@ -1,4 +1,4 @@
-/** Where backups lie, as objects of the operator say it: a bucket, a container or a volume, and the keys that encrypt them. */
+/** The backup location in the operator's resources: a bucket, container or volume, and the encryption keys. */
 import { z } from 'zod';
 import { rules } from './rules.ts';
 
@@ -91,7 +91,7 @@ const destination = z
     }),
   );
 
-/** The fields of every object that names backups: extend it. */
+/** The base schema of every object that refers to backups. */
 export const backupLocation = z.object({
   destination: destination.describe('Location of the backups. Set exactly one of s3, azure and volume.'),
   serviceAccountName: z
@@ -116,14 +116,17 @@ type NamedLocation = {
   [Kind in keyof Destination]-?: { readonly kind: Kind; readonly location: NonNullable<Destination[Kind]> };
 }[keyof Destination];
 
-/** The one place that a destination names. Whoever treats places differently asks here: the compiler tells them of a new kind. */
+/** The single location that a destination sets. Switch on the result, so that the compiler flags a new kind. */
 export function namedLocation(destination: Destination): NamedLocation {
   const [named] = Object.entries(destination).filter(([, location]) => location !== undefined);
   const [kind, location] = named!;
   return { kind, location } as NamedLocation;
 }
 
-/** The address of a bucket or container, as `quorate backup` takes it; of a volume, which has one only in a pod, its claim and folder. */
+/**
+ * The address of a bucket or container in `quorate backup` syntax. For a volume, which has an address only inside a
+ * pod, returns the claim and directory.
+ */
 export function addressOf(destination: Destination): string {
   const { kind, location } = namedLocation(destination);
   switch (kind) {

@@ -1,6 +1,6 @@
 /**
- * Backups on Kubernetes: what a RaftCluster asks for, and the kind RaftBackup. Each run is an object of it, made by
- * schedule or by a user.
+ * The backup API: `spec.backup` of a RaftCluster, and the RaftBackup resource. Each backup run is a RaftBackup, created
+ * by the schedule or by a user.
  */
 import { z } from 'zod';
 import { backupLocation } from './backup-destination.ts';
@@ -53,7 +53,7 @@ export const raftBackupSpec = z
   })
   .meta(rules({ rule: 'self == oldSelf', message: 'a RaftBackup is immutable: create a new one' }));
 
-/** The Job and the label of its pods are named after it. */
+/** The name of a RaftBackup must be valid as a Job name and a pod label. */
 export const raftBackupRules: Record<string, unknown> = rules({
   rule: "self.metadata.name.size() <= 63 && !self.metadata.name.contains('.')",
   message: 'metadata.name must be at most 63 characters without dots: the Job is named after it',

@@ -1,21 +1,21 @@
-/** Tells what a deletion means to a RaftCluster: one that is protected lives on as before, though it can never be taken back. */
+/** The deletion state of a RaftCluster. A protected one keeps running, although the deletion cannot be undone. */
 
-/** A RaftCluster, also one whose spec is read as it is stored. */
+/** A RaftCluster with a parsed or unparsed spec. */
 type Deletable = {
   readonly metadata: { readonly deletionTimestamp?: string };
   readonly spec: { readonly deletionProtection?: boolean };
 };
 
-/** Whether the RaftCluster goes, and its members with it. */
+/** Whether the RaftCluster and its members are being deleted. */
 export function isLeaving({ metadata, spec }: Deletable): boolean {
   return metadata.deletionTimestamp !== undefined && spec.deletionProtection !== true;
 }
 
-/** Whether somebody has deleted the RaftCluster, and only its protection keeps it. */
+/** Whether the RaftCluster was deleted and only deletion protection keeps it. */
 export function isHeldBack({ metadata, spec }: Deletable): boolean {
   return metadata.deletionTimestamp !== undefined && spec.deletionProtection === true;
 }
 
-/** The one thing that the plan of such a RaftCluster always waits for. */
+/** The permanent blocker in the plan of such a RaftCluster. */
 export const heldBack =
   'the RaftCluster was deleted but has deletion protection: set spec.deletionProtection to false to finish the deletion';

@@ -1,9 +1,9 @@
-/** The cluster that a RaftCluster follows by `spec.bootstrap.follow`, until it has taken over. */
+/** The source cluster that a standby replicates through `spec.bootstrap.follow` until switchover. */
 import type { RaftCluster } from './types.ts';
 
 export type SourceToFollow = NonNullable<NonNullable<RaftCluster['spec']['bootstrap']>['follow']>;
 
-/** Null for a cluster that follows none, or cannot at present. One that has taken over never follows by this field again. */
+/** Null if the cluster has no source or cannot follow right now. After a switchover the field is ignored. */
 export function sourceToFollow({ spec, status }: Pick<RaftCluster, 'spec' | 'status'>): SourceToFollow | null {
   if (status.hasFormed !== true || status.follow?.state === 'TakenOver' || spec.replicas === 0) return null;
   return spec.bootstrap?.follow ?? null;

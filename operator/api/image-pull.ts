@@ -1,4 +1,4 @@
-/** Whether the reason of a waiting container means that the kubelet cannot get its image. */
+/** Whether a container's waiting reason means that the kubelet cannot pull its image. */
 export function isImagePullFailure(waitingReason: string): boolean {
   return /^(ErrImage|ImagePull|InvalidImageName)/.test(waitingReason);
 }

@@ -1,7 +1,4 @@
-/**
- * The names that the operator gives to the objects of a RaftCluster, and the labels and annotations by which it knows
- * them.
- */
+/** The names, labels and annotations of the objects that the operator creates for a RaftCluster. */
 
 /**
  * The StatefulSets of a RaftCluster. `Voters` is named NAME; `Readers` is named NAME-read, and its members stay
@@ -10,67 +7,68 @@
 export type SetName = 'Voters' | 'Readers';
 
 export const labels = {
-  /** The name of the RaftCluster, on every object of it. */
+  /** On all of a cluster's objects: the name of the RaftCluster. */
   cluster: 'quorate.dev/cluster',
   /** The namespace of the RaftCluster, on the Secret of a RaftUser in another namespace. */
   clusterNamespace: 'quorate.dev/cluster-namespace',
   /** `voters` or `readers`; on pods, volumes and StatefulSets. */
   set: 'quorate.dev/set',
-  /** `voter` or `learner`, on a pod while its member is that: what the PodDisruptionBudget counts. */
+  /** On member pods: the current role, `voter` or `learner`. The PodDisruptionBudget selects on it. */
   role: 'quorate.dev/role',
-  /** What a pod of the cluster does that is no member, such as `restore`. */
+  /** On non-member pods: their task, such as `restore`. */
   task: 'quorate.dev/task',
-  /** The name of the RaftBackup, on the pods of its Job. They have no label `cluster`, since no member is in them. */
+  /** On backup pods: the name of the RaftBackup. These pods run no member, so they have no `cluster` label. */
   backup: 'quorate.dev/backup',
   name: 'app.kubernetes.io/name',
   instance: 'app.kubernetes.io/instance',
   managedBy: 'app.kubernetes.io/managed-by',
 } as const;
 
-/** Value of the labels `name` and `managedBy`, and the manager of fields that the operator applies. */
+/** The value of the `name` and `managedBy` labels, and the operator's field manager. */
 export const operatorName = 'quorate';
 
-/** On the operator's pods, whatever its release is called. */
+/** On the operator's pods, regardless of the release name. */
 export const operatorPodLabels = { 'app.kubernetes.io/component': 'operator' } as const;
-/** Kubernetes itself gives each namespace this label, with its name. */
+/** Kubernetes sets this label on every namespace to the namespace's name. */
 export const operatorNamespaceLabel = 'kubernetes.io/metadata.name';
 
 export const annotations = {
-  /** On pods: the hash of the template that they were made from. */
+  /** On pods: the hash of the template that they were created from. */
   templateHash: 'quorate.dev/template-hash',
   /** On pods: the image that the operator requested. An admission webhook may rewrite the one in the container. */
   image: 'quorate.dev/image',
-  /** On child objects: the hash of what the operator has applied. */
+  /** On child objects: the hash of the last applied state. */
   appliedHash: 'quorate.dev/applied-hash',
-  /** On volumes: the incarnation of the member whose data is in them. */
+  /** On volumes: the incarnation of the member whose data they hold. */
   incarnation: 'quorate.dev/incarnation',
   clusterId: 'quorate.dev/cluster-id',
   memberId: 'quorate.dev/member-id',
-  /** On volumes: the uid of the RaftCluster that they were made for. */
+  /** On volumes: the UID of the RaftCluster that they were created for. */
   ownerUid: 'quorate.dev/owner-uid',
-  /** On volumes: `true` when they are kept after their member was scaled away. */
+  /** On volumes: `true` if they were retained after a scale-down. */
   released: 'quorate.dev/released',
-  /** On volumes: NAMESPACE/NAME of the RaftCluster, by which the members have their addresses. */
+  /** On volumes: NAMESPACE/NAME of the RaftCluster, which determines the members' addresses. */
   home: 'quorate.dev/home',
-  /** On volumes: a digest of the `bootstrap.restore` that their cluster has begun with, so that the same one adopts them. */
+  /**
+   * On volumes: a digest of the cluster's `bootstrap.restore`, so that a RaftCluster with the same source adopts them.
+   */
   restoredFrom: 'quorate.dev/restored-from',
-  /** On the pods of founders: the snapshot that they begin with. On the one that restores an archive: which. */
+  /** On initial members' pods: the snapshot to restore. On the restorer pod: the archive to restore. */
   snapshot: 'quorate.dev/snapshot',
-  /** On RaftBackups: the time of the schedule that they were made for. */
+  /** On RaftBackups: their scheduled time. */
   backupDue: 'quorate.dev/backup-due',
-  /** On the template of a StatefulSet, and on pods: when `kubectl rollout restart` was last asked for. */
+  /** On pod templates and pods: the time of the last `kubectl rollout restart`. */
   kubectlRestartedAt: 'kubectl.kubernetes.io/restartedAt',
-  /** On pods: `spec.restartedAt`, so that a change of it makes them outdated. */
+  /** On pods: `spec.restartedAt`. Changing it makes them outdated. */
   restartedAt: 'quorate.dev/restarted-at',
   /** On generated Secrets: the label and annotation keys that come from a `secretTemplate`. */
   templateKeys: 'quorate.dev/template-keys',
 } as const;
 
 /**
- * On volumes: annotations that make Argo CD leave them alone. Without these it takes each object that has the label
- * `instance` and no owner for one of its Application of that name, and deletes it as soon as the StatefulSet is gone,
- * since git does not have it. Other tools know their objects by lists of their own (Flux, Helm) or by labels that
- * nobody else sets.
+ * On volumes: annotations that keep Argo CD from deleting them. Argo CD assigns any ownerless object with the
+ * `instance` label to the Application of that name. Since the volumes are not in Git, it would prune them once the
+ * StatefulSet is gone. Other tools track objects in their own inventory (Flux, Helm) or with their own labels.
  */
 export const argoCdProtection = {
   'argocd.argoproj.io/sync-options': 'Prune=false,Delete=false',
@@ -79,7 +77,7 @@ export const argoCdProtection = {
 
 /** The name of the member's container in its pod. */
 export const memberContainer = 'member';
-/** The name of the container in a pod that has a task. */
+/** The name of the container in a non-member pod. */
 export const commandContainer = 'command';
 
 export const ports = { client: 2379, peer: 2380, health: 2381 } as const;
@@ -88,8 +86,8 @@ export const setName = (cluster: string, set: SetName): string => (set === 'Vote
 export const podName = (cluster: string, set: SetName, ordinal: number): string =>
   `${setName(cluster, set)}-${ordinal}`;
 /**
- * Where the member of this name lives; null for one that the operator has not made, as a learner in another region, which
- * it leaves alone.
+ * Parses a member's name into its set and ordinal. Returns null for a member that the operator does not manage, such as
+ * a learner in another region.
  */
 export function parsePodName(
   cluster: string,
@@ -105,34 +103,34 @@ export function parsePodName(
 /** The name of the claim template of both StatefulSets. */
 export const dataClaim = 'data';
 export const volumeName = (pod: string): string => `${dataClaim}-${pod}`;
-/** The headless Service, which publishes addresses of pods that are not ready, too, since readiness needs peers. */
+/** The headless Service. It also publishes unready pods, because members need their peers to become ready. */
 export const peerService = (cluster: string): string => `${cluster}-peers`;
 export const clientService = (cluster: string): string => cluster;
 export const leaderService = (cluster: string): string => `${cluster}-leader`;
 export const readService = (cluster: string): string => `${cluster}-read`;
-/** The Deployment that restores an archive for the founders. */
+/** The Deployment that restores an archive for the initial members. */
 export const restorer = (cluster: string): string => `${cluster}-restore`;
-/** The name of what monitors a cluster: its PodMonitor, PrometheusRule and GrafanaDashboard. */
+/** The name of a cluster's PodMonitor, PrometheusRule and GrafanaDashboard. */
 export const monitor = (cluster: string): string => cluster;
-/** The Secret with the token for administrative calls, under the key `token`. */
+/** The Secret that holds the admin token under the key `token`. */
 export const adminTokenSecret = (cluster: string): string => `${cluster}-admin-token`;
-/** The Secret of an authority, with the keys ca.crt and ca.key. */
+/** The Secret of a CA, with the keys ca.crt and ca.key. */
 export const caSecret = (cluster: string, use: 'peer' | 'client'): string => `${cluster}-${use}-ca`;
 /** The Secret that pods mount, with the keys tls.crt, tls.key and ca.crt. */
 export const tlsSecret = (cluster: string, use: 'peer' | 'client'): string => `${cluster}-${use}-tls`;
-/** The Secret by which the application of a RaftUser logs in. */
+/** The Secret that holds the credentials of a RaftUser. */
 export const userSecret = (user: string, given: string | undefined): string => given ?? `${user}-quorate`;
-/** The ServiceAccount of pods that take backups. */
+/** The ServiceAccount of backup pods. */
 export const backupAccount = (cluster: string): string => `${cluster}-backup`;
 /** The Deployment that archives the log. */
 export const logArchiver = (cluster: string): string => `${cluster}-log-archiver`;
-/** The Deployment that has the cluster follow another one. */
+/** The Deployment that replicates the source cluster into a standby. */
 export const follower = (cluster: string): string => `${cluster}-follower`;
-/** The host name of a pod. The cluster domain is left out: the resolver's search list adds it, whatever it is. */
+/** The host name of a pod. It omits the cluster domain, which the resolver's search list supplies. */
 export const podHost = (cluster: string, namespace: string, pod: string): string =>
   `${pod}.${peerService(cluster)}.${namespace}.svc`;
 
-/** A selector of the pods of one StatefulSet, as Kubernetes writes it. */
+/** The label selector string for the pods of one StatefulSet. */
 export const podSelector = (cluster: string, set: SetName): string =>
   `${labels.cluster}=${cluster},${labels.set}=${setLabel(set)}`;
 export const setLabel = (set: SetName): 'voters' | 'readers' => (set === 'Voters' ? 'voters' : 'readers');

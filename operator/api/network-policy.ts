@@ -1,8 +1,10 @@
-/** `spec.networkPolicy` of a RaftCluster: who may use the client port, in the words of a NetworkPolicy. */
+/** `spec.networkPolicy`: the peers that may use the client port, in NetworkPolicy syntax. */
 import { z } from 'zod';
 import { rules } from './rules.ts';
 
-/** Typed, unlike what is handed to pods: kubectl refuses a misspelt field, without which more would pass than was meant. */
+/**
+ * Typed, unlike the fields passed through to pods, so that kubectl rejects a typo that would allow too much traffic.
+ */
 const labelSelector = z.object({
   matchLabels: z
     .record(z.string(), z.string())

@@ -1,4 +1,4 @@
-/** Fields that are an amount as Kubernetes writes it, such as 256Mi. */
+/** Schemas for Kubernetes quantities, such as 256Mi. */
 import { z } from 'zod';
 import { quantityCompare, rules } from './rules.ts';
 
@@ -7,7 +7,7 @@ const quantity = z
   .max(20)
   .regex(/^[0-9]+(\.[0-9]+)?(Ki|Mi|Gi|Ti|Pi|k|M|G|T|P)?$/);
 
-/** @param field the field's name in the message */
+/** @param field the field name for the error message */
 export function quantityBetween(field: string, min: string, max: string): z.ZodString {
   return quantity.meta(
     rules({

@@ -1,4 +1,4 @@
-/** Reads and writes quantities of Kubernetes, such as `1536Ki` or `100m` (k8s.io/apimachinery, pkg/api/resource). */
+/** Parses and formats Kubernetes quantities, such as `1536Ki` or `100m` (k8s.io/apimachinery, pkg/api/resource). */
 
 const suffixes: Readonly<Record<string, number>> = {
   n: 1e-9,
@@ -21,7 +21,7 @@ const suffixes: Readonly<Record<string, number>> = {
 
 const pattern = /^([+-]?(?:\d+\.?\d*|\.\d+))(?:([eE][+-]?\d+)|(n|u|m|k|M|G|T|P|E|Ki|Mi|Gi|Ti|Pi|Ei))?$/;
 
-/** The value of a quantity, in bytes or cores; null when the text is none. */
+/** The value of a quantity in bytes or cores; null if the text is invalid. */
 export function quantityValue(text: string): number | null {
   const match = pattern.exec(text);
   if (match === null) return null;
@@ -29,7 +29,7 @@ export function quantityValue(text: string): number | null {
   return exponent === undefined ? Number(digits) * suffixes[suffix ?? '']! : Number(`${digits}${exponent}`);
 }
 
-/** A number of bytes as a quantity, in the largest unit that says it exactly. */
+/** Formats a byte count as a quantity, using the largest exact unit. */
 export function bytesText(bytes: number): string {
   const unit = ['Ti', 'Gi', 'Mi', 'Ki'].find((one) => bytes > 0 && bytes % suffixes[one]! === 0) ?? '';
   return `${bytes / suffixes[unit]!}${unit}`;

@@ -1,19 +1,18 @@
-/** A write that the API server refuses, and how it is told wherever users read of it. */
+/** A write that the API server refuses, and its user-facing messages. */
 import { wholeSentence } from './sentence.ts';
 
 /**
- * An object that the API server does not let the operator write as it shall be: because of an admission webhook, a
- * quota, a role, or because its kind is gone. Members and volumes are not among these objects. Everything that does not
- * depend on the object goes on.
+ * An object that the operator cannot write because of an admission webhook, a quota, RBAC or a missing CRD. Members and
+ * volumes are not covered by this type. Work that does not depend on the object continues.
  */
 export type RefusedWrite = {
   /** Kind and name of the object. */
   readonly kind: string;
   readonly name: string;
   readonly task: 'create' | 'change' | 'revert' | 'delete' | 'issue' | 'label';
-  /** The words of the API server, without parts that differ each time. */
+  /** The API server's message, without parts that vary between attempts. */
   readonly words: string;
-  /** A sentence that says what the user may do. */
+  /** Advice for the user, as a sentence. */
   readonly advice: string;
 };
 
@@ -22,15 +21,12 @@ export function refusalText({ kind, name, task, words }: RefusedWrite): string {
   return `could not ${task} ${kind} ${name}: ${words}`;
 }
 
-/** The refusal as a sentence, and then what there is to do about it. */
+/** The refusal as a sentence, followed by the advice. */
 export function refusalWithAdvice(refused: RefusedWrite): string {
   return `${wholeSentence(refusalText(refused))} ${refused.advice}`;
 }
 
-/**
- * Whether the refusal leaves the disruption budget otherwise than it shall be. A budget that should only be removed
- * protects as before.
- */
+/** Whether the refusal leaves the disruption budget out of date. A budget that cannot be deleted still protects. */
 export function isOfBudget({ kind, task }: RefusedWrite): boolean {
   return kind === 'PodDisruptionBudget' && task !== 'delete';
 }

@@ -1,4 +1,4 @@
-/** Tells where the snapshot that a cluster is formed from lies in the pods of its founders. */
+/** Locates the bootstrap snapshot in the pods of the initial members. */
 import type { RaftCluster } from './types.ts';
 
 export type Restore = NonNullable<NonNullable<RaftCluster['spec']['bootstrap']>['restore']>;
@@ -8,10 +8,10 @@ export const restoreDirectory = '/restore';
 /** The path of a snapshot that was fetched from a URL, or converted from a volume. */
 export const fetchedSnapshot: string = `${restoreDirectory}/snapshot`;
 
-/** The container that fetches it, by `quorate snapshot fetch URL`. */
+/** The container that runs `quorate snapshot fetch URL`. */
 export const fetchContainer = 'quorate-restore';
 
-/** The field `snapshot_path` of the founding record; null for a cluster that begins empty. */
+/** The `snapshot_path` of the bootstrap record; null for a cluster that starts empty. */
 export function snapshotPath(cluster: RaftCluster): string | null {
   const restore = cluster.spec.bootstrap?.restore;
   if (restore?.volume !== undefined && restore.goOn !== true) return `${restoreDirectory}/${restore.volume.path}`;
@@ -19,9 +19,9 @@ export function snapshotPath(cluster: RaftCluster): string | null {
 }
 
 /**
- * The snapshot that founders take, as an annotation of their pods names it; null for a cluster that begins empty.
+ * The initial members' snapshot, as named in their pod annotation; null for a cluster that starts empty.
  *
- * @param restoredUrl where an archive was restored to
+ * @param restoredUrl the URL of the snapshot restored from an archive
  */
 export function snapshotSource({ spec }: Pick<RaftCluster, 'spec'>, restoredUrl: string | null): string | null {
   const restore = spec.bootstrap?.restore;
@@ -31,17 +31,17 @@ export function snapshotSource({ spec }: Pick<RaftCluster, 'spec'>, restoredUrl:
     : `${restore.volume.claimName}/${restore.volume.path}`;
 }
 
-/** The archive to begin with; null once the cluster has formed, and for one that begins otherwise. */
+/** The archive to restore; null after bootstrap or if the cluster has no archive source. */
 export function archiveToRestore({ spec, status }: Pick<RaftCluster, 'spec' | 'status'>): ArchiveToRestore | null {
   return status.hasFormed === true ? null : (spec.bootstrap?.restore?.archive ?? null);
 }
 
-/** Names an archive in the annotation of the pod that restores it: one for an archive that was corrected since does not count. */
+/** Identifies an archive in the restorer pod's annotation, so that a pod for an outdated spec is ignored. */
 export function archiveText(archive: ArchiveToRestore): string {
   return JSON.stringify(archive);
 }
 
-/** Whether founders would have nothing to begin with before the archive is restored. Those that are written down have it. */
+/** Whether bootstrap must wait for the archive restore. Initial members that are already recorded have the snapshot. */
 export function needsArchive(cluster: Pick<RaftCluster, 'spec' | 'status'>): boolean {
   return archiveToRestore(cluster) !== null && cluster.status.founding === undefined;
 }

@@ -1,18 +1,14 @@
 /**
- * Writes rules and other extensions into the schema of the CRD, which zod cannot say of a field: rules in CEL, which
- * the API server checks itself, and how lists are merged
- * (https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/).
+ * CRD schema extensions that zod cannot express: CEL validation rules, which the API server enforces, and list merge
+ * strategies (https://kubernetes.io/docs/tasks/extend-kubernetes/custom-resources/custom-resource-definitions/).
  */
 
 export type Rule = {
-  /**
-   * The rule in CEL. `self` is the value, `oldSelf` the one before an update; a rule with `oldSelf` is not asked on
-   * create.
-   */
+  /** The CEL expression. `self` is the new value and `oldSelf` the previous one. Rules with `oldSelf` skip creation. */
   readonly rule: string;
-  /** A sentence for whoever wrote the object that breaks the rule. */
+  /** The error message for an object that violates the rule. */
   readonly message: string;
-  /** The field that the error names, below the value that the rule stands at. */
+  /** The field that the error refers to, relative to the value that carries the rule. */
   readonly fieldPath?: string;
 };
 
@@ -22,8 +18,8 @@ export function rules(...list: readonly Rule[]): Record<string, unknown> {
 }
 
 /**
- * Extensions for the `.meta()` of an array: elements are known by these fields, so that two owners can each apply their
- * own.
+ * Extensions for the `.meta()` of an array. They key its elements by these fields, so that several field managers can
+ * each apply their own elements.
  */
 export function listMap(...keys: readonly string[]): Record<string, unknown> {
   return { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': keys };

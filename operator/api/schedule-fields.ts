@@ -1,8 +1,8 @@
-/** The fields by which users tell when something is due: a schedule in the five fields of cron, and its time zone. */
+/** Schemas for a five-field cron schedule and its time zone. */
 import { z } from 'zod';
 import { rules } from './rules.ts';
 
-/** The five fields of cron. What it lets pass and names no time, as the 31st of February, a condition tells. */
+/** Matches five cron fields. A condition reports schedules that match but never fire, such as February 31. */
 const pattern: string = (() => {
   const field = (value: string): string => {
     const part = `([*](/[1-9][0-9]*)?|${value}(-${value}(/[1-9][0-9]*)?)?)`;
@@ -14,8 +14,8 @@ const pattern: string = (() => {
 })();
 
 /**
- * @param name the field's name in the message
- * @param example a schedule that suits the field
+ * @param name the field name for the error message
+ * @param example a suitable schedule for the field
  */
 export function scheduleField(name: string, example: string): z.ZodString {
   return z
@@ -29,7 +29,7 @@ export function scheduleField(name: string, example: string): z.ZodString {
     );
 }
 
-/** @param name the field's name in the message */
+/** @param name the field name for the error message */
 export function timeZoneField(name: string): z.ZodString {
   return z
     .string()

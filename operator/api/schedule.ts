@@ -1,17 +1,17 @@
-/** When something is due by a schedule as in cron, in a time zone, with its summer time. */
+/** Evaluates a cron schedule in a time zone, including daylight saving time. */
 import { Cron } from 'croner';
 
 export type Schedule = { readonly schedule: string; readonly timeZone: string };
 
 /**
- * `Never`: the CRD lets a schedule pass that names no time, as the 31st of February, and a zone that this Node does not
- * know. It is no error that is thrown, since that would end the pass over a cluster, and nobody would look after it.
+ * `Never`: the CRD accepts schedules that never fire, such as February 31, and time zones that this Node version does
+ * not know. Throwing an error instead would abort every reconciliation and leave the cluster unmanaged.
  */
 export type NextTime =
   | { readonly kind: 'At'; readonly timeMs: number }
   | { readonly kind: 'Never'; readonly problem: string };
 
-/** The first time after another one. */
+/** The first scheduled time after `afterMs`. */
 export function nextTime({ schedule, timeZone }: Schedule, afterMs: number): NextTime {
   const subject = `${schedule} (${timeZone})`;
   try {

@@ -1,16 +1,16 @@
 /** Builds the sentences of conditions and events. Pure. */
 
-/** The text with one full stop at its end, whatever it ended with. */
+/** Ends the text with exactly one period. */
 export function sentence(text: string): string {
   return `${text.trim().replace(/[.\s]+$/, '')}.`;
 }
 
-/** The text with a capital at its beginning and one full stop at its end. */
+/** Capitalizes the text and ends it with exactly one period. */
 export function wholeSentence(text: string): string {
   return capitalized(sentence(text));
 }
 
-/** The text with a capital at its beginning. Names (spec.version, db-0) keep their letters. */
+/** Capitalizes the text, unless it starts with a name such as spec.version or db-0. */
 export function capitalized(text: string): string {
   return /^\S*[-.\d]\w/.test(text) ? text : `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
@@ -20,7 +20,7 @@ export function listed(names: readonly string[]): string {
   return names.length < 2 ? names.join('') : `${names.slice(0, -1).join(', ')} and ${names.at(-1)}`;
 }
 
-/** The verb for one or for several, such as `is` and `are`. */
+/** Chooses the singular or plural verb, such as `is` or `are`. */
 export function verb(names: readonly unknown[], one: string, several: string): string {
   return names.length === 1 ? one : several;
 }

@@ -1,7 +1,7 @@
 /**
- * `spec` of a RaftCluster: the one source of its type, of the schema in the CRD and of `kubectl explain`. Defaults are
- * written into objects by the API server; parsing an object again gives the same. What the schema alone cannot refuse,
- * rules in CEL do: there is no webhook, so nothing that a user writes depends on an operator that runs.
+ * The `spec` of a RaftCluster: the single source of its type, its CRD schema and `kubectl explain`. The API server
+ * fills in the defaults, and parsing is idempotent. CEL rules validate what the schema cannot. There is no webhook, so
+ * users can write objects while the operator is down.
  */
 import { z } from 'zod';
 import { backupSpec } from './backup.ts';
@@ -145,15 +145,14 @@ export const raftClusterSpec = z
   })
   .meta(
     rules({
-      // Writes go on again when one and a half times this much is free, which a file system of that size must be able
-      // to have.
+      // Writes resume once 1.5 times this amount is free, which must be possible on a volume of this size.
       rule: '!has(self.config.minFreeSpace) || quantity(self.config.minFreeSpace).add(quantity(self.config.minFreeSpace)).compareTo(quantity(self.storage.size)) <= 0',
       message: 'config.minFreeSpace must be at most half of storage.size',
       fieldPath: '.config.minFreeSpace',
     }),
   );
 
-/** The rules about the whole object. */
+/** Validation rules for the whole object. */
 export const raftClusterRules: Record<string, unknown> = rules(
   {
     rule: "self.metadata.name.size() <= 45 && self.metadata.name.matches('^[a-z]([-a-z0-9]*[a-z0-9])?$')",
@@ -168,8 +167,8 @@ export const raftClusterRules: Record<string, unknown> = rules(
       'RaftCluster',
   },
   {
-    // Until founders are written down they may begin with anything. Once the cluster has formed, what it began with is of use to nobody,
-    // and would be done again after an accident: it may go. A cluster that follows goes on until its user lets it take over.
+    // The source may change until the initial members are recorded. After bootstrap it may be removed, because it is no
+    // longer needed and would be restored again after an accident. A standby keeps following until its switchover.
     rule: 'has(self.spec.bootstrap) == has(oldSelf.spec.bootstrap) && (!has(self.spec.bootstrap) || self.spec.bootstrap == oldSelf.spec.bootstrap || (has(self.spec.bootstrap.follow) && has(oldSelf.spec.bootstrap.follow))) || (has(self.status.hasFormed) && self.status.hasFormed ? !has(self.spec.bootstrap) : !has(self.status.founding))',
     message:
       'bootstrap cannot change after the initial members are chosen; it can only be removed after the cluster ' +
@@ -177,8 +176,8 @@ export const raftClusterRules: Record<string, unknown> = rules(
     fieldPath: '.spec.bootstrap',
   },
   {
-    // This rule is about the whole object, since only the status knows how large the volumes have become.
-    // Kubernetes takes less than a claim has asked for only if that is more than it has.
+    // This rule needs the whole object, because only the status has the actual volume size. Kubernetes lets a claim
+    // lower its request only to a value above its capacity.
     rule: [
       quantityCompare('self.spec.storage.size', '>=', 'oldSelf.spec.storage.size'),
       `(has(self.status.requestedSize) && ${quantityCompare('self.spec.storage.size', '>=', 'self.status.requestedSize')})`,
@@ -192,5 +191,5 @@ export const raftClusterRules: Record<string, unknown> = rules(
 );
 
 export type RaftClusterSpec = z.output<typeof raftClusterSpec>;
-/** The spec as a user may write it. */
+/** The spec before defaults are applied. */
 export type RaftClusterSpecInput = z.input<typeof raftClusterSpec>;

@@ -1,9 +1,9 @@
 /**
- * Words errors for the status, without parts that differ each time. A status that changes with every failure wakes the
- * operator, which fails again: https://github.com/kubernetes/community, api-conventions. Pure.
+ * Formats errors for the status without parts that vary between attempts. A status that changes with every failure
+ * triggers another failing reconciliation: https://github.com/kubernetes/community, api-conventions. Pure.
  */
 
-/** The message for the status. The whole message is in the log, with the pass that it belongs to. */
+/** The message for the status. The reconciliation logs the full message. */
 export function stableMessage(error: unknown): string {
   const message = error instanceof Error ? error.message : String(error);
   return message

@@ -1,4 +1,4 @@
-/** `status` of a RaftCluster: what users read, and the intentions that the operator has written down before acting. */
+/** The `status` of a RaftCluster: information for users, and the intents that the operator records before it acts. */
 import { z } from 'zod';
 import { backupProof } from './backup.ts';
 import { listMap } from './rules.ts';
@@ -111,7 +111,7 @@ const backupStatus = z.object({
 });
 
 export const raftClusterStatus = z.object({
-  // -1 is what the CRD gives to an object that no operator has looked at, so that whoever waits (kstatus: Flux, Helm) waits.
+  // The CRD defaults this to -1, so that kstatus clients (Flux, Helm) wait until the operator has seen the object.
   observedGeneration: z
     .int()
     .min(-1)

@@ -1,4 +1,4 @@
-/** A RaftCluster, as it lies in the API server: group quorate.dev, version v1. */
+/** The RaftCluster resource as stored in the API server: group quorate.dev, version v1. */
 import type { RaftClusterSpec } from './spec.ts';
 import type { RaftClusterStatus } from './status.ts';
 
@@ -17,12 +17,12 @@ export const group = 'quorate.dev';
 export const apiVersion = 'quorate.dev/v1';
 export const kind = 'RaftCluster';
 export const plural = 'raftclusters';
-/** Deletion waits for the operator, which applies the policy for the volumes first. */
+/** Makes deletion wait until the operator has applied the volumes' reclaim policy. */
 export const finalizer = 'quorate.dev/volumes';
 
-/** Kubernetes' own: while an object has it, what belongs to the object is deleted before it. */
+/** The Kubernetes finalizer that deletes an object's dependents before the object. */
 export const foregroundFinalizer = 'foregroundDeletion';
-/** Kubernetes' own: while a deleted object has it, what belongs to the object is let go, to outlive it. */
+/** The Kubernetes finalizer that orphans a deleted object's dependents. */
 export const orphanFinalizer = 'orphan';
 
 export type RaftCluster = {

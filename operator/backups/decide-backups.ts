@@ -1,8 +1,8 @@
 /**
- * Decides about the backups of one RaftCluster: which run is due, which one has its turn, what is to be told, and which
- * objects are to go. Pure. These are no rules of `decide`: backups neither wait for the members' upkeep nor hold it up.
+ * Decides on the backups of one RaftCluster: which run is due, which runs next, which status to report and which
+ * objects to delete. Pure. This is separate from `decide`, so backups and member maintenance never block each other.
  *
- * Everything is named after what it is for, so a step that is carried out twice, or on an old view, does nothing more.
+ * Object names are deterministic, so repeating a step or running it on a stale view is harmless.
  */
 import type { RaftBackupStatus } from '../api/backup.ts';
 import { isLeaving } from '../api/deletion.ts';
@@ -14,17 +14,17 @@ import { type EvaluatedRun, isOver, nextStatus } from './run-status.ts';
 import { summaryOf } from './summary.ts';
 
 export type BackupStep =
-  /** Makes the RaftBackup that the schedule asks for. */
+  /** Creates a scheduled RaftBackup. */
   | { readonly kind: 'Schedule'; readonly name: string; readonly dueMs: number }
-  /** Makes the Job of a run. */
+  /** Creates the Job of a run. */
   | { readonly kind: 'Start'; readonly run: BackupRun }
   | BackupEvent
-  /** Deletes the Job of a run that is over, when it never began or a sidecar keeps it from ending. */
+  /** Deletes the Job of a finished run if it never started or a sidecar keeps it running. */
   | { readonly kind: 'GiveUp'; readonly run: BackupRun }
-  /** Deletes the RaftBackup of a run that is over; the backup itself stays where it is. */
+  /** Deletes the RaftBackup of a finished run. The stored backup is not affected. */
   | { readonly kind: 'Forget'; readonly run: BackupRun };
 
-/** Writes down how far a run has come. */
+/** Updates the status of a run. */
 export type BackupEvent = {
   readonly kind: 'Tell';
   readonly run: BackupRun;
@@ -34,17 +34,17 @@ export type BackupEvent = {
 
 export type BackupPlan = {
   readonly steps: readonly BackupStep[];
-  /** What `status.backup` of the RaftCluster shall say; undefined for nothing. */
+  /** The RaftCluster's new `status.backup`; undefined for none. */
   readonly summary: BackupStatus | undefined;
   readonly againAfterMs: number;
 };
 
-/** How often a Job is looked at that runs, since its pods tell nobody why they wait, and one tried again that was refused. */
+/** The interval for polling a running Job, whose pods do not report why they wait, and for retrying a refused Job. */
 const RUNNING_MS = 10_000;
-/** The longest that a time is waited for at once: the wall clock may be set. */
+/** The maximum single wait, because the wall clock may be adjusted. */
 const LONGEST_WAIT_MS = 60_000;
 
-/** @param runs those that name this RaftCluster */
+/** @param runs the runs that refer to this RaftCluster */
 export function decideBackups(cluster: RaftCluster, runs: readonly BackupRun[], nowMs: number): BackupPlan {
   const blocker = blockerOf(cluster);
   const told = runs
@@ -75,12 +75,12 @@ export function decideBackups(cluster: RaftCluster, runs: readonly BackupRun[], 
   };
 }
 
-/** One whose Job is refused lets others go first: a quota or a policy may mean it alone. */
+/** A run whose Job was refused lets others go first, because the quota or policy may affect only that run. */
 function mayStart({ refused }: BackupRun, nowMs: number): boolean {
   return refused === null || nowMs - refused.triedMs >= RUNNING_MS;
 }
 
-/** What is told of runs whose RaftCluster is not there. */
+/** The status updates for runs whose RaftCluster does not exist. */
 export function decideOrphans(clusterName: string, runs: readonly BackupRun[], nowMs: number): readonly BackupEvent[] {
   const blocker = `RaftCluster ${clusterName} does not exist in this namespace`;
   return runs.flatMap((run) => {
@@ -89,7 +89,7 @@ export function decideOrphans(clusterName: string, runs: readonly BackupRun[], n
   });
 }
 
-/** Why no backup of this RaftCluster can begin, for the reader; null when one can. */
+/** Why no backup of this RaftCluster can start; null if one can. */
 function blockerOf(cluster: RaftCluster): string | null {
   const { metadata, spec, status } = cluster;
   const { name } = metadata;
@@ -100,7 +100,7 @@ function blockerOf(cluster: RaftCluster): string | null {
   return status.hasFormed === true ? null : `RaftCluster ${name} is not bootstrapped yet`;
 }
 
-/** NAME-20261223-0300: the minute that it is due at, in UTC. */
+/** NAME-20261223-0300: the scheduled minute in UTC. */
 function nameOf({ metadata }: RaftCluster, dueMs: number): string {
   const [date = '', time = ''] = new Date(dueMs).toISOString().split('T');
   return `${metadata.name}-${date.replaceAll('-', '')}-${time.slice(0, 5).replace(':', '')}`;
@@ -119,14 +119,14 @@ function eventOf(name: string, { conditions = [], revision }: RaftBackupStatus):
 }
 
 /**
- * The clocks of the operators and of the API server differ by less. A run that is dated later still had its date from a
- * clock that was wrong: no other one would be due until then.
+ * The maximum clock skew between operators and the API server. A run dated further in the future came from a wrong
+ * clock, and would suppress all backups until that date.
  */
 const CLOCKS_DIFFER_MS = 3_600_000;
 
 /**
- * When the next backup is due by schedule. Without any so far it is due at once: a wrong bucket shows now, not next
- * night. What was missed meanwhile is made up for by one.
+ * The time of the next scheduled backup. The first one is due immediately, so that a misconfigured bucket is noticed at
+ * once. Any number of missed backups results in one run.
  */
 function dueTimeMs({ spec }: RaftCluster, runs: readonly BackupRun[], nowMs: number): number | null {
   if (spec.backup?.schedule === undefined) return null;
@@ -137,10 +137,10 @@ function dueTimeMs({ spec }: RaftCluster, runs: readonly BackupRun[], nowMs: num
   return Number.isFinite(last) ? next.timeMs : nowMs;
 }
 
-/** How many runs that failed are kept for who wants to know why. */
+/** The number of failed runs to keep for troubleshooting. */
 const FAILED_KEPT = 5;
 
-/** Runs by schedule that are over, and whose backups are gone by now; those of users are theirs to delete. */
+/** Finished scheduled runs whose backups no longer exist. Runs that users created are never deleted. */
 function expiredRuns(runs: readonly EvaluatedRun[], { spec }: RaftCluster): readonly BackupRun[] {
   if (spec.paused || spec.backup === undefined) return [];
   const over = runs.filter(({ next }) => isOver(next)).sort((a, b) => b.createdMs - a.createdMs);

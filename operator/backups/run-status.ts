@@ -1,22 +1,22 @@
-/** Judges one run by its Job: whether it waits, is taken, was proved or has failed, and why. */
+/** Derives the status of a backup run from its Job: waiting, running, verified or failed, and why. */
 import type { RaftBackupStatus } from '../api/backup.ts';
 import { wholeSentence } from '../api/sentence.ts';
 import type { BackupJob, BackupRun } from '../observe/types.ts';
 
-/** A run, and what its status shall say. */
+/** A run and its next status. */
 export type EvaluatedRun = BackupRun & { readonly next: RaftBackupStatus };
 
-/** How long a run may wait for its Job to be allowed, and its pod for a node, an image or a Secret. */
+/** How long a run may wait for its Job to be admitted, or its pod for a node, an image or a Secret. */
 const START_LIMIT_MS = 15 * 60_000;
-/** A pod says within this time that it has started, or its events say why not. */
+/** Within this time a pod either starts or has events that explain why not. */
 const QUIET_START_MS = 60_000;
 
 type Reason = 'Waiting' | 'Running' | 'Proved' | 'Failed';
 
 /**
- * What the status of a run shall say.
+ * Computes the next status of a run.
  *
- * @param hindrance why no backup of its RaftCluster can begin; null when one can
+ * @param blocker why no backup of its RaftCluster can start; null if one can
  */
 export function nextStatus(
   { status, job, refused }: BackupRun,
@@ -76,19 +76,19 @@ export function nextStatus(
   return say('Running', trouble ?? (job.hasStarted ? 'the backup is in progress' : 'the backup pod is starting'));
 }
 
-/** What keeps a Job from its end that has none yet; null when it is on its way. */
+/** What keeps an unfinished Job from completing; null if it is making progress. */
 export function problemOf(
   { hasStarted, terminationMessage, waitingFor, startingSinceMs }: BackupJob,
   nowMs: number,
 ): string | null {
   if (!hasStarted && waitingFor !== null) return `the backup pod cannot start: ${waitingFor}`;
-  // A volume that cannot be mounted, as of a Secret that is not there, is told by events alone.
+  // Only events report a volume that cannot be mounted, such as one for a missing Secret.
   if (!hasStarted && nowMs - startingSinceMs > QUIET_START_MS)
     return 'the backup pod has not started yet: check its events';
   return terminationMessage === null ? null : `retrying after: ${terminationMessage}`;
 }
 
-/** Whether a run has ended, with a backup or without. */
+/** Whether a run has succeeded or failed. */
 export function isOver(status: RaftBackupStatus): boolean {
   return ['Proved', 'Failed'].includes(status.conditions?.[0]?.reason ?? '');
 }

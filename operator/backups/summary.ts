@@ -1,12 +1,14 @@
-/** Sums up the runs of a RaftCluster in its `status.backup`: from when until when one can go back, or why there is no later backup. */
+/**
+ * Summarizes the runs of a RaftCluster for `status.backup`: the restorable time range, or why the latest backup failed.
+ */
 import type { BackupStatus } from '../api/types.ts';
 import type { BackupRun } from '../observe/types.ts';
 import { type EvaluatedRun, isOver, problemOf } from './run-status.ts';
 
-/** How long a run may have trouble before its RaftCluster tells that: a new claim has no volume for a moment. */
+/** How long a run may have a problem before the RaftCluster reports it. A new claim is briefly unbound. */
 const TIMEOUT_MS = 60_000;
 
-/** @param before what was said so far: it stays true when somebody deletes all RaftBackups */
+/** @param before the previous summary, which remains valid if all RaftBackups are deleted */
 export function summaryOf(runs: readonly EvaluatedRun[], before: BackupStatus, nowMs: number): BackupStatus {
   if (runs.length === 0) return before;
   const oldestFirst = runs.toSorted((a, b) => a.createdMs - b.createdMs);

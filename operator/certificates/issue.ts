@@ -1,4 +1,4 @@
-/** Issues certificate authorities and their certificates as PEM (RFC 5280; ECDSA on P-256), and stores none of them. */
+/** Issues CAs and certificates as PEM (RFC 5280, ECDSA on P-256). It does not store them. */
 import 'reflect-metadata'; // @peculiar/x509 throws unless this is imported first
 import { randomBytes, type webcrypto } from 'node:crypto';
 import { isIP } from 'node:net';
@@ -22,7 +22,7 @@ export type KeyPair = { readonly certificatePem: string; readonly keyPem: string
 
 export type Validity = { readonly nowMs: number; readonly lifetimeMs: number };
 
-/** Certificates begin an hour in the past, since a node whose clock is behind would reject one that begins now. */
+/** Certificates are backdated by an hour, so that nodes with a slow clock accept them. */
 const BACKDATED_MS = 60 * 60_000;
 
 const algorithm = { name: 'ECDSA', namedCurve: 'P-256', hash: 'SHA-256' } as const;
@@ -31,8 +31,8 @@ export async function issueCa(commonName: string, validity: Validity): Promise<K
   const keys = await generateKeys();
   const certificate = await X509CertificateGenerator.createSelfSigned({
     serialNumber: serialNumber(),
-    // The random OU gives each generation of the authority a name of its own. With equal names, verifiers could tell
-    // the generations apart only by their key identifiers.
+    // The random OU gives each CA generation a distinct name. Otherwise verifiers could distinguish the generations
+    // only by their key identifiers.
     name: [{ CN: [commonName] }, { OU: [serialNumber()] }],
     keys,
     signingAlgorithm: algorithm,
@@ -53,18 +53,18 @@ export async function issueCa(commonName: string, validity: Validity): Promise<K
  * @param hosts the subject alternative names: DNS names, also with wildcards, and IP addresses
  */
 export function issueCertificate(ca: KeyPair, hosts: readonly string[], validity: Validity): Promise<KeyPair> {
-  // The subject is no DNS name: a common name must not exceed 64 characters (RFC 5280), which names in Kubernetes often
-  // do. Verifiers look only at the subject alternative names (RFC 6125).
+  // The subject is not a DNS name, because Kubernetes names often exceed the 64-character limit of a common name (RFC
+  // 5280). Verifiers check only the subject alternative names (RFC 6125).
   return issue(ca, [{ CN: ['quorate'] }], validity, [
     new ExtendedKeyUsageExtension([ExtendedKeyUsage.serverAuth, ExtendedKeyUsage.clientAuth]),
     new SubjectAlternativeNameExtension(hosts.map(alternativeName)),
   ]);
 }
 
-/** Members let in who shows a certificate of this unit, and nothing more: others are administrators'. */
+/** Certificates with this organizational unit identify ordinary users. All others are administrator certificates. */
 const USERS_UNIT = 'quorate-user';
 
-/** Issues a certificate by which a client shows that it is the user of this name. */
+/** Issues a client certificate for the given user. */
 export function issueClientCertificate(ca: KeyPair, user: string, validity: Validity): Promise<KeyPair> {
   return issue(ca, [{ CN: [user] }, { OU: [USERS_UNIT] }], validity, [
     new ExtendedKeyUsageExtension([ExtendedKeyUsage.clientAuth]),
@@ -100,7 +100,7 @@ async function issue(
 
 function alternativeName(host: string): { type: 'dns' | 'ip'; value: string } {
   if (isIP(host) === 0) return { type: 'dns', value: host };
-  // The library takes an IPv6 address that ends as an IPv4 one, such as ::ffff:192.0.2.7, for another; a URL has none.
+  // The library misparses IPv6 addresses with an IPv4 suffix, such as ::ffff:192.0.2.7. URL normalization removes it.
   return { type: 'ip', value: isIP(host) === 6 ? new URL(`http://[${host}]`).hostname.slice(1, -1) : host };
 }
 

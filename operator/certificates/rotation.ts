@@ -1,30 +1,30 @@
 /**
- * Renews a certificate authority and the certificate that it signs, which are stored in two Secrets, so that no two
- * members ever distrust each other. All members first trust a new authority; it signs only after every member has had
- * time to read it. The old authority stays trusted until it expires.
+ * Rotates a CA and the certificate that it signs, stored in two Secrets, so that members always trust each other. A new
+ * CA is first added to the trust bundle, and signs only after every member has had time to load it. The old CA stays
+ * trusted until it expires.
  *
- * The functions compute the desired data of both Secrets from their current data alone. If the operator dies between
- * the two writes, its next pass therefore completes them.
+ * The desired data of both Secrets depends only on their current data. If the operator crashes between the two writes,
+ * the next reconciliation completes them.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { isIP } from 'node:net';
 import { isDeepStrictEqual } from 'node:util';
 import type { KeyPair } from './issue.ts';
 
-/** It is loaded only when something is issued: its library would be a sixth of what an operator takes to start. */
+/** Loaded on demand, because the X.509 library would account for a sixth of the operator's startup cost. */
 const loadIssuer = (): Promise<typeof import('./issue.ts')> => import('./issue.ts');
 
 /** Keys of the Secret NAME-peer-ca (or -client-ca). */
 export type CaSecret = {
-  /** The authority that signs now. */
+  /** The current signing CA. */
   readonly 'ca.crt': string;
   readonly 'ca.key': string;
-  /** The next authority: it is already trusted but does not sign yet. Absent while no renewal is under way. */
+  /** The next CA, which is trusted but does not sign yet. Present only during a rotation. */
   readonly 'next.crt'?: string;
   readonly 'next.key'?: string;
-  /** Since when the certificate's Secret has made the members trust the next authority, in RFC 3339. */
+  /** When the next CA was first seen in the members' trust bundle (RFC 3339). */
   readonly 'next.trusted-since'?: string;
-  /** Earlier authorities, concatenated as PEM; they are trusted until they expire. */
+  /** Previous CAs as concatenated PEM. They are trusted until they expire. */
   readonly 'former.crt'?: string;
 };
 
@@ -32,24 +32,22 @@ export type CaSecret = {
 export type CertificateSecret = {
   readonly 'tls.crt': string;
   readonly 'tls.key': string;
-  /** All trusted authorities as PEM, the signing one first. */
+  /** All trusted CAs as PEM, with the signing CA first. */
   readonly 'ca.crt': string;
 };
 
 const DAY_MS = 24 * 60 * 60_000;
 const CA_VALIDITY_MS = 5 * 365 * DAY_MS;
-/** How long before an authority expires its successor is issued. */
+/** How long before a CA expires its successor is issued. */
 const CA_RENEW_BEFORE_MS = 365 * DAY_MS;
-/**
- * How long a new authority is trusted before it signs. The kubelet takes minutes to update a Secret in running pods.
- */
+/** How long a new CA is trusted before it signs. The kubelet takes minutes to update a Secret in running pods. */
 const TRUST_FIRST_MS = 60 * 60_000;
 const CERTIFICATE_MS = 90 * DAY_MS;
 const CERTIFICATE_RENEW_BEFORE_MS = 30 * DAY_MS;
 
 export type CertificateRequest = {
   readonly commonName: string;
-  /** Names by which those who connect know the bearer: DNS names, also with wildcards, and IP addresses. */
+  /** The subject alternative names: DNS names, which may have wildcards, and IP addresses. */
   readonly hosts: readonly string[];
   readonly nowMs: number;
 };
@@ -62,8 +60,7 @@ export type CurrentCertificates = {
 
 export type DueCertificates = {
   /**
-   * Whether to write the authority's Secret. Write it before the certificate's, so that no certificate lacks its
-   * issuer.
+   * Whether to write the CA Secret. Write it before the certificate's Secret, so that no certificate lacks its issuer.
    */
   readonly isCaChanged: boolean;
   readonly isCertificateChanged: boolean;
@@ -75,13 +72,13 @@ export type Certificates = DueCertificates & {
   readonly notAfterMs: number;
 };
 
-/** What `freshCertificates` would change. Cheap enough for every pass, since it generates no keys. */
+/** Reports what `freshCertificates` would change. It generates no keys, so it can run in every reconciliation. */
 export function dueCertificates(
   { hosts, nowMs }: CertificateRequest,
   { ca, certificate }: CurrentCertificates,
 ): DueCertificates {
   const step = caStep(nowMs, ca, certificate?.['ca.crt'] ?? '');
-  // A new authority also changes the certificate's Secret, which lists all trusted authorities.
+  // A new CA also changes the certificate's Secret, which contains the trust bundle.
   if (step.kind !== 'Keep') return { isCaChanged: true, isCertificateChanged: true };
   const trusted = trustedOf(step.ca);
   return {
@@ -91,7 +88,7 @@ export function dueCertificates(
   };
 }
 
-/** When the certificate expires, in milliseconds since 1970. Throws Error for text that is no certificate. */
+/** The certificate's expiry in Unix milliseconds. Throws if the text is not a certificate. */
 export function notAfterMs(certificatePem: string): number {
   return new X509Certificate(certificatePem).validToDate.getTime();
 }
@@ -114,10 +111,10 @@ export async function freshCertificates(
 }
 
 /**
- * The certificate by which a client shows that it is this user: the current one while it is good, or else another. The old one
- * is good for some weeks more.
+ * Returns the user's current client certificate, or a new one if renewal is due. The old one stays valid for several
+ * more weeks.
  *
- * @param trusted all authorities that members trust, as PEM
+ * @param trusted all CAs that the members trust, as PEM
  */
 export async function freshClientCertificate(
   user: string,
@@ -141,10 +138,7 @@ export async function freshClientCertificate(
   return issueClientCertificate(signer, user, { nowMs, lifetimeMs });
 }
 
-/**
- * What happens to the authority: it is kept, a first one is issued (also to replace one that is lost), or a successor
- * is issued beside it.
- */
+/** The next step for the CA: keep it, issue a first one (also to replace a lost one), or issue a successor. */
 type CaStep =
   | { readonly kind: 'Keep'; readonly ca: CaSecret }
   | { readonly kind: 'First'; readonly former: Pick<CaSecret, 'former.crt'> }
@@ -161,7 +155,7 @@ async function issued(step: Exclude<CaStep, { kind: 'Keep' }>, commonName: strin
 function caStep(nowMs: number, current: CaSecret | null, trustedByMembers: string): CaStep {
   const keep = (ca: CaSecret): CaStep => ({ kind: 'Keep', ca });
   if (current === null || !isUsable(current['ca.crt'], current['ca.key'], nowMs)) {
-    // All trusted authorities stay trusted: members still use certificates from them and would reject each other.
+    // Keep trusting all current CAs. Members still use their certificates and would otherwise reject each other.
     return { kind: 'First', former: formerOf(trustedByMembers, nowMs) };
   }
   const kept = { 'ca.crt': current['ca.crt'], 'ca.key': current['ca.key'], ...formerOf(current['former.crt'], nowMs) };
@@ -169,8 +163,8 @@ function caStep(nowMs: number, current: CaSecret | null, trustedByMembers: strin
   if (nextCertificate !== undefined && nextKey !== undefined && isUsable(nextCertificate, nextKey, nowMs)) {
     const next = { 'next.crt': nextCertificate, 'next.key': nextKey };
     if (!trustedByMembers.includes(nextCertificate)) return keep({ ...kept, ...next });
-    // The wait starts when the operator first sees the new authority in the members' Secret, not when it was issued:
-    // the operator may have been down in between for longer than the wait, while no member trusted the new authority.
+    // The wait starts when the operator first sees the new CA in the members' Secret, not when the CA was issued. The
+    // operator may have been down for longer than the wait while no member trusted the new CA.
     const trustedSince = current['next.trusted-since'] ?? new Date(nowMs).toISOString();
     if (nowMs - Date.parse(trustedSince) < TRUST_FIRST_MS) {
       return keep({ ...kept, ...next, 'next.trusted-since': trustedSince });
@@ -200,13 +194,13 @@ async function freshCertificate(
   const issued = await issueCertificate(
     { certificatePem: ca['ca.crt'], keyPem: ca['ca.key'] },
     hosts,
-    // A certificate must not outlive its authority: clients would reject it as soon as the authority expires.
+    // A certificate must not outlive its CA, because clients would reject it once the CA expires.
     { nowMs, lifetimeMs: Math.min(CERTIFICATE_MS, notAfterMs(ca['ca.crt']) - nowMs) },
   );
   return { 'tls.crt': issued.certificatePem, 'tls.key': issued.keyPem, 'ca.crt': trusted };
 }
 
-/** All authorities that members should trust, the signing one first. */
+/** The members' trust bundle, with the signing CA first. */
 function trustedOf(ca: CaSecret): string {
   return ca['ca.crt'] + (ca['next.crt'] ?? '') + (ca['former.crt'] ?? '');
 }
@@ -219,8 +213,8 @@ function isCurrent(
 ): boolean {
   if (!isUsable(pem, key, nowMs)) return false;
   const certificate = new X509Certificate(pem);
-  // Any trusted issuer will do. A new authority, or one whose key was lost, therefore replaces no certificate early:
-  // the regular renewal takes the new issuer, after members have had time to trust it.
+  // Any trusted issuer is acceptable, so a new CA or a lost CA key never forces an early renewal. The regular renewal
+  // switches to the new CA after the members have had time to trust it.
   const issuer = splitBundle(trustedPem)
     .map((trusted) => new X509Certificate(trusted))
     .find((trusted) => certificate.checkIssued(trusted) && certificate.verify(trusted.publicKey));

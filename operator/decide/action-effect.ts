@@ -1,6 +1,6 @@
 /**
- * What an act leads to when it succeeds. `kubectl quorate plan` applies it to an observation, and the model in which the
- * rules are tested (testing/) to its world: so both expect the same of an act, and say only how they show it. Pure.
+ * The effect of a successful action. `kubectl quorate plan` applies it to an observation, and the test model (testing/)
+ * applies it to its world, so both share one definition of each action. Pure.
  */
 import type { ApiBootstrap, ApiJoin, ApiMember } from '../../client/types.ts';
 import type { SetName } from '../api/names.ts';
@@ -10,38 +10,41 @@ import type { VolumeView } from '../observe/types.ts';
 import type { Action } from './types.ts';
 
 export type Effect =
-  /** These fields of the status are replaced; those that are undefined are removed. */
+  /** These status fields are replaced; undefined ones are removed. */
   | { readonly kind: 'StatusWritten'; readonly fields: Partial<RaftClusterStatus> }
   | { readonly kind: 'FinalizerAdded' }
-  /** The RaftCluster is gone, unless somebody else has a finalizer on it. */
+  /** The RaftCluster is deleted, unless it has another finalizer. */
   | { readonly kind: 'ClusterGone' }
-  /** These members are the cluster of this record; those in the slots know it, and form it once they are a quorum. */
+  /**
+   * The record defines a cluster with these members. The members in `slots` have accepted it, and bootstrap the cluster
+   * once they are a quorum.
+   */
   | {
       readonly kind: 'Formed';
       readonly record: ApiBootstrap;
       readonly members: readonly ApiMember[];
       readonly slots: readonly string[];
     }
-  /** The configuration is the next one. `after` gives its members; a newcomer gets the id that is given. */
+  /** The configuration changes. `after` returns the new members, assigning `newId` to an added one. */
   | {
       readonly kind: 'MembersChanged';
       readonly after: (members: readonly ApiMember[], newId: number) => readonly ApiMember[];
     }
-  /** The member in this slot knows where it belongs, and gets the leader's data. */
+  /** The member in this slot has joined the cluster and receives the leader's data. */
   | { readonly kind: 'Joined'; readonly slot: string; readonly record: ApiJoin }
   | { readonly kind: 'LeaderChanged'; readonly to: number }
   | { readonly kind: 'AuthenticationSet'; readonly isEnabled: boolean }
-  /** The member in this slot goes on alone, with what it has, as the cluster of this id. */
+  /** The member in this slot continues with its current data as the only member of a cluster with this ID. */
   | { readonly kind: 'QuorumRecovered'; readonly slot: string; readonly clusterId: string }
   | { readonly kind: 'VolumesChanged'; readonly names: readonly string[]; readonly fields: Partial<VolumeView> }
   | { readonly kind: 'SetScaled'; readonly set: SetName; readonly replicas: number; readonly start: number }
   | { readonly kind: 'PodStopped'; readonly name: string }
-  /** The pod is not ready any more, though its member runs. */
+  /** The pod becomes unready, but its member keeps running. */
   | { readonly kind: 'LeftServices'; readonly name: string }
-  /** What comes of it is for somebody else to say. */
+  /** The effect is outside the operator's control. */
   | { readonly kind: 'Open' };
 
-/** @param cluster the RaftCluster that the act is for */
+/** @param cluster the RaftCluster that the action applies to */
 export function effectOf(action: Action, cluster: Pick<RaftCluster['metadata'], 'namespace' | 'name' | 'uid'>): Effect {
   switch (action.kind) {
     case 'Record':

@@ -1,6 +1,6 @@
 /**
- * Adds an empty, marked member as a learner: one at a time, or two from one voter to three. Where another incarnation
- * holds the name, nobody is added: that one is replaced first.
+ * Adds an empty member with a marked volume as a learner. Learners are added one at a time, or two at a time when
+ * scaling from one voter to three. If another incarnation has the same name, it must be replaced first.
  */
 import {
   type ClusterView,
@@ -23,7 +23,7 @@ function addVoter(view: ConfiguredView): Outcome {
   return addFirst(view, instancesOf(view, 'Voters'));
 }
 
-/** A reader that is lost does not keep the next one from being added; one that is joining does. */
+/** A joining read replica delays the next one; a lost read replica does not. */
 function addReader(view: ConfiguredView): Outcome {
   const isJoining = ({ member, status, isMember }: Instance): boolean =>
     member !== null && isMember && status !== null && status.state !== 'Member';

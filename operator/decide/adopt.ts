@@ -1,7 +1,7 @@
 /**
- * Writes down which cluster this is, as soon as any pod or volume shows it: after the first founder has accepted the
- * record, after a status was lost, and for volumes that a deleted RaftCluster of this name has left. From then on nobody
- * forms, whatever is lost.
+ * Records the cluster ID as soon as a pod or volume reveals it: after the first initial member accepts the bootstrap
+ * record, after the status was lost, or when a deleted RaftCluster of the same name left volumes. After that the
+ * cluster is never bootstrapped again, no matter what is lost.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import { clusterIdClaims } from './cluster-id.ts';
@@ -28,10 +28,7 @@ export const adopt: Rule = (view) => {
   return record(found, 'Normal', hasFounded ? 'Formed' : 'Adopted', message, cluster.metadata.name);
 };
 
-/**
- * Notes the members that sleep. Where there are volumes with data and no pods, these wake first, whatever size is asked
- * for.
- */
+/** Treats volumes with data but no pods as hibernated members. They start first, regardless of the requested size. */
 function sleeping(view: ClusterView): Pick<RaftClusterStatus, 'hibernation'> {
   if ((view.sets.Voters?.replicas ?? 0) > 0) return {};
   const replicas = endOfData(view, 'Voters');

@@ -1,7 +1,6 @@
 /**
- * Shields volumes with data from Argo CD, which would delete them once their StatefulSet is gone. These are volumes
- * that an older version of the operator has marked, or whose annotations somebody has taken away; all others are
- * shielded as they are marked.
+ * Protects data volumes from Argo CD, which would delete them once their StatefulSet is gone. This covers volumes that
+ * an older operator marked or whose annotations were removed. All others are protected when they are marked.
  */
 import type { VolumeView } from '../observe/types.ts';
 import { type ClusterView, ref } from './cluster-view.ts';

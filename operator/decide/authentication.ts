@@ -1,6 +1,6 @@
 /**
- * Has the members refuse whoever shows no user, or let everybody in again, as the spec says. The members are asked what
- * holds now, since data may come from elsewhere: from volumes that were kept, from a backup, from `quorate auth enable`.
+ * Enables or disables authentication according to the spec. The current state comes from the members, because it can
+ * originate elsewhere: retained volumes, a backup or `quorate auth enable`.
  */
 import type { ClusterView, ConfiguredView, Instance } from './cluster-view.ts';
 import { action, externalBlocker, type Rule, skip } from './rule.ts';

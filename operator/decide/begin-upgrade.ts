@@ -1,9 +1,10 @@
 /**
- * Decides which image the members shall run. An image that the user names counts at once. Without one, the operator's
- * own is taken in a maintenance window, when no other cluster is busy with that, and only by a cluster whose members are
- * well: a bad image must not reach a second one. A rollout that is taken back waits for none of that.
+ * Selects the members' image. An image in the spec applies immediately. Otherwise a cluster adopts the operator's image
+ * only in a maintenance window, with healthy members, and while no other cluster is upgrading, so that a bad image
+ * never reaches a second cluster. A rollback skips these checks.
  *
- * A window that closes stops no rollout: all other clusters wait for its end, and two versions would run side by side.
+ * A rollout continues after the window closes. Stopping it would block all other clusters and leave mixed versions
+ * running.
  */
 import type { ClusterView, Instance } from './cluster-view.ts';
 import { maintenanceWindow } from './maintenance-window.ts';
@@ -19,7 +20,7 @@ export const beginUpgrade: Rule = (view) => {
   const reason = whyAtOnce(view);
   if (reason !== null) return choose(view, wanted, reason);
   const closed = closedWindow(view);
-  // No time to look again: the window may open in days, and members are looked at meanwhile.
+  // No requeue delay is needed: the window may be days away, and the cluster is polled in the meantime.
   if (closed !== null) return externalBlocker(closed.why);
   if (observed.rollingElsewhere !== null) {
     const advice = adviceMeanwhile(view);
@@ -36,7 +37,7 @@ export const beginUpgrade: Rule = (view) => {
 
 export type ClosedWindow = { readonly reason: 'WaitsForWindow' | 'NoWindowOpens'; readonly why: string };
 
-/** The maintenance window for which the operator's image waits; null when it waits for none. */
+/** The closed maintenance window that delays the upgrade to the operator's image; null if there is none. */
 export function closedWindow(view: ClusterView): ClosedWindow | null {
   const { spec, status, observed } = view;
   const isUpgrade = status.hasFormed === true && status.image !== wantedImage(view);
@@ -54,8 +55,8 @@ export function closedWindow(view: ClusterView): ClosedWindow | null {
 }
 
 /**
- * Why the wanted image needs no window and no turn; null when it does. To wait would keep members down, or let the rollout
- * of an image that was withdrawn go on, for as long as any other cluster is not well.
+ * Why the desired image need not wait for a window or for other clusters; null if it must wait. In these cases waiting
+ * would keep members down, or continue the rollout of a withdrawn image, for as long as another cluster is unhealthy.
  */
 function whyAtOnce(view: ClusterView): string | null {
   const { spec, status } = view;
@@ -65,7 +66,7 @@ function whyAtOnce(view: ClusterView): string | null {
   return status.lastGoodImage === wantedImage(view) ? 'it is the last image with which all members were healthy' : null;
 }
 
-/** What a user can do for members that are down while the cluster waits for its turn; empty when there is nothing. */
+/** Advice for members that are down while the cluster waits for its turn; empty if there is none. */
 function adviceMeanwhile(view: ClusterView): string {
   const { image, lastGoodImage } = view.status;
   if (lastGoodImage === undefined || lastGoodImage === image || !needsAnotherImage(view)) return '';
@@ -73,8 +74,8 @@ function adviceMeanwhile(view: ClusterView): string {
 }
 
 /**
- * Whether members are down for the latched image: then a new one heals, and waits for no window. Where all run the same
- * image and some are well with it, the trouble of the others is another one.
+ * Whether members are down because of `status.image`. If so, a new image is a repair and does not wait for a window. If
+ * all members run the same image and some are healthy, the image is not the cause.
  */
 function needsAnotherImage(view: ClusterView): boolean {
   const wanted = view.instances.filter(({ isWanted }) => isWanted);
@@ -83,14 +84,14 @@ function needsAnotherImage(view: ClusterView): boolean {
 }
 
 /**
- * The first member that is not well, if the cluster has to wait for it. Before it has formed, and while it sleeps,
- * nobody can be well.
+ * The first unhealthy member that the upgrade must wait for. No member can be healthy before bootstrap or during
+ * hibernation.
  */
 function firstToWaitFor(view: ClusterView): Instance | undefined {
   const { spec, status, instances } = view;
   const isAsleep = spec.replicas === 0 && status.hibernation !== undefined;
   if (status.hasFormed !== true || isAsleep) return undefined;
-  // Without a quorum no member is healthy. If the current image has cost the quorum, only another one restores it.
+  // Without a quorum no member is healthy. If the current image broke the quorum, only another image restores it.
   if (view.configuration === null && needsAnotherImage(view)) return undefined;
   return instances.find(
     (instance) => instance.isWanted && !isReadyAndHealthy(instance) && !isBrokenByCurrentImage(view, instance),
@@ -102,8 +103,8 @@ function isReadyAndHealthy({ isHealthy, pod }: Instance): boolean {
 }
 
 /**
- * Whether a pod with the latched image does not start, or takes no part while others still run another image. The
- * latched image may then be what is broken, and the operator's the way out of it.
+ * Whether a pod with `status.image` fails to start, or does not participate while other pods still run another image.
+ * In that case `status.image` may be broken, and the operator's image may fix it.
  */
 function isBrokenByCurrentImage(view: ClusterView, instance: Instance): boolean {
   const { pod } = instance;

@@ -1,11 +1,11 @@
 /**
- * Forms the cluster, once. The volumes are marked, the whole record is written into the status, then exactly that is
- * sent, as often as it takes. The record is never replaced: one that is on its way from an operator that was stopped
- * meanwhile could still arrive, and make a second cluster. A founder that is lost before it accepted is replaced once
- * the others have formed.
+ * Bootstraps the cluster exactly once. The operator marks the volumes, saves the complete bootstrap record in the
+ * status, and sends that record until it is accepted. The record is never replaced: an in-flight request from a stopped
+ * operator could still arrive and create a second cluster. An initial member that is lost before it accepts the record
+ * is replaced after the others have bootstrapped.
  *
- * Founders that begin with a snapshot each read it themselves. The first one's answer names its SHA-256, and the others
- * are held to that: a file that changed in between would make members that disagree for ever.
+ * When restoring, each initial member reads the snapshot itself. The first one reports the SHA-256, and the others must
+ * match it. Otherwise a file that changed in between would make the members diverge permanently.
  */
 import type { ApiBootstrap, ApiFounder } from '../../client/types.ts';
 import { peerService } from '../api/names.ts';
@@ -47,20 +47,20 @@ export const bootstrapCluster: Rule = (view) => {
   return scaleToTarget(view) ?? recordInitialMembers(view);
 };
 
-/** Tells the record to founders that have not heard of it yet, though the cluster has formed. */
+/** Sends the bootstrap record to initial members that have not received it although the cluster is bootstrapped. */
 export const finishBootstrap: Rule = (view) => {
   const founding = bootstrapRecordOf(view);
   if (founding === undefined || founding.cluster_id !== view.status.clusterID) return skip;
   const late = founding.founders.filter((founder) => {
     const instance = instanceNamed(view, founder.name);
     if (instance === null || !isEmpty(instance) || instance.incarnation !== founder.incarnation) return false;
-    // Its pod was made anew since, without the snapshot: the rule heal replaces it.
+    // The pod was recreated without the snapshot, so the `heal` rule replaces the member.
     if (founding.snapshot_path !== undefined && instance.pod?.snapshot == null) return false;
     return view.configuration === null || instance.isMember;
   });
   if (late.length === 0) return skip;
   const record = asRecord(founding, snapshotSha256(view, founding));
-  // A late founder may read the snapshot only if one that has read it says what it was.
+  // A late initial member may read the snapshot only if another member has reported its checksum.
   if (!isExact(record)) return skip;
   return bootstrap(
     record,
@@ -90,8 +90,8 @@ function recordInitialMembers(view: ClusterView): Outcome {
     ...(founders.length < size ? [`${size - founders.length} of ${size} pods do not exist yet`] : []),
   ];
   const wanted = snapshotSource(view.cluster, restorer?.kind === 'Serving' ? restorer.url : null);
-  // The snapshot is no part of the template's hash, so that nobody restarts for it later: such a pod does not count as outdated.
-  // Two restores of one archive may come to two states, and the spec may name another snapshot by now.
+  // The template hash excludes the snapshot to avoid restarts later, so such a pod does not count as outdated. Two
+  // restores of one archive can produce different states, and the spec may name another snapshot by now.
   const other = founders.find(({ pod }) => pod !== null && pod.deletionDueMs === null && pod.snapshot !== wanted)?.pod;
   if (other != null && view.sets.Voters?.snapshot === wanted && view.sets.Voters.isObserved) {
     return action(
@@ -116,7 +116,7 @@ function recordInitialMembers(view: ClusterView): Outcome {
   return record({ founding }, 'Normal', 'Forming', message, view.cluster.metadata.name);
 }
 
-/** Pods and volumes that are still being deleted, or that belong to another cluster: nothing forms beside these. */
+/** Pods and volumes that block bootstrap because they are terminating or belong to another cluster. */
 function leftovers({ observed }: ClusterView): readonly string[] {
   return observed.slots.flatMap(({ pod, volume, report, name }) => {
     if (volume?.isTerminating === true) return [`volume ${volume.name} is being deleted`];
@@ -163,8 +163,8 @@ function sendRecord(view: ClusterView, founding: NonNullable<ClusterView['status
 }
 
 /**
- * Lets one founder read the snapshot first, always the same: of two that were told, the one that is away could have
- * read something else.
+ * Has one initial member read the snapshot first. It is always the same member, because one that became unavailable
+ * after the request could have read different data.
  */
 function readSnapshotFirst(view: ClusterView, record: ApiBootstrap, ready: readonly ApiFounder[]): Outcome {
   const first = record.founders.find(({ name, incarnation }) => {
@@ -211,7 +211,7 @@ function bootstrap(record: ApiBootstrap, founders: readonly ApiFounder[], reason
   return action({ kind: 'Bootstrap', record, slots }, slots.join(', '), reason);
 }
 
-/** The record is made from the founders alone, so whoever decides this makes the same one. */
+/** The record depends only on the initial members, so every operator process computes the same one. */
 function newBootstrapRecord(
   { cluster }: ClusterView,
   instances: readonly Instance[],

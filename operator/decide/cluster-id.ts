@@ -1,6 +1,6 @@
 /**
- * Checks that everything of this RaftCluster names at most one cluster id. Two ids mean two clusters: whichever were
- * told something next could be the wrong one, so nobody is told anything until someone has looked.
+ * Checks that the RaftCluster's pods and volumes have at most one cluster ID. With two IDs, any request could go to the
+ * wrong cluster, so the operator stops until the user resolves the conflict.
  */
 import type { ClusterView } from './cluster-view.ts';
 import { type Rule, skip, wait } from './rule.ts';
@@ -24,7 +24,7 @@ export const checkClusterId: Rule = (view) => {
 
 export type Claim = { readonly holder: string; readonly clusterId: string };
 
-/** The cluster ids that pods and volumes show, but for those that are being deleted or kept for their user. */
+/** The cluster IDs found in pods and volumes, except those that are terminating or retained for the user. */
 export function clusterIdClaims({ instances }: ClusterView): readonly Claim[] {
   return instances.flatMap(({ name, status, volume }) => {
     if (volume?.isReleased === true) return [];
@@ -37,7 +37,7 @@ export function clusterIdClaims({ instances }: ClusterView): readonly Claim[] {
   });
 }
 
-/** The cluster ids that belong here: none before anything is known, and during a quorum recovery also the former. */
+/** The expected cluster IDs: none before an ID is known, and also the previous ID during a quorum recovery. */
 function expectedIds({ status }: ClusterView): readonly string[] {
   const ids = [status.clusterID ?? status.founding?.cluster_id];
   const recovery = status.quorumRecovery;

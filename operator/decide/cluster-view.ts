@@ -1,13 +1,14 @@
 /**
- * What one observation means: who leads, whose data is where, which pods are outdated, who takes part. The rules and the
- * status both go by this view, so that users read what the operator acts on. Nothing is kept here from one pass to the next.
+ * Interprets one observation: who is the leader, which volume holds which member's data, which pods are outdated, and
+ * which members participate. The rules and the status share this view, so users see what the operator acts on. It keeps
+ * no state between reconciliations.
  */
 import type { ApiCluster, ApiMember, ApiStatus } from '../../client/types.ts';
 import { parsePodName, podHost, ports, type SetName } from '../api/names.ts';
 import type { RaftCluster, RaftClusterSpec, RaftClusterStatus } from '../api/types.ts';
 import type { Observed, PodView, SetView, VolumeView } from '../observe/types.ts';
 
-/** A slot, together with the member of the configuration that has its name. */
+/** A slot and the configuration member of the same name. */
 export type Instance = {
   readonly set: SetName;
   readonly ordinal: number;
@@ -15,36 +16,33 @@ export type Instance = {
   readonly peerAddress: string;
   readonly pod: PodView | null;
   readonly volume: VolumeView | null;
-  /** What the member in the pod says, for as long as it answers. */
+  /** The status reported by the pod's member; null if it does not respond. */
   readonly answer: ApiStatus | null;
   /**
-   * The member's status as in `answer`, but null as soon as the pod is told to stop. It may still answer for a volume
-   * that the next pass will not see, so nothing may be founded on it.
+   * Like `answer`, but null once the pod is terminating. Such a pod may report on a volume that is gone by the next
+   * reconciliation, so decisions must not rely on it.
    */
   readonly status: ApiStatus | null;
   readonly error: string | null;
-  /** What Kubernetes warns of, where it has not started the pod, or not made it. */
+  /** The Kubernetes warning that explains why the pod was not created or started. */
   readonly warning: string | null;
-  /** Whether the member is alive and still opens its data. */
+  /** Whether the member is running and still opening its data. */
   readonly isOpening: boolean;
-  /** The incarnation of the data in this place, by what its member says, or else by the mark on its volume. */
+  /** The incarnation of the slot's data, as reported by its member or else by the mark on its volume. */
   readonly incarnation: string | null;
-  /** The member that has the name of this place in the configuration; its data may be elsewhere, or lost. */
+  /** The configuration member with this slot's name. Its data may be elsewhere or lost. */
   readonly member: ApiMember | null;
-  /** Whether the data of that member is in this place. */
+  /** Whether this slot holds that member's data. */
   readonly isMember: boolean;
-  /**
-   * Whether the pod was made from another template than the present one. A pod that is being deleted does not count as
-   * outdated.
-   */
+  /** Whether the pod was created from an older template. A terminating pod does not count as outdated. */
   readonly isOutdated: boolean;
-  /** Whether the member serves and knows a leader, and the leader (if it answers us) says that it keeps up. */
+  /** Whether the member is serving, knows a leader, and is caught up according to the leader (if it responds). */
   readonly isThere: boolean;
-  /** Whether the member is marked because its keys are not those of a quorum. It votes, but must pass on no data. */
+  /** Whether the member's data differs from the majority's. It still votes, but must not be a source of data. */
   readonly differs: boolean;
-  /** Whether the member is there, and its keys are those of the others, as far as is known. */
+  /** Whether `isThere` holds and the member's data is not known to differ. */
   readonly isHealthy: boolean;
-  /** Whether the place's ordinal is below the size that is being reached. */
+  /** Whether the slot's ordinal is below the target size. */
   readonly isWanted: boolean;
 };
 
@@ -56,28 +54,28 @@ export type ClusterView = {
   readonly nowMs: number;
   readonly instances: readonly Instance[];
   readonly sets: Readonly<Record<SetName, SetView | null>>;
-  /** The size of each set that is being reached. */
+  /** The target size of each StatefulSet. */
   readonly target: Readonly<Record<SetName, number>>;
   readonly configuration: ApiCluster | null;
   readonly voters: readonly ApiMember[];
   /**
-   * The leader, as the members say that know the latest term. The operator may not reach it, or it may be about to
-   * stop: as long as nobody else leads, it is the leader that has to hand over, and that knows who keeps up.
+   * The leader according to the members with the latest term. It may be unreachable or about to stop. Until another
+   * member is elected, it must transfer leadership, and it tracks the followers' progress.
    */
   readonly leader: Instance | null;
 };
 
 /**
- * The view of a cluster whose quorum has just said who its members are, by a linearizable read. Nobody may join, leave or
- * restart on any other word.
+ * A view whose membership was just confirmed by a linearizable read. Members may join, leave or restart only on the
+ * basis of such a view.
  */
 export type ConfiguredView = ClusterView & { readonly configuration: ApiCluster };
 
 export const setNames: readonly SetName[] = ['Voters', 'Readers'];
 
-/** A learner this close to the leader's last entry is in sync; the leader refuses beyond it. */
+/** The maximum lag at which a learner counts as caught up. The leader rejects a promotion beyond it. */
 const MAX_LAG_ENTRIES = 1_000;
-/** A peer that the leader has not heard of for longer, and for several heartbeats, is away. */
+/** A peer is unavailable once the leader has had no contact for this long and for several heartbeats. */
 const MAX_SILENCE_MS = 5_000;
 const MAX_SILENT_HEARTBEATS = 5;
 
@@ -137,7 +135,7 @@ export function instancesOf(view: ClusterView, set: SetName): readonly Instance[
   return view.instances.filter((instance) => instance.set === set);
 }
 
-/** How many voters serve now, not counting this one. */
+/** The number of healthy voters other than the named one. */
 export function healthyVotersExcept(view: ClusterView, name: string | null): number {
   return view.instances.filter(
     (instance) =>
@@ -145,7 +143,7 @@ export function healthyVotersExcept(view: ClusterView, name: string | null): num
   ).length;
 }
 
-/** Why the voter must not be removed; null when the cluster has a quorum of healthy voters without it. */
+/** Why the voter must not be removed; null if a quorum of healthy voters remains without it. */
 export function objectionToRemoval(view: ClusterView, member: ApiMember): string | null {
   if (member.role !== 'Voter') return null;
   const left = view.voters.filter(({ id }) => id !== member.id).length;
@@ -155,12 +153,12 @@ export function objectionToRemoval(view: ClusterView, member: ApiMember): string
   return `without ${member.name}, only ${healthy} of the remaining ${left} voters would be healthy`;
 }
 
-/** Why this voter must not restart; null when the others are a quorum meanwhile. */
+/** Why the voter must not restart; null if the other voters maintain quorum. */
 export function objectionToRestart(view: ClusterView, instance: Instance): string | null {
   if (instance.member?.role !== 'Voter') return null;
   const healthy = healthyVotersExcept(view, instance.name);
   const needed = quorumOf(view.voters.length);
-  // With one voter or two there is no restart without an interruption, and the user has asked for the restart.
+  // With one or two voters every restart causes an interruption, and the user requested the restart.
   if (view.voters.length <= 2) {
     return healthy >= view.voters.length - 1 ? null : 'the other voter is not healthy';
   }
@@ -172,21 +170,21 @@ export function holds(configuration: ApiCluster, incarnation: string): boolean {
 }
 
 /**
- * The status of the leader, which alone knows how far the others are. Null while it does not answer, or does not answer
- * as the leader yet.
+ * The leader's status, which is the only source of the followers' progress. Null if the leader does not respond or does
+ * not report itself as leader yet.
  */
 export function answerOfLeader(leader: Pick<Instance, 'answer'> | null): ApiStatus | null {
   return leader?.answer?.role === 'Leader' ? leader.answer : null;
 }
 
-/** Whether a member is the leader, or the leader says that its log is close to its own. */
+/** Whether the member is the leader or has caught up according to the leader. */
 export function isInSync(view: ClusterView, instance: Instance): boolean {
   const leader = answerOfLeader(view.leader);
   if (instance.member === null || instance.status?.state !== 'Member' || leader === null) return false;
   return keepsUp(instance.member.id, leader, view.spec);
 }
 
-/** Whether the member says that it holds nothing: such a member can found a cluster, or join one. */
+/** Whether the member reports that it has no data. Only such a member can bootstrap or join a cluster. */
 export function isEmpty(instance: Instance): boolean {
   const { status } = instance;
   return (
@@ -198,10 +196,7 @@ export function isEmpty(instance: Instance): boolean {
   );
 }
 
-/**
- * Whether the member is empty and its volume is marked with its incarnation, so that its data can be told from any
- * other.
- */
+/** Whether the member is empty and its volume is marked with its incarnation, which identifies its data. */
 export function isMarkedEmpty(instance: Instance): boolean {
   return (
     isEmpty(instance) &&
@@ -210,25 +205,25 @@ export function isMarkedEmpty(instance: Instance): boolean {
   );
 }
 
-/** The places of members that shall be voters and are still learners. */
+/** The slots of learners that are waiting for promotion to voter. */
 export function pendingVoters(view: ClusterView): readonly Instance[] {
   return instancesOf(view, 'Voters').filter(({ member }) => member?.role === 'Learner');
 }
 
-/** The founding record. Where a RaftCluster that was made anew knows its cluster by volumes alone, members tell it. */
+/** The bootstrap record. If a recreated RaftCluster adopted existing volumes, the record comes from the members. */
 export function bootstrapRecordOf({ status, instances }: ClusterView): ClusterView['status']['founding'] {
   const told = instances.find(({ status: said }) => said?.founding?.cluster_id === status.clusterID)?.status?.founding;
   return status.founding ?? told;
 }
 
-/** The first ordinal above those of all members of the configuration in this set. */
+/** One past the highest ordinal of the set's configuration members. */
 export function endOfMembers(view: ClusterView, set: SetName): number {
   return Math.max(0, ...instancesOf(view, set).map(({ member, ordinal }) => (member === null ? 0 : ordinal + 1)));
 }
 
 /**
- * The first ordinal above those of all pods of this set, and of all volumes that may have a member's data. One whose mark does not
- * say so may have it, too: it is marked with its cluster some time after its member has accepted the founding record.
+ * One past the highest ordinal of the set's pods and of volumes that may hold member data. This includes volumes
+ * without a cluster ID, because the ID is marked some time after the member accepts the bootstrap record.
  */
 export function endOfData(view: ClusterView, set: SetName): number {
   const mayHoldData = ({ pod, volume }: Instance): boolean =>
@@ -265,7 +260,7 @@ function instanceOf(slot: Observed['slots'][number]): BareInstance {
   return { set, ordinal, name, peerAddress, pod, volume, answer, status, error, warning, isOpening, incarnation };
 }
 
-/** Places of members whose pod, volume and ordinal are all gone. */
+/** Instances for members whose pod, volume and ordinal no longer exist. */
 function instancesWithoutSlot({ cluster, configuration, slots }: Observed): readonly BareInstance[] {
   const { name, namespace } = cluster.metadata;
   return (configuration?.members ?? []).flatMap((member) => {
@@ -298,7 +293,7 @@ function leaderOf(instances: readonly BareInstance[], configuration: ApiCluster 
 
 function isOutdated({ pod, set }: BareInstance, { templateHashes, sets }: Observed): boolean {
   if (pod === null || pod.deletionDueMs !== null) return false;
-  // `kubectl rollout restart` asks the StatefulSet, which leaves its pods to the operator.
+  // `kubectl rollout restart` annotates the StatefulSet, which leaves pod restarts to the operator.
   const restartedAt = sets[set]?.restartedAt ?? pod.restartedAt;
   return pod.templateHash !== templateHashes[set] || pod.restartedAt !== restartedAt;
 }
@@ -307,7 +302,7 @@ function serves(status: ApiStatus | null): boolean {
   return status !== null && status.state === 'Member' && (status.leader ?? 0) !== 0;
 }
 
-/** Whether a member keeps up with the leader. Without a leader that answers us, a member that serves is believed. */
+/** Whether a member keeps up with the leader. If no leader responds, a serving member is assumed to keep up. */
 function keepsUp(memberId: number, leader: ApiStatus | null, { config }: RaftClusterSpec): boolean {
   if (leader === null || leader.member_id === memberId) return true;
   const progress = leader.peers?.find(({ id }) => id === memberId);

@@ -1,9 +1,10 @@
 /**
- * Deals with members that hold different keys (alarm CORRUPT). Wrong data must not spread, and what could tell the
- * cause must not be destroyed. A newcomer gets its data from the leader, so the leader must be one of those that agree;
- * where nobody knows who is right, nobody joins and nobody leaves. Only the user replaces a member that differs, by
- * deleting its volume. Until then it does not count as healthy, so that no other is removed, restarted or given the
- * lead in its favour.
+ * Handles members whose data differs (the CORRUPT alarm). Bad data must not spread, and evidence of the cause must be
+ * preserved. New members copy their data from the leader, so the leader must belong to the majority. If no majority
+ * agrees, no member joins or leaves.
+ *
+ * Only the user replaces a divergent member, by deleting its volume. Until then it counts as unhealthy, so removals,
+ * restarts and leadership transfers do not rely on it.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import type { Comparison } from '../observe/types.ts';

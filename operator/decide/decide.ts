@@ -1,6 +1,6 @@
 /**
- * Decides one pass: the rules are asked in their order, and the first that acts or waits decides. Pure: the same view
- * gives the same decision, whoever asks and however often, so an operator that is killed anywhere goes on where it was.
+ * Computes the decision of one reconciliation. The rules run in order, and the first one that acts or waits wins. Pure:
+ * the same view always yields the same decision, so an operator that crashes at any point resumes its work.
  */
 import { type ClusterView, isConfigured } from './cluster-view.ts';
 import { desiredStateOf } from './desired-state.ts';
@@ -9,7 +9,7 @@ import { type Outcome, sooner } from './rule.ts';
 import { rules, rulesWithConfiguration, rulesWithoutConfiguration } from './rules.ts';
 import type { Decision, Plan, PlannedAction } from './types.ts';
 
-/** How often a quiet cluster is looked at, since members fail without telling Kubernetes. */
+/** The polling interval for an idle cluster. Members can fail without any change in Kubernetes. */
 const QUIET_MS = 30_000;
 
 export function decide(view: ClusterView): Decision {
@@ -62,7 +62,7 @@ export function decide(view: ClusterView): Decision {
   };
 }
 
-/** The outcomes of the rules, one after the other: none is asked once an earlier one has decided. */
+/** Evaluates the rules lazily, so no rule runs after an earlier one has decided. */
 function* outcomesOf(view: ClusterView): Iterable<Outcome> {
   for (const rule of rules) yield rule(view);
   if (isConfigured(view)) for (const rule of rulesWithConfiguration) yield rule(view);

@@ -1,6 +1,6 @@
 /**
- * Deletes a RaftCluster: its volumes go or stay by its policy, then the finalizer goes. Nothing here asks the members
- * or waits for a node, so it ends even when the quorum is lost; a namespace that is being deleted is never held up.
+ * Finalizes a RaftCluster: deletes or retains its volumes according to the reclaim policy, then removes the finalizer.
+ * No step depends on members or nodes, so deletion completes even without quorum and never blocks namespace deletion.
  */
 import { heldBack, isHeldBack } from '../api/deletion.ts';
 import { finalizer, foregroundFinalizer, orphanFinalizer } from '../api/types.ts';
@@ -23,13 +23,13 @@ export const deletion: Rule = (view) => {
     return action({ kind: 'RemoveFinalizer', toShield: [], podsStay: false }, metadata.name, reason);
   }
   if (isHeldBack(view.cluster)) {
-    // Whoever deletes in the foreground, as Argo CD does, has Kubernetes delete all that belongs to the RaftCluster first: the
-    // StatefulSet with all pods, as often as it is made anew.
+    // A foreground deletion, as used by Argo CD, makes Kubernetes delete the dependents first. That includes the
+    // StatefulSet and its pods, each time they are recreated.
     if (metadata.finalizers.includes(foregroundFinalizer)) {
       const reason = 'the RaftCluster has deletion protection, and a foreground deletion would keep deleting its pods';
       return action({ kind: 'StopCascade' }, metadata.name, reason);
     }
-    // Kubernetes takes the RaftCluster off its objects one by one, and whatever is written on them meanwhile would put it back.
+    // Kubernetes removes the owner references one by one, and any write to a child would restore its reference.
     if (metadata.finalizers.includes(orphanFinalizer)) {
       return wait("Kubernetes is orphaning the cluster's resources, as the deletion requested", [], {
         mayApply: false,
@@ -44,7 +44,10 @@ export const deletion: Rule = (view) => {
   return deleteVolumes(view);
 };
 
-/** Whether the RaftCluster was deleted with `--cascade=orphan`, and its pods go on: then they need their volumes, whatever the policy. */
+/**
+ * Whether the RaftCluster was deleted with `--cascade=orphan`. Its pods keep running and need their volumes, regardless
+ * of the reclaim policy.
+ */
 function isOrphaning({ cluster, sets }: ClusterView): boolean {
   const isWithoutOwner = (live: SetView | null): boolean =>
     live !== null && live.ownerUid === null && !live.isTerminating;
@@ -54,8 +57,8 @@ function isOrphaning({ cluster, sets }: ClusterView): boolean {
 }
 
 /**
- * Tells the members that all of them stop. The pods go first, and the RaftCluster only when they have gone: untold,
- * each of the last two would wait for the others in its preStop hook, as long as it may.
+ * Notifies the members that all of them are stopping. The pods are deleted before the RaftCluster, and without the
+ * notification the last two would wait for the others until their preStop hooks time out.
  */
 function letStop({ observed }: ClusterView): Outcome | null {
   const slots = observed.slots
@@ -66,8 +69,7 @@ function letStop({ observed }: ClusterView): Outcome | null {
 }
 
 /**
- * Deletes the volumes, after the pods have stopped: a pod that restarts meanwhile would make its volume anew, and
- * nobody would delete that.
+ * Deletes the volumes after the pods have stopped. A restarting pod would recreate its volume, which would then leak.
  */
 function deleteVolumes(view: ClusterView): Outcome {
   const { cluster, sets, instances } = view;
@@ -94,8 +96,8 @@ function deleteVolumes(view: ClusterView): Outcome {
 }
 
 /**
- * Removes the finalizer. The StatefulSet goes with it, unless the pods stay; until then it has kept the volumes that stay
- * from being taken for orphans.
+ * Removes the finalizer, which also deletes the StatefulSet unless the pods are orphaned. Until then the StatefulSet
+ * keeps retained volumes from being treated as orphans.
  */
 function letGo(view: ClusterView, reason: string, podsStay = false): Outcome {
   const toShield = unshieldedVolumes(view).map(ref);

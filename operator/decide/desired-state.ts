@@ -1,6 +1,6 @@
 /**
- * Decides what the child objects are built from: how many pods a new StatefulSet has, the disruption budget, roles, the
- * leader.
+ * Computes the inputs to the child objects: the initial StatefulSet sizes, the disruption budget, the role labels and
+ * the leader.
  */
 import { isLeaving } from '../api/deletion.ts';
 import type { SetName } from '../api/names.ts';
@@ -16,12 +16,12 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
     roleLabels: roleLabels(view),
     leaderPod: leader?.isHealthy === true ? leader.name : null,
     snapshotUrl: observed.restorer?.kind === 'Serving' ? observed.restorer.url : null,
-    // Before image and size are written down there is nothing to build from. In a namespace that is being deleted the API
-    // server refuses whatever is new, and the pass with the last finalizer would fail at it for ever.
+    // Children cannot be built until the image and size are recorded. In a terminating namespace the API server rejects
+    // new objects, so the reconciliation that removes the finalizer would fail forever.
     mayApply:
       mayApply &&
       !observed.isNamespaceTerminating &&
-      // Objects that cannot be written (because the spec is refused, or a name is taken) must not hold a deletion up.
+      // Unwritable objects (a rejected spec, a name conflict) must not block deletion.
       !isLeaving(view.cluster) &&
       status.image !== undefined &&
       status.target !== undefined,
@@ -29,8 +29,8 @@ export function desiredStateOf(view: ClusterView, mayApply: boolean): DesiredSta
 }
 
 /**
- * The role labels of pods. The budget counts pods by them, so a pod that is no member must not keep one. Without a
- * configuration, and for a pod whose data is not known, nothing is said.
+ * The pods' role labels. The disruption budget selects pods by these labels, so a non-member pod must not keep one.
+ * Labels stay unchanged if the configuration or the pod's data is unknown.
  */
 function roleLabels({ instances, configuration }: ClusterView): DesiredState['roleLabels'] {
   if (configuration === null) return {};
@@ -43,8 +43,8 @@ function roleLabels({ instances, configuration }: ClusterView): DesiredState['ro
 }
 
 /**
- * The size of a StatefulSet that is made anew. One that was deleted under running pods must not stop members by being
- * smaller.
+ * The initial size of a StatefulSet. If it was deleted while its pods kept running, the new one must be large enough
+ * not to stop any member.
  */
 function replicasOf(view: ClusterView, set: SetName): number {
   const { status, spec, target } = view;
@@ -58,9 +58,9 @@ function replicasOf(view: ClusterView, set: SetName): number {
 }
 
 /**
- * How many pods a drain must leave: a quorum of the voters that there are or shall be, whichever is more. A share of
- * the present pods would let a drain take a cluster down while its members are being replaced. None for one or two
- * voters, which tolerate no loss.
+ * The number of pods that a drain must leave: a quorum of the current or target voters, whichever is larger. A
+ * percentage of the current pods would let a drain break the quorum during a member replacement. Null for one or two
+ * voters, which tolerate no failure.
  */
 function minAvailable({ spec, voters, target, configuration, observed, status }: ClusterView): number | null {
   if (spec.disruption.mode === 'Disabled' || spec.replicas === 0 || status.hibernation !== undefined) return null;

@@ -1,7 +1,7 @@
-/** Makes ids from what they stand for, so that deciding twice makes the same id. */
+/** Derives IDs from their inputs, so a repeated decision yields the same ID. */
 import { createHash } from 'node:crypto';
 
-/** A digest of 16 hexadecimal digits, as a cluster id has them. */
+/** A digest of 16 hexadecimal digits, the format of a cluster ID. */
 export function digest(...parts: readonly unknown[]): string {
   return createHash('sha256').update(JSON.stringify(parts)).digest('hex').slice(0, 16);
 }

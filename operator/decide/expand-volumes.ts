@@ -1,6 +1,6 @@
 /**
- * Lets volumes grow that are smaller than they shall be, where their class can; a failed growth is taken back. With
- * `storage.growTo` it also chooses a larger size before a volume is full.
+ * Expands undersized volumes if their storage class allows it, and reverts failed expansions. With `storage.growTo`, it
+ * also selects a larger size before a volume fills up.
  */
 import { bytesText, quantityValue } from '../api/quantity.ts';
 import type { VolumeView } from '../observe/types.ts';
@@ -8,7 +8,7 @@ import { isoTime, ref } from './cluster-view.ts';
 import { action, externalBlocker, firstOf, note, type Rule, record, skip } from './rule.ts';
 import { growthOf, smallestOfMembers, wantedSizeIn } from './volume-size.ts';
 
-/** Writes the size down before any volume is asked to grow, so that all get it, and those of later members too. */
+/** Records the size before any expansion, so that all volumes get it, including those of future members. */
 export const chooseLargerSize: Rule = (view) => {
   const growth = growthOf(view);
   switch (growth.kind) {
@@ -26,8 +26,8 @@ export const chooseLargerSize: Rule = (view) => {
 };
 
 /**
- * Waits for no better time: a larger disk may bring members back that a full one has stopped, and newcomers join only once their volumes
- * have grown. When volumes grow by themselves is decided before, by `growthOf`, from which users also read why they do not.
+ * Expands volumes immediately: more space may revive members with full disks, and new members join only after their
+ * volumes have expanded. `growthOf` schedules automatic expansion and explains to users why it is delayed.
  */
 export const growVolumes: Rule = (view) =>
   firstOf(
@@ -57,9 +57,9 @@ export const growVolumes: Rule = (view) =>
   );
 
 /**
- * Lowers what a claim asks for after a growth has failed: a claim that asks for more than its storage has is asked for
- * again and again. Kubernetes takes less, as long as that is more than the volume has; versions before 1.32 refuse it,
- * so no other rule may have to wait for this one.
+ * Lowers a claim's request after a failed expansion, which Kubernetes would otherwise retry forever. Kubernetes accepts
+ * a lower request that still exceeds the volume's capacity. Versions before 1.32 reject it, so no other rule may depend
+ * on this one.
  */
 export const takeBackGrowth: Rule = (view) =>
   firstOf(
@@ -76,7 +76,7 @@ export const takeBackGrowth: Rule = (view) =>
     }),
   );
 
-/** Whether a volume is asked to grow further than is wanted, and has not done so. */
+/** Whether a volume has an unfulfilled request for more than the desired size. */
 function isBeyond({ requestedBytes, capacityBytes }: VolumeView, wantedBytes: number | null): boolean {
   return wantedBytes !== null && capacityBytes !== null && capacityBytes < wantedBytes && wantedBytes < requestedBytes;
 }

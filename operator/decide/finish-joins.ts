@@ -1,6 +1,6 @@
 /**
- * Finishes joins that are half done: a member that was added is told so, and a learner that has caught up gets its
- * vote. From one voter to three both learners get theirs in one joint change: two voters tolerate less than one.
+ * Completes joins in progress: tells an added member to join, and promotes a learner that has caught up. From one voter
+ * to three, both learners are promoted in one joint change, because two voters are less available than one.
  */
 import type { ApiJoin } from '../../client/types.ts';
 import {
@@ -46,7 +46,7 @@ function promote(view: ConfiguredView): Outcome {
     return note(`${learners.map(({ name }) => name).join(', ')} cannot be promoted yet: ${objection}`);
   const behind = learners.filter((instance) => !isInSync(view, instance));
   if (isPair) {
-    // With one learner there is nothing to do yet: the rule addMembers adds the second.
+    // Wait until the `addMembers` rule adds the second learner.
     if (learners.length < 2) return skip;
     if (behind.length > 0) return catchingUp(behind);
     const pair = learners.slice(0, 2);

@@ -1,7 +1,6 @@
 /**
- * Begins to replace one member that is lost: its data is certainly gone, or it has been away for longer than the
- * threshold and only a new volume can help. The replacement is only written down here; continueReplacement does the
- * rest.
+ * Starts the replacement of one lost member. Either its data is known to be gone, or it has been unavailable beyond the
+ * threshold and only a new volume can help. This rule only records the replacement; `continueReplacement` performs it.
  */
 import type { ApiMember } from '../../client/types.ts';
 import { labels } from '../api/names.ts';
@@ -63,9 +62,9 @@ function healOne(view: ClusterView, instance: Instance, member: ApiMember): Outc
 
 type Verdict =
   | { readonly kind: 'Replace'; readonly why: string }
-  /** The member may come back with its data as soon as what keeps it away is mended. */
+  /** The member may return with its data once the cause is fixed. */
   | { readonly kind: 'Await'; readonly why: string }
-  /** The member is left as it is; `why` is null when nothing is wrong with it that would be worth a word. */
+  /** The member is left alone. `why` is null if there is nothing to report. */
   | { readonly kind: 'Leave'; readonly why: string | null };
 
 function assess(view: ClusterView, instance: Instance, member: ApiMember): Verdict {
@@ -90,12 +89,12 @@ function assess(view: ClusterView, instance: Instance, member: ApiMember): Verdi
         ? { kind: 'Replace', why: 'it never restored the snapshot, and its pod no longer has it' }
         : { kind: 'Leave', why: null };
     default:
-      // The member has its data, and says so: a new volume would help nobody.
+      // The member reports that it has its data, so a new volume would not help.
       return { kind: 'Leave', why: null };
   }
 }
 
-/** Whether this founder was restarted before it had accepted the founding record. */
+/** Whether this initial member restarted before it accepted the bootstrap record. */
 function hasMissedSnapshot(view: ClusterView, { pod }: Instance, { incarnation }: ApiMember): boolean {
   const founding = bootstrapRecordOf(view);
   const isFounder = founding?.founders.some((founder) => founder.incarnation === incarnation) === true;
@@ -112,7 +111,7 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
     const isHopeful = pod === null || (pod.unschedulable === null && !isImageTrouble(pod.waitingReason));
     return { kind: 'Await', why: isHopeful ? `${cause}; it has ${notReadyAfterSeconds} s to recover` : cause };
   }
-  // The text names no time that runs: a plan that differs each time would be written each time.
+  // Omit the elapsed time: a changing plan would cause a status write in every reconciliation.
   const away = `it has been unavailable for more than ${notReadyAfterSeconds} s`;
   if (volume?.phase === 'Lost') return { kind: 'Replace', why: `${away}, and its volume is lost` };
   if (pod === null) {
@@ -132,7 +131,7 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
     };
   }
   if (pod.deletionDueMs !== null) return { kind: 'Leave', why: `${away}, and its pod is still terminating` };
-  // Even a member that opens its data is not waited for without end: one whose disk hangs is alive for ever.
+  // The wait for a member that is opening its data is bounded too: with a hung disk it would stay alive forever.
   if (instance.isOpening && lostMs < lostTimeoutMs(view, instance)) {
     return { kind: 'Leave', why: `${away}, but it is running and still opening its data` };
   }
@@ -150,9 +149,9 @@ function assessUnresponsive(view: ClusterView, instance: Instance, member: ApiMe
 }
 
 /**
- * Judges a member whose pod finds no node. A pod that waits for room needs no new volume, nor does one whose disk can
- * be attached elsewhere. One whose disk was in a node that is gone needs one, but a Node object may be missing for a
- * moment, and its disk comes back with it.
+ * Assesses a member whose pod cannot be scheduled. It needs no new volume if it waits for capacity or its disk can be
+ * attached elsewhere. It needs one if its disk was local to a node that is gone, but a Node object may be missing only
+ * briefly and return with the disk.
  */
 function assessUnscheduled(view: ClusterView, instance: Instance, away: string): Verdict {
   const { name, volume } = instance;
@@ -174,12 +173,12 @@ function assessUnscheduled(view: ClusterView, instance: Instance, away: string):
   return { kind: 'Replace', why: `${away}, and its disk was local to node ${disk.node}, which is gone` };
 }
 
-/** Whether a pod that is made anew, with an empty volume, would meet the same trouble. */
+/** Whether a new pod with an empty volume would have the same problem. */
 function isImageTrouble(waitingReason: string | null): boolean {
   return waitingReason !== null && waitingReason !== 'CrashLoopBackOff';
 }
 
-/** Whether the leader hears of a member that the operator does not reach: then it takes part. */
+/** Whether the leader is in contact with a member that the operator cannot reach. Such a member is participating. */
 function isHeardByLeader({ leader }: ClusterView, { id }: ApiMember): boolean {
   const contactMs = answerOfLeader(leader)?.peers?.find((peer) => peer.id === id)?.last_contact_ms ?? null;
   return contactMs !== null && contactMs < 10_000;

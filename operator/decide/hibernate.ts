@@ -1,6 +1,6 @@
 /**
- * Replicas 0 stops all pods and keeps every volume and the membership. Any later value first wakes the members that were
- * there, then scales: a cluster of five that woke as three would have lost its quorum.
+ * Setting `replicas` to 0 stops all pods and preserves the volumes and the membership. Any later value first restarts
+ * the previous members and then scales: a five-member cluster that resumed with three would have lost its quorum.
  */
 import type { SetName } from '../api/names.ts';
 import { type ClusterView, endOfData } from './cluster-view.ts';
@@ -19,7 +19,7 @@ function stopAllPods(view: ClusterView): Outcome {
   const { name } = cluster.metadata;
   if (status.hibernation === undefined) {
     if (sets.Voters === null) return wait('the StatefulSet is being created', [], { requeueAfterMs: SOON_MS });
-    // Right after a quorum recovery, the one pod that runs may have any ordinal.
+    // Right after a quorum recovery, the only running pod may have any ordinal.
     const { start, replicas } = sets.Voters;
     const hibernation = { replicas: start + replicas, readReplicas: sets.Readers?.replicas ?? 0 };
     const message = `Stopping ${replicas} members; their volumes are retained`;
@@ -41,14 +41,14 @@ function wake(view: ClusterView): Outcome {
   const { hibernation } = status;
   if (hibernation === undefined) return skip;
   if (sets.Voters === null) return wait('the StatefulSet is being created', [], { requeueAfterMs: SOON_MS });
-  // Volumes may have come since: users who bring a cluster back bind them one after the other.
+  // More volumes may have appeared, because users who restore a cluster bind them one at a time.
   const sizes = {
     Voters: Math.max(hibernation.replicas, endOfData(view, 'Voters')),
     Readers: Math.max(hibernation.readReplicas, endOfData(view, 'Readers')),
   };
   const scaled = scaleBoth(view, sizes, 'the hibernated members must start first');
   if (scaled !== null) return scaled;
-  // A cluster that has not formed has no configuration to wait for.
+  // Before bootstrap there is no configuration to wait for.
   if (configuration === null && status.hasFormed === true) {
     return note('waiting for a quorum of the hibernated members', SOON_MS);
   }

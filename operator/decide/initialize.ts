@@ -1,4 +1,4 @@
-/** Writes down what has to come before everything else: the finalizer, then the image and the size. */
+/** Records the prerequisites of all other rules: first the finalizer, then the image and size. */
 
 import { finalizer } from '../api/types.ts';
 import { unlessBlocked } from './blocked-actions.ts';
@@ -19,7 +19,7 @@ export const initialize: Rule = (view) => {
     return isInitialized ? unlessBlocked(view, adding) : adding;
   }
   if (isInitialized) return skip;
-  // The image of a running pod is taken: a status that was lost must not roll a cluster that runs.
+  // Prefer the image of a running pod, so that a lost status does not trigger a rollout.
   const running = instances.find(({ pod, set }) => set === 'Voters' && pod !== null)?.pod?.image ?? undefined;
   const image = status.image ?? spec.image ?? running ?? observed.operatorImage;
   const target = status.target ?? { replicas: spec.replicas, readReplicas: spec.readReplicas, generation };

@@ -1,7 +1,4 @@
-/**
- * Waits while the configuration is joint: the members leave it by themselves, and meanwhile no other change is
- * possible.
- */
+/** Waits during joint consensus. The members leave it automatically, and no other change is possible until then. */
 import type { ConfiguredView } from './cluster-view.ts';
 import { type Rule, SOON_MS, skip, wait } from './rule.ts';
 

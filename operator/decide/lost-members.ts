@@ -1,19 +1,19 @@
 /**
- * The time until a member is replaced: when it starts, how long it has run, and how long it may. The status keeps the
- * start (`lostSince`), since the operator itself remembers nothing; the rules `heal` and `quorumLoss` go by it.
+ * The timer for replacing a lost member: when it starts, how long it has run, and when it expires. The start is stored
+ * in the status (`lostSince`) because the operator is stateless. The `heal` and `quorumLoss` rules use it.
  */
 import { isLeaving } from '../api/deletion.ts';
 import { type ClusterView, type Instance, instanceNamed } from './cluster-view.ts';
 
-/** A member that opens its data gets this many times the time of a silent one: a new volume would begin all anew. */
+/** The timeout multiplier for a member that is opening its data. With a new volume it would have to start over. */
 const OPENING_TIMES = 12;
 
 /**
- * Whether the time runs: this member is counted on, and takes no part. Its own word counts more than the readiness of
- * its pod, since a member can vote before its pod is ready, and votes until its pod has stopped.
+ * Whether the member is expected to participate but does not, which starts the timer. The member's own status overrides
+ * pod readiness, because a member can vote before its pod is ready and until its pod has stopped.
  */
 export function isLost({ cluster, spec, configuration, status }: ClusterView, instance: Instance): boolean {
-  // The cluster hibernates or is being deleted, so its members are stopped on purpose.
+  // Members are stopped on purpose during hibernation and deletion.
   if (spec.replicas === 0 || isLeaving(cluster)) return false;
   const { name, pod, member, answer } = instance;
   const known = status.members?.find((one) => one.name === name);
@@ -24,8 +24,8 @@ export function isLost({ cluster, spec, configuration, status }: ClusterView, in
 }
 
 /**
- * How long a member has been lost, in milliseconds. Null while it takes part, or before the status has noted that it
- * does not. With a new pod the time begins anew.
+ * How long a member has been lost. Null if it participates or the status has not recorded the loss yet. A new pod
+ * restarts the timer.
  */
 export function lostForMs(view: ClusterView, name: string): number | null {
   const since = view.status.members?.find((member) => member.name === name)?.lostSince;
@@ -34,7 +34,9 @@ export function lostForMs(view: ClusterView, name: string): number | null {
   return view.nowMs - Math.max(Date.parse(since), createdMs);
 }
 
-/** How long a lost member is waited for. One that crashes while it opens its data may be met between two runs. */
+/**
+ * How long to wait for a lost member. A member that crashes while opening its data may be observed between restarts.
+ */
 export function lostTimeoutMs({ spec }: ClusterView, instance: Instance | null): number {
   return spec.healing.notReadyAfterSeconds * 1000 * (instance?.isOpening === true ? OPENING_TIMES : 1);
 }

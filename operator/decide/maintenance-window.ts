@@ -1,11 +1,14 @@
-/** Tells when the operator may do what only it wants: in the windows of `spec.maintenance`, or always without any. */
+/**
+ * Determines when the operator may do discretionary work: in the `spec.maintenance` windows, or always if there are
+ * none.
+ */
 import { nextTime } from '../api/schedule.ts';
 import type { RaftClusterSpec } from '../api/types.ts';
 
 export type MaintenanceWindow =
   | { readonly kind: 'Open' }
   | { readonly kind: 'OpensLater'; readonly atMs: number }
-  /** No window names a time. `problem` tells it of the first. */
+  /** No window has a start time. `problem` explains why for the first window. */
   | { readonly kind: 'NeverOpens'; readonly problem: string };
 
 export function maintenanceWindow(
@@ -17,7 +20,7 @@ export function maintenanceWindow(
   const starts: number[] = [];
   const problems: string[] = [];
   for (const { start, durationMinutes } of windows) {
-    // A start before that has ended by now. So this is the start of the window that is open, or else the next one.
+    // Any window that started earlier has ended, so this is the start of the open window or of the next one.
     const next = nextTime({ schedule: start, timeZone }, nowMs - durationMinutes * 60_000);
     if (next.kind === 'At') starts.push(next.timeMs);
     else problems.push(next.problem);

@@ -1,6 +1,6 @@
 /**
- * Marks each volume with the data that is in it, as its member says. A volume is marked before its member counts
- * anywhere: without a mark nothing is ever deleted, and a volume that is found later could not be told from another.
+ * Marks each volume with the identity of its data, as reported by its member. This happens before the member is used:
+ * an unmarked volume is never deleted, and could not be identified if it were found later.
  */
 import { type ClusterView, type Instance, ref } from './cluster-view.ts';
 import { homeOf } from './moved-cluster.ts';

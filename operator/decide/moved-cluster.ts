@@ -1,11 +1,11 @@
 /**
- * Recognises members that lived under another name or in another namespace. They know each other by the addresses that they had
- * there, so they would never elect a leader; only a quorum could tell them new ones.
+ * Detects members that previously ran under another name or namespace. They still use their old peer addresses, so they
+ * would never elect a leader, and changing the addresses requires a quorum.
  */
 import type { ClusterView } from './cluster-view.ts';
 import { type Rule, skip, wait } from './rule.ts';
 
-/** Stops volumes of somewhere else before pods start on them. */
+/** Keeps pods from starting on volumes that were moved from another RaftCluster. */
 export const moved: Rule = (view) => {
   const home = view.status.clusterID === undefined ? originalLocation(view) : null;
   return home === null ? skip : wait(movedClusterReason, [movedClusterAdvice(home)], { mayApply: false });
@@ -20,14 +20,17 @@ export function movedClusterAdvice(home: string): string {
   );
 }
 
-/** NAMESPACE/NAME of the RaftCluster from which the members come; null when they are at home, or one is alone and needs no other. */
+/**
+ * NAMESPACE/NAME of the members' original RaftCluster. Null if they have not moved, or if a single member needs no
+ * peers.
+ */
 export function originalLocation({ cluster, instances, status, configuration }: ClusterView): string | null {
   const own = homeOf(cluster);
   const homes = instances.flatMap(({ volume, answer, peerAddress }) => {
     if (status.clusterID === undefined) {
       return volume === null || volume.clusterId === null || volume.isReleased ? [] : [volume.home ?? own];
     }
-    // Volumes that an earlier release has marked do not say it, but members do as soon as they run.
+    // Volumes marked by an earlier release do not record their origin, but running members report it.
     const listed = answer?.members?.find(({ id }) => id === answer.member_id)?.peer_address;
     return listed === undefined || listed === peerAddress ? [] : [homeIn(listed) ?? own];
   });
@@ -39,7 +42,7 @@ export function homeOf({ metadata: { namespace, name } }: ClusterView['cluster']
   return `${namespace}/${name}`;
 }
 
-/** Reads an address as `podHost` makes it. */
+/** Parses an address in the format of `podHost`. */
 function homeIn(address: string): string | null {
   const [, name, namespace] = /^[^.]+\.(.+)-peers\.([^.]+)\.svc(?:[.:]|$)/.exec(address) ?? [];
   return name === undefined ? null : `${namespace}/${name}`;

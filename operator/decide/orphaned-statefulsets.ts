@@ -1,14 +1,14 @@
 /**
- * Deals with the StatefulSets of a deleted RaftCluster of the same name. Those that were let go with it
- * (`kubectl delete --cascade=orphan`) are taken over as they run. Others go, and their pods, before this one's are made: a
- * StatefulSet that finds its pod's name taken tries again after minutes, since nothing tells it when the name is free.
+ * Handles the StatefulSets of a deleted RaftCluster of the same name. Orphaned ones (`kubectl delete --cascade=orphan`)
+ * are adopted without a restart. All others and their pods must be gone before new ones are created: a StatefulSet that
+ * finds its pod name taken retries only after minutes, because it is not notified when the name is free.
  */
 import { type SetName, setName } from '../api/names.ts';
 import type { SetView } from '../observe/types.ts';
 import { type ClusterView, instancesOf, setNames } from './cluster-view.ts';
 import { firstOf, type Outcome, type Rule, record, SOON_MS, skip, wait } from './rule.ts';
 
-/** How long after a pod should have gone its node counts as dead, so that nobody needs to wait for it. */
+/** A pod that is this far past its deletion deadline is assumed to be on a dead node, and is not waited for. */
 const OVERDUE_MS = 30_000;
 
 export const orphanedStatefulSets: Rule = (view) =>
@@ -41,7 +41,7 @@ function formerSet(view: ClusterView, set: SetName, live: SetView): Outcome {
   return wait(`${object} does not belong to this RaftCluster`, [blocker], { mayApply: false });
 }
 
-/** Before the StatefulSet gets its new owner it is written down whose it was: its pods need not restart then. */
+/** Records the StatefulSet's previous owner before adopting it, so that its pods need not restart. */
 function takeOver({ cluster, status }: ClusterView, object: string, { madeForUid }: SetView): Outcome {
   const { name, uid, deletionTimestamp } = cluster.metadata;
   if (deletionTimestamp !== undefined) {

@@ -1,4 +1,4 @@
-/** While `spec.paused` is true, the operator only looks. */
+/** While `spec.paused` is true, the operator only observes. */
 import { type Rule, skip, wait } from './rule.ts';
 
 export const paused: Rule = ({ spec }) =>

@@ -1,6 +1,6 @@
 /**
- * Tells why the member in a place does not answer, as far as its pod shows it, or Kubernetes warns of it (a quota, a limit, a missing
- * Secret). Where the operator may not read events, it says which ones to look at.
+ * Explains why a slot's member does not respond, based on the pod's status and Kubernetes warnings (a quota, a limit, a
+ * missing Secret). If the operator may not read events, it tells the user which ones to check.
  */
 
 import { isImagePullFailure } from '../api/image-pull.ts';
@@ -22,12 +22,12 @@ export function whyUnresponsive(instance: Pick<Instance, 'name' | 'pod' | 'error
   return `${name} is not responding yet${error === null ? '' : `: ${error}`}`;
 }
 
-/** Whether the pod waits for a Secret or a ConfigMap that is not there: with a new volume it would wait as well. */
+/** Whether the pod is waiting for a missing Secret or ConfigMap. A new volume would not fix that. */
 export function lacksObject({ warning }: Pick<Instance, 'warning'>): boolean {
   return /\b(?:secret|configmap) "[^"]+" not found|non-existent config key/i.test(warning ?? '');
 }
 
-/** What keeps a pod from running, in Kubernetes' words, and the fields of the spec that decide it; null when nothing is said. */
+/** The reason that Kubernetes gives for a pod not running, with the relevant spec fields; null if it gives none. */
 export function problemOf(pod: PodView): string | null {
   const { name, unschedulable, waitingReason } = pod;
   if (unschedulable !== null) return `pod ${name} cannot be scheduled${fieldsIn(unschedulable)}: ${unschedulable}`;
@@ -43,12 +43,12 @@ function imageText({ image, rewrittenImage }: PodView): string {
   return `image ${rewrittenImage} (rewritten from ${image} by an admission webhook)`;
 }
 
-/** What keeps the pods of these members from running, for those of which it is known. */
+/** The known reasons why the pods of these members are not running. */
 export function problemsOf({ instances }: ClusterView, names: readonly string[]): readonly string[] {
   return instances.flatMap(({ name, pod }) => (pod !== null && names.includes(name) ? (problemOf(pod) ?? []) : []));
 }
 
-/** Whether no node takes the pod because of others there; one whose local disk is on a drained node, say, needs no room. */
+/** Whether the pod is unschedulable because of other pods, rather than, for example, a local disk on a drained node. */
 export function lacksCapacity({ unschedulable }: PodView): boolean {
   return /Insufficient|anti-affinity|topology spread|Too many pods|free ports/.test(unschedulable ?? '');
 }
@@ -64,7 +64,7 @@ function fieldsIn(words: string): string {
   return fields.length === 0 ? '' : ` (check ${listed(fields)})`;
 }
 
-/** @param pod the name of the pod, which ends in its ordinal */
+/** @param pod the pod name, which ends in its ordinal */
 export function eventsOfSet(pod: string): string {
   return `if this persists, check the events of StatefulSet ${pod.slice(0, pod.lastIndexOf('-'))}`;
 }

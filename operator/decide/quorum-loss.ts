@@ -1,7 +1,7 @@
 /**
- * Deals with a cluster without a linearizable configuration, whose members must not be touched. When a quorum has been
- * away for long, a way out is offered. It loses what only the lost members had, so it begins with the user's consent,
- * and never by itself.
+ * Handles a cluster whose configuration cannot be read linearizably. Its members must not be changed. After a prolonged
+ * quorum loss, the operator offers a recovery. Recovery discards writes that only the lost members had, so it always
+ * requires the user's acknowledgment.
  */
 import type { ApiMember, ApiStatus } from '../../client/types.ts';
 import { verb } from '../api/sentence.ts';
@@ -29,8 +29,8 @@ export const quorumBack: Rule<ConfiguredView> = ({ status, cluster }) => {
 
 export const quorumLoss: Rule = (view) => {
   const { spec, observed, status } = view;
-  // All pods must run before members are called lost: somebody may have scaled the StatefulSet, and a pod that does not
-  // run cannot be heard.
+  // Start all pods before declaring members lost: the StatefulSet may have been scaled down externally, and a stopped
+  // pod cannot respond.
   const starting = mayStartAll(view) ? startMembersWithData(view) : null;
   if (starting !== null) return starting;
   const reason = `a linearizable read failed: ${observed.configurationError ?? 'no member responds'}`;
@@ -65,8 +65,7 @@ export const quorumLoss: Rule = (view) => {
   }
   if (spec.quorumRecovery.mode === 'Never') {
     if (status.quorumRecovery?.step === 'Offered') {
-      // The status must be changed: otherwise the conditions would go on asking for a consent that the API server
-      // refuses.
+      // Clear the offer. Otherwise the conditions would keep asking for an acknowledgment that the API server rejects.
       const message = 'Quorum recovery is no longer offered: spec.quorumRecovery.mode is Never';
       return record({ quorumRecovery: undefined }, 'Normal', 'OfferWithdrawn', message, view.cluster.metadata.name);
     }
@@ -84,8 +83,8 @@ export const quorumLoss: Rule = (view) => {
 };
 
 /**
- * Whether all members may be started. Not so when a status was lost that may have told of a recovery: then others may
- * have been stopped for good, and a survivor may go on under a new cluster id.
+ * Whether all members may be started. They may not if a lost status could have recorded a recovery: some members may
+ * have been stopped permanently, and a survivor may be running under a new cluster ID.
  */
 function mayStartAll({ spec, status }: ClusterView): boolean {
   if (status.quorumRecovery !== undefined) return true;
@@ -97,11 +96,11 @@ type Voter = { readonly name: string; readonly incarnation: string };
 
 type KnownVoters = {
   readonly voters: readonly Voter[];
-  /** The sets that must each have a quorum: during a joint change the old voters and the new ones, else all of them. */
+  /** The sets that each need a quorum: the old and new voters during joint consensus, otherwise all voters. */
   readonly halves: readonly (readonly Voter[])[];
 };
 
-/** The voters as the members that answer last knew them, or else as the status or the founding record names them. */
+/** The voters as last known by the responding members, or else from the status or the bootstrap record. */
 function knownVoters({ instances, status }: ClusterView): KnownVoters {
   let newest: ApiStatus | null = null;
   for (const { status: said } of instances) {
@@ -119,15 +118,15 @@ function knownVoters({ instances, status }: ClusterView): KnownVoters {
 function votersOf({ leaving, entering }: ApiStatus, members: readonly ApiMember[]): KnownVoters {
   const inRole = members.filter(({ role }) => role === 'Voter');
   if (leaving === undefined) return { voters: inRole, halves: [inRole] };
-  // Members of releases that do not tell `entering` call only the new half voters.
+  // Older releases do not report `entering`, and list only the new set as voters.
   const newHalf = entering === undefined ? inRole : members.filter(({ id }) => entering.includes(id));
   const oldHalf = members.filter(({ id }) => leaving.includes(id));
   return { voters: [...new Set([...oldHalf, ...newHalf])], halves: [oldHalf, newHalf] };
 }
 
 /**
- * Whether there is a quorum without the lost voters. Also true where no voter is known: nobody can say then that a
- * quorum is lost.
+ * Whether a quorum remains without the lost voters. Also true if no voter is known, because a quorum loss cannot be
+ * established then.
  */
 function hasQuorumWithout(halves: readonly (readonly Voter[])[], lost: readonly Voter[]): boolean {
   return halves.every(
@@ -140,24 +139,24 @@ function isAlive(view: ClusterView, { name, incarnation }: Voter): boolean {
   return instance !== null && instance.incarnation === incarnation && hasData(instance.status);
 }
 
-/** Whether a voter's data is no longer in its place, or cannot be read: then waiting would change nothing. */
+/** Whether a voter's data is missing from its slot or unreadable, so that waiting is pointless. */
 function isGone(view: ClusterView, { name, incarnation }: Voter): boolean {
   const instance = instanceNamed(view, name);
   if (instance === null || (instance.incarnation !== null && instance.incarnation !== incarnation)) return true;
   return isWithoutUse(instance);
 }
 
-/** Whether the member says that it has no data, or none that it can ever serve. */
+/** Whether the member reports that it has no data, or none that it can ever serve. */
 function isWithoutUse({ status }: Instance): boolean {
   return status?.state === 'Parked' && status.reason !== 'NewerFormat';
 }
 
-/** Whether no pod runs in this place, and its volume, if there is one, is marked as that of no member. */
+/** Whether the slot has no pod, and its volume, if any, is marked as belonging to no member. */
 function isVacant({ pod, volume }: Instance): boolean {
   return pod === null && (volume === null || (volume.incarnation !== null && volume.clusterId === null));
 }
 
-/** Whether a voter has been away for long. After a status was lost, its pod still knows since when it is not ready. */
+/** Whether a voter has been unavailable for a long time. If the status was lost, the pod's readiness time is used. */
 function isAwayForLong(view: ClusterView, { name }: Voter): boolean {
   const instance = instanceNamed(view, name);
   const pod = instance?.pod ?? null;
@@ -170,8 +169,8 @@ function hasData(status: ApiStatus | null): status is ApiStatus {
 }
 
 /**
- * The members that could go on alone, the most advanced log first: whatever was committed and any of them has, that one
- * has.
+ * The members that could continue alone, most up-to-date log first. The first one has every committed entry that any of
+ * them has.
  */
 function survivorsOf(view: ClusterView, voters: readonly Voter[]): readonly Instance[] {
   return view.instances
@@ -185,7 +184,7 @@ function survivorsOf(view: ClusterView, voters: readonly Voter[]): readonly Inst
     .sort((a, b) => compareProgress(b.status, a.status) || a.ordinal - b.ordinal);
 }
 
-/** Compares logs as voters do (Raft paper, 5.4.1): a longer log of an older term may lack what was committed since. */
+/** Compares logs as in an election (Raft paper, 5.4.1): a longer log with an older term may lack committed entries. */
 function compareProgress(a: ApiStatus | null, b: ApiStatus | null): number {
   return (a?.last_term ?? 0) - (b?.last_term ?? 0) || (a?.last_index ?? 0) - (b?.last_index ?? 0);
 }
@@ -217,8 +216,7 @@ function consent(view: ClusterView, offered: Offer, survivors: readonly Instance
       `spec.quorumRecovery.survivor is ${chosen}, which has no data or is not responding`,
     ]);
   }
-  // This member has the most advanced log, but its keys are wrong: only the user knows which of the two counts for
-  // more.
+  // This member has the most up-to-date log, but its data is corrupt. Only the user can decide which matters more.
   if (spec.quorumRecovery.survivor === undefined && instanceNamed(view, chosen)?.differs === true) {
     return wait('quorum is lost', [
       `the data of ${chosen} differs from the former majority's: set spec.quorumRecovery.survivor to one of ` +

@@ -1,7 +1,7 @@
 /**
- * Goes on with a quorum recovery that the user has consented to. The other members are stopped and proved gone, the new
- * cluster id is written down, the survivor becomes the only voter under it, and the other volumes are wiped. Then the
- * cluster grows as usual.
+ * Performs a quorum recovery that the user has acknowledged. It stops the other members and confirms that they are
+ * gone, records the new cluster ID, makes the survivor the only voter under that ID, and wipes the other volumes. The
+ * cluster then scales up as usual.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import { type ClusterView, holds, type Instance, instanceNamed, ref } from './cluster-view.ts';
@@ -92,7 +92,7 @@ function wipeOthers(view: ClusterView, recovery: Recovery): Outcome {
   for (const { volume, name } of instances) {
     if (volume === null || volume.isReleased || name === recovery.survivor) continue;
     if (volume.isTerminating) blockers.push(`volume ${volume.name} is being deleted`);
-    // A volume without a mark never held a member's data, since it is marked before its member is added.
+    // An unmarked volume never held member data, because volumes are marked before their member is added.
     else if (volume.incarnation === null) continue;
     else if (volume.ownerUid !== cluster.metadata.uid) {
       blockers.push(`volume ${volume.name} was created for another RaftCluster: delete it manually`);
@@ -111,8 +111,8 @@ function wipeOthers(view: ClusterView, recovery: Recovery): Outcome {
 }
 
 /**
- * Stops everything but the survivor; null once nothing else runs. What is stopped must not start again before its
- * volume is gone.
+ * Stops every member except the survivor; null once no other is running. A stopped member must not restart before its
+ * volume is deleted.
  */
 function runAlone(view: ClusterView, recovery: Recovery): Outcome | null {
   const { instances } = view;
@@ -146,7 +146,7 @@ function withdraw(view: ClusterView, recovery: Recovery, message: string): Outco
   return record(status, 'Normal', 'RecoveryWithdrawn', message, view.cluster.metadata.name);
 }
 
-/** Starts the other members. This is a step of its own: nothing else starts members while there is no quorum. */
+/** Starts the other members. This needs its own step, because no other rule starts members without a quorum. */
 function startOthers(view: ClusterView): Outcome {
   const starting = startMembersWithData(view);
   if (starting !== null) return starting;

@@ -1,4 +1,4 @@
-/** Writes down what a cluster begins with, before it forms: whoever restores after an accident has to see whether it is the right moment. */
+/** Records the restore point before bootstrap, so that a user who restores after an incident can verify it. */
 import { isDeepStrictEqual } from 'node:util';
 import { addressOf } from '../api/backup-destination.ts';
 import type { RaftCluster, RaftClusterStatus } from '../api/types.ts';
@@ -42,7 +42,7 @@ function shortfall({ spec }: RaftCluster): string {
     : `This is the closest restorable point to ${time}`;
 }
 
-/** Where the snapshot or the backups lie, for the reader; without what a URL may hold of secrets. */
+/** The location of the snapshot or backups for display, without any credentials in the URL. */
 function locationOf({ spec }: RaftCluster): string | null {
   const restore = spec.bootstrap?.restore;
   if (restore?.url !== undefined) {

@@ -1,40 +1,40 @@
 /**
- * Tells what has to wait while the API server refuses to write an object, and how users learn of it. Everything else
- * goes on.
+ * Determines which actions must wait while the API server refuses to write an object, and how that is reported. All
+ * other actions proceed.
  */
 import { isOfBudget, type RefusedWrite, refusalText } from '../api/refused-write.ts';
 import { type ClusterView, quorumOf } from './cluster-view.ts';
 
-/** The blockers that the plan shows, one for each object that is refused. */
+/** The plan's blockers, one per refused object. */
 export function refusedWrites({ observed }: ClusterView): readonly string[] {
   return observed.refused.map(refusalText);
 }
 
 /**
- * Why no healthy voter may restart; null when the disruption budget protects the present voters. The budget counts pods
- * by their labels, so both belong to it. A voter that restarts without its protection may do so in the same moment as a
- * drain that takes another one, and only a rollout has the time to wait.
+ * Why no healthy voter may restart; null if the disruption budget protects the current voters. This covers both the
+ * budget and the pod labels that it selects. Without that protection, a restart could coincide with a drain that evicts
+ * another voter, and only the rollout can afford to wait.
  */
 export function objectionToRestartUnprotected(view: ClusterView): string | null {
   const { observed, voters, spec } = view;
-  // One or two voters cannot be protected, and some users want no budget.
+  // One or two voters cannot be protected, and some users disable the budget.
   if (voters.length <= 2 || spec.disruption.mode === 'Disabled') return null;
   const refused = observed.refused.find((write) => isOfBudget(write) || isLabelOfVoter(view, write));
   if (refused !== undefined) return refusalText(refused);
-  // If somebody has deleted the budget, this pass makes it anew.
+  // If the budget was deleted, this reconciliation recreates it.
   return observed.pdb === null ? 'the PodDisruptionBudget does not exist yet' : null;
 }
 
-/** Whether a refused label is that of a voter, which the budget counts. Labels of learners do not matter here. */
+/** Whether a refused label write targets a voter. The budget does not count learners. */
 function isLabelOfVoter({ instances }: ClusterView, { kind, name }: RefusedWrite): boolean {
   const instance = kind === 'Pod' ? instances.find((one) => one.name === name) : undefined;
   return instance?.member?.role === 'Voter' || instance?.pod?.roleLabel === 'voter';
 }
 
 /**
- * Why there may not be this many voters; null when drains leave them a quorum. A budget that could not be raised lets
- * more of the voters go the more there are. Without any budget a further voter makes nothing worse, and a member that
- * was replaced gets its vote back.
+ * Why the cluster must not grow to this many voters; null if drains would preserve quorum. A budget that could not be
+ * raised allows more evictions as voters are added. Without any budget an extra voter does no harm, so a replaced
+ * member can still be promoted.
  */
 export function objectionToVoters({ observed }: ClusterView, voters: number): string | null {
   const { pdb } = observed;
@@ -43,8 +43,8 @@ export function objectionToVoters({ observed }: ClusterView, voters: number): st
 }
 
 /**
- * Why the cluster must not be formed; null when members can find each other. Founders that cannot would form a cluster
- * that never has a leader.
+ * Why the cluster must not be bootstrapped; null if the members can reach each other. Otherwise they would never elect
+ * a leader.
  */
 export function objectionToBootstrap({ observed }: ClusterView, peerService: string): string | null {
   const isMissing = observed.refused.some(

@@ -1,6 +1,6 @@
 /**
- * Replaces outdated pods that take no part: whatever else is wrong, a pod of the present template can only be better.
- * This heals a rollout of an image that does not start, once the spec is put back.
+ * Replaces outdated pods whose members are not participating, since the current template cannot make things worse. This
+ * recovers from the rollout of a broken image once the spec is reverted.
  */
 import { type ClusterView, type Instance, isEmpty, ref } from './cluster-view.ts';
 import { action, firstOf, type Outcome, type Rule, skip } from './rule.ts';
@@ -23,8 +23,8 @@ function replaceIfBroken(view: ClusterView, instance: Instance): Outcome {
 }
 
 /**
- * Whether a pod is outdated and a new one would not be, because the StatefulSet's controller has seen the present
- * template.
+ * Whether a pod is outdated and the StatefulSet controller has observed the current template, so that a new pod would
+ * be up to date.
  */
 export function canBeUpdated({ observed, sets }: ClusterView, { isOutdated, set }: Instance): boolean {
   const live = sets[set];
@@ -32,8 +32,8 @@ export function canBeUpdated({ observed, sets }: ClusterView, { isOutdated, set 
 }
 
 /**
- * Whether a founder has not accepted the record yet and its pod still has the snapshot to begin with. The template no
- * longer holds that once the first founder has accepted.
+ * Whether an initial member has not accepted the bootstrap record yet and its pod still has the snapshot to restore.
+ * The snapshot is removed from the template once the first member has accepted the record.
  */
 function isLateFounder({ status: { founding } }: ClusterView, instance: Instance): boolean {
   return (

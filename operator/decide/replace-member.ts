@@ -1,6 +1,6 @@
 /**
- * Carries out a replacement that is written down: the old id leaves the configuration, then the volume that held it is
- * deleted, then its pod, which comes back empty and joins as any other.
+ * Performs a recorded replacement: removes the old member ID from the configuration, deletes its volume, and then
+ * deletes its pod. The new pod starts empty and joins like any other member.
  */
 import {
   type ClusterView,
@@ -38,7 +38,7 @@ export const continueReplacement: Rule<ConfiguredView> = (view) => {
   return wipe(view, name, incarnation) ?? finish(view, 'Replaced', `${name} is now empty and joins as a new member`);
 };
 
-/** Deletes the volume and the pod of an incarnation; null when nothing is left of it. */
+/** Deletes the volume and pod of an incarnation; null once both are gone. */
 function wipe(view: ConfiguredView, name: string, incarnation: string): Outcome | null {
   const { configuration, status, cluster } = view;
   const { volume = null, pod = null, status: reported = null } = instanceNamed(view, name) ?? {};
@@ -46,7 +46,7 @@ function wipe(view: ConfiguredView, name: string, incarnation: string): Outcome 
   if (!volume.isTerminating) {
     if (volume.ownerUid !== cluster.metadata.uid || status.clusterID === undefined) return null;
     if (holds(configuration, incarnation)) return null;
-    // The annotation is outdated if marking the volume is blocked. The member knows best what the volume holds.
+    // The annotation is outdated if marking the volume is blocked, so trust the member's report.
     if (reported !== null && reported.incarnation !== '' && reported.incarnation !== incarnation) return null;
     return action(
       { kind: 'DeleteVolume', volume: ref(volume), incarnation, clusterId: status.clusterID },

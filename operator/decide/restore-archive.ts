@@ -1,6 +1,6 @@
 /**
- * Waits until the archive with which a cluster begins is restored. Before that its founders would have nothing to fetch,
- * so there are none.
+ * Waits until the bootstrap archive is restored. The initial members do not start before then, because they would have
+ * no snapshot to fetch.
  */
 import { needsArchive } from '../api/restore.ts';
 import { type Rule, skip, wait } from './rule.ts';
@@ -13,14 +13,14 @@ export const restoreArchive: Rule = ({ cluster, observed: { restorer } }) => {
     case 'Failed':
       return waitFor([restorer.problem], false);
     case 'Restoring':
-      // It takes as long as the archive is large.
+      // The duration depends on the size of the archive.
       return waitFor([], true);
     default:
       return waitFor(['the restore pod has not started yet (if this persists, check its events)'], false);
   }
 };
 
-/** Each step of the pod wakes the next pass. */
+/** Every change to the restore pod triggers a reconciliation. */
 const waitFor = (blockers: readonly string[], mayTakeAnyTime: boolean) =>
   wait('the archive must be restored before the initial members start', blockers, {
     requeueAfterMs: null,

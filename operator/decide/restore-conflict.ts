@@ -1,7 +1,7 @@
 /**
- * Stops a new RaftCluster that shall begin with a snapshot while volumes of a deleted one have its name. To adopt them
- * would bring back the data that its user wants to get rid of, and to wipe them is the user's decision, so no pod
- * starts on them. Those that began with the same snapshot are adopted: it is the manifest of the deleted one, applied again.
+ * Blocks a new RaftCluster that restores a snapshot while volumes of a deleted RaftCluster of the same name exist.
+ * Adopting them would bring back data that the user wants to discard, and only the user may wipe them. Volumes restored
+ * from the same snapshot are adopted, because the user has reapplied the original manifest.
  */
 import { listed, verb } from '../api/sentence.ts';
 import type { RaftCluster } from '../api/types.ts';
@@ -17,7 +17,7 @@ export const restoreConflict: Rule = (view) => {
   return wait(reason, [restoreConflictAdvice(names)], { mayApply: false });
 };
 
-/** What to do about these volumes. What keeps all data comes first. */
+/** Advice for conflicting volumes. The option that preserves all data comes first. */
 export function restoreConflictAdvice(names: readonly string[]): string {
   const them = verb(names, 'it', 'them');
   return (
@@ -26,7 +26,9 @@ export function restoreConflictAdvice(names: readonly string[]): string {
   );
 }
 
-/** Names of the volumes with data that a deleted RaftCluster of this name has left, where the data of a snapshot is asked for. */
+/**
+ * The names of data volumes left by a deleted RaftCluster of the same name that conflict with the requested restore.
+ */
 export function conflictingVolumes({
   cluster,
   instances,
@@ -43,8 +45,8 @@ export function conflictingVolumes({
 }
 
 /**
- * The digest by which the volumes of a cluster tell what it began with. The spec may have lost that meanwhile, so volumes that come
- * later learn it from the others.
+ * The digest of the restore source that is marked on a cluster's volumes. The spec may no longer name the source, so
+ * later volumes copy the digest from existing ones.
  */
 export function originIn({ cluster, instances }: ClusterView, clusterId: string): string | null {
   const isOfCluster = (volume: VolumeView | null): boolean => volume?.clusterId === clusterId;

@@ -1,7 +1,8 @@
 /**
- * Brings outdated pods up to date, one at a time; each has to be back, caught up and ready for a while before the next.
- * Pods without a vote come first, then followers from the highest ordinal down, and the leader last, after it has
- * handed over. Healthy voters go through the Eviction API, so that the API server arbitrates between this and a drain.
+ * Updates outdated pods one at a time. Each must catch up and stay ready for a while before the next restarts.
+ * Non-voters go first, then followers from the highest ordinal down, and finally the leader after a leadership
+ * transfer. Healthy voters are evicted through the Eviction API, so that the API server arbitrates between rollouts and
+ * drains.
  */
 import type { PodView, VolumeView } from '../observe/types.ts';
 import {
@@ -49,15 +50,15 @@ function needsRestart(view: ClusterView, instance: Instance): boolean {
 }
 
 /**
- * Whether a volume's file system does not grow while the pod runs. Most do so within a minute or two. One that has not
- * grown as a newer pod started would not with the next either.
+ * Whether a volume's file system fails to resize online, which usually takes a minute or two. If the resize is still
+ * pending after a pod restart, another restart would not help.
  */
 function isResizeStuck({ nowMs }: ClusterView, { resizePendingSinceMs }: VolumeView, { createdMs }: PodView): boolean {
   if (resizePendingSinceMs === null || createdMs > resizePendingSinceMs) return false;
   return nowMs - resizePendingSinceMs >= RESIZE_TIMEOUT_MS;
 }
 
-/** Waits until this member is well, and has been for long enough to go on to the next. */
+/** Waits until this member has been healthy long enough for the rollout to proceed. */
 function settled(view: ClusterView, instance: Instance): Outcome {
   const { pod, name, isHealthy, member, status } = instance;
   const { minReadySeconds } = view.spec.updateStrategy;
@@ -66,7 +67,7 @@ function settled(view: ClusterView, instance: Instance): Outcome {
   if (pod === null || pod.deletionDueMs !== null) return note(`the rollout is waiting for pod ${name}`, SOON_MS);
   const trouble = problemOf(pod);
   if (trouble !== null) return note(trouble);
-  // A member that is to join, or is parked, has no vote, and another rule deals with it.
+  // A joining or parked member has no vote, and another rule handles it.
   if (member === null && status?.state === 'Parked') return skip;
   if (instance.differs) return note(`the rollout is waiting until the data of ${name} matches the majority's`, null);
   if (!isHealthy) return note(`the rollout is waiting until ${name} is healthy and has caught up`, SOON_MS);
@@ -95,7 +96,7 @@ function rank({ leader }: ClusterView, { member, name }: Instance): number {
   return leader?.name === name ? 2 : 1;
 }
 
-/** Restarts a member: by the Eviction API where there is a budget, and only while the others are a healthy quorum. */
+/** Restarts a member only while the others form a healthy quorum. Uses the Eviction API if there is a budget. */
 export function restart(view: ClusterView, instance: Instance, reason: string): Outcome {
   const pod = instance.pod!;
   const { name, member } = instance;

@@ -1,6 +1,6 @@
 /**
- * A rule deals with one concern. Rules are asked in the order of rules.ts; each acts, stops the pass, remarks
- * something, or passes.
+ * Each rule handles one concern. Rules run in the order of rules.ts. A rule returns an action, waits, adds a note or is
+ * skipped.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import type { ClusterView } from './cluster-view.ts';
@@ -10,8 +10,8 @@ export type Outcome =
   /** `alternatives` are the rule's other outcomes, which apply if this action is blocked. */
   | ({ readonly kind: 'Action'; readonly alternatives?: readonly Outcome[] } & PlannedAction)
   /**
-   * Stops the pass: nothing further down the list may be done at present. With `mayApply: false` child objects may not
-   * be written either. With `mayTakeAnyTime: true` the cluster is not stuck, however long it waits.
+   * Ends the reconciliation without running later rules. `mayApply: false` also forbids writes to child objects.
+   * `mayTakeAnyTime: true` exempts the wait from the progress deadline.
    */
   | {
       readonly kind: 'Wait';
@@ -21,10 +21,7 @@ export type Outcome =
       readonly mayApply: boolean;
       readonly mayTakeAnyTime: boolean;
     }
-  /**
-   * Remarks that something cannot go on; the rules further down look at the rest. A consequence is told after what they
-   * say.
-   */
+  /** Reports a blocker and lets later rules run. A consequence is listed after their blockers. */
   | {
       readonly kind: 'Note';
       readonly blockers: readonly string[];
@@ -43,7 +40,7 @@ export type Rule<View extends ClusterView = ClusterView> = (view: View) => Outco
 
 export const skip: Outcome = { kind: 'Skip' };
 
-/** How soon a change among the members is looked for, since they send the operator no events. */
+/** The polling interval for an expected change in the members, which send no events to the operator. */
 export const SOON_MS = 1_000;
 const LATER_MS = 5_000;
 
@@ -51,7 +48,7 @@ export function action(what: Action, subject: string, reason: string): Outcome {
   return { kind: 'Action', action: what, subject, reason };
 }
 
-/** Writes fields to the status, and says so in an event; a field that is undefined is removed. */
+/** Writes fields to the status and emits an event. An undefined field is removed. */
 export function record(
   status: Partial<RaftClusterStatus>,
   type: ActionEvent['type'],
@@ -76,19 +73,19 @@ export function note(blocker: string, requeueAfterMs: number | null = LATER_MS):
 }
 
 /**
- * A remark about something that waits for others, and may take any time: for another cluster, for a maintenance window,
- * or for the user. A cluster with no other blockers is not stuck, however long it waits.
+ * A note about waiting for another cluster, a maintenance window or the user. Such a wait may take any amount of time,
+ * and does not by itself make the cluster stuck.
  */
 export function externalBlocker(blocker: string, requeueAfterMs: number | null = null): Remark {
   return { kind: 'Note', blockers: [blocker], requeueAfterMs, mayTakeAnyTime: true };
 }
 
-/** A remark about something that waits until another rule has mended its cause: users read the cause first. */
+/** A note about a blocker whose cause another rule handles. It is listed after the cause. */
 export function consequence(blocker: string): Outcome {
   return { kind: 'Note', blockers: [blocker], requeueAfterMs: null, isConsequence: true, mayTakeAnyTime: false };
 }
 
-/** The first outcome that acts or waits; if none does, all remarks together. */
+/** The first outcome that acts or waits, or else all notes combined. */
 export function firstOf(outcomes: readonly Outcome[]): Outcome {
   const skipped: PlannedAction[] = [];
   const blockers: string[] = [];

@@ -49,7 +49,7 @@ export const rules: readonly Rule[] = [
   paused,
   orphanedStatefulSets,
   initialize,
-  // Who this cluster is comes before anything that touches its members.
+  // Establish the cluster's identity before any rule touches its members.
   checkClusterId,
   restoreConflict,
   moved,
@@ -59,7 +59,7 @@ export const rules: readonly Rule[] = [
   skippable(stuckPods),
   quorumRecovery,
   hibernate,
-  // A pod that takes no part may be replaced whatever else is wrong: a broken rollout is healed by putting the spec back.
+  // A non-participating pod may always be replaced, so reverting the spec repairs a broken rollout.
   skippable(replaceBrokenPods),
   restoreArchive,
   bootstrapCluster,
@@ -67,12 +67,12 @@ export const rules: readonly Rule[] = [
 ];
 
 /**
- * The rules that are asked after those where no quorum says who the members are. A full disk may have stopped them, and
- * a larger one bring them back.
+ * The rules that run next if no quorum confirms the membership. Full disks may have stopped the members, and expansion
+ * may revive them.
  */
 export const rulesWithoutConfiguration: readonly Rule[] = [skippable(growVolumes), quorumLoss];
 
-/** The rules that are asked instead, for a RaftCluster whose members are known for certain. */
+/** The rules that run instead if the membership is confirmed. */
 export const rulesWithConfiguration: readonly Rule<ConfiguredView>[] = [
   quorumBack,
   jointConsensus,

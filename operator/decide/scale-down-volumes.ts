@@ -1,8 +1,8 @@
 /**
- * Deletes or keeps volumes whose ordinals a StatefulSet no longer has, by spec.storage.scaleDownPolicy. A volume whose
- * incarnation the configuration holds is never touched. One that was made for this RaftCluster and has no mark never held
- * a member's data, since a volume is marked before its member is added; but while a member has its name, somebody may
- * have taken the mark away.
+ * Deletes or retains volumes whose ordinals the StatefulSet no longer has, according to `spec.storage.scaleDownPolicy`.
+ * A volume whose incarnation is in the configuration is never touched. An unmarked volume created for this RaftCluster
+ * never held member data, because volumes are marked before their member is added. The exception is a slot whose name a
+ * member still has: its mark may have been removed.
  */
 import { type ConfiguredView, holds, type Instance, ref } from './cluster-view.ts';
 import { action, firstOf, type Outcome, type Rule, skip } from './rule.ts';
@@ -34,7 +34,7 @@ function dispose(view: ConfiguredView, { set, ordinal, pod, volume, member }: In
       'its member was removed by a scale-down',
     );
   }
-  // A volume that never held a member's data is as good as new to the next member.
+  // A volume that never held member data can be reused by the next member.
   if (volume.clusterId === null) return skip;
   return action(
     { kind: 'ReleaseVolume', volume: ref(volume) },

@@ -1,11 +1,11 @@
 /**
- * Removes one member when there are more than wanted, the highest ordinal first: leadership moves away, then the member
- * goes. Its ordinal and its volume go only once a linearizable read has shown that it is gone (sizeSets,
- * disposeVolumes).
+ * Removes one surplus member, highest ordinal first, after transferring leadership away from it. Its ordinal and volume
+ * are removed only after a linearizable read confirms the removal (`sizeSets`, `disposeVolumes`).
  *
- * A member that is away goes before all others: while it counts, the others could be too few to let any go. A healthy
- * one waits until those that stay are healthy: a cluster of five that tolerates one more failure must not become one of
- * three that tolerates none. Only for one that no node takes it makes room, since that one could wait for ever.
+ * An unavailable member is removed first: while it counts toward quorum, no other member may be safe to remove. A
+ * healthy member is removed only when the remaining ones are healthy, so that a five-member cluster that tolerates one
+ * more failure does not become a three-member cluster that tolerates none. The exception is freeing capacity for an
+ * unschedulable member, which could otherwise wait forever.
  */
 import assert from 'node:assert/strict';
 import type { ApiMember } from '../../client/types.ts';
@@ -24,8 +24,8 @@ import { action, firstOf, note, type Outcome, type Rule, record, skip } from './
 import { transferLeadership } from './transfer-leadership.ts';
 
 /**
- * How long a member is given to leave the Services. A kubelet notices within four seconds that it is not ready; one
- * that has not by now does not look.
+ * How long to wait for a member to leave the Services. A kubelet detects an unready pod within four seconds, so after
+ * this timeout it is assumed not to be probing.
  */
 const LEAVING_MS = 15_000;
 
@@ -63,8 +63,8 @@ function remove(view: ConfiguredView, victim: Instance): Outcome {
 }
 
 /**
- * Takes a member out of the Services before it is removed, because otherwise the clients that it still gets would be
- * left without an answer. Null once no Service sends clients to it, or it was told for long enough.
+ * Takes a member out of the Services before removing it, so that no client request goes unanswered. Null once no
+ * Service routes to it or the timeout has expired.
  */
 function leaveServices(view: ClusterView, { name, pod }: Instance, { incarnation }: ApiMember): Outcome | null {
   if (pod === null || !pod.isReady || pod.deletionDueMs !== null) return null;
@@ -79,8 +79,8 @@ function leaveServices(view: ClusterView, { name, pod }: Instance, { incarnation
 }
 
 /**
- * Why a healthy member must not be removed yet; null when the voters that stay are all healthy or wait for room, and as
- * many as there shall be.
+ * Why a healthy member must not be removed yet; null if the remaining voters reach the target size and are all healthy
+ * or waiting for capacity.
  */
 function objectionToFewer(view: ClusterView, { role }: ApiMember): string | null {
   if (role !== 'Voter') return null;
@@ -94,8 +94,8 @@ function objectionToFewer(view: ClusterView, { role }: ApiMember): string | null
 }
 
 /**
- * Whether no node has had room for the pod for as long as a member may be away, and no pod is about to make room already. Until then
- * a new node may come, of an autoscaler for instance.
+ * Whether the pod has lacked node capacity for longer than the unavailability threshold, and no other pod is about to
+ * free capacity. Before that, an autoscaler may still add a node.
  */
 function isCapacityNeeded(view: ClusterView, { name, pod }: Instance): boolean {
   const isCapacityComing = view.instances.some(

@@ -1,9 +1,9 @@
-/** Sets which ordinals of a StatefulSet run. */
+/** Sets the ordinal range of a StatefulSet. */
 import type { SetName } from '../api/names.ts';
 import type { ClusterView } from './cluster-view.ts';
 import { action, type Outcome } from './rule.ts';
 
-/** Sets the ordinals; null when the StatefulSet runs these already, or does not exist. */
+/** Returns null if the StatefulSet already runs these ordinals or does not exist. */
 export function scaleSet(
   view: ClusterView,
   set: SetName,

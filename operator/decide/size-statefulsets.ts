@@ -1,6 +1,6 @@
 /**
- * Gives each StatefulSet the ordinals that are wanted and those whose members still count: with fewer, a member that
- * votes would stop. This also undoes what others have scaled.
+ * Scales each StatefulSet to cover both the desired ordinals and those of current members, so that no voter stops. This
+ * also reverts external scaling.
  */
 import type { SetName } from '../api/names.ts';
 import { type ClusterView, type ConfiguredView, endOfMembers, instancesOf, setNames } from './cluster-view.ts';
@@ -27,7 +27,7 @@ function size(view: ClusterView, set: SetName): Outcome {
   return obstacle === null ? skip : note(obstacle.why, obstacle.requeueAfterMs);
 }
 
-/** The first ordinal that must not start yet, because its pod would take up a volume that is still there. */
+/** The first ordinal that must not start yet, because its pod would mount a leftover volume. */
 function firstObstacle(
   view: ClusterView,
   set: SetName,

@@ -1,7 +1,7 @@
 /**
- * Moves one voter off a node with which the quorum would go, once another node could take it. Where it then runs is the
- * scheduler's choice, which prefers nodes without another member. If it chooses the same node again, for want of room
- * elsewhere, those nodes are not hoped for a second time on that day.
+ * Moves one voter off a node whose failure would lose quorum, once another node could run it. The scheduler chooses the
+ * destination and prefers nodes without a member. If it chooses the same node again for lack of capacity, the same
+ * candidate nodes are not tried again for a day.
  */
 import {
   type ClusterView,
@@ -14,7 +14,7 @@ import {
 import { restart } from './rolling-update.ts';
 import { type Outcome, type Rule, record, skip } from './rule.ts';
 
-/** For how long all voters must have been ready before one is moved: whoever drains node after node is not done yet. */
+/** How long all voters must have been ready before one is moved, because a node-by-node drain may be in progress. */
 const CALM_MS = 60_000;
 const DAY_MS = 86_400_000;
 
@@ -45,7 +45,7 @@ function begin(
       (instance): instance is Instance =>
         instance !== null && (ways[instance.name] ?? []).some((one) => !tried.includes(one)),
     );
-  // A follower is moved if one can go: then leadership stays where it is.
+  // Prefer to move a follower, which avoids a leader change.
   const next = movable.find(({ name }) => name !== view.leader?.name) ?? movable[0];
   if (next === undefined || next.pod === null) return skip;
   const nodes = [...new Set([...tried, ...(ways[next.name] ?? [])])];
@@ -56,9 +56,9 @@ function begin(
   return record({ lastMove: move }, 'Normal', 'Spreading', message, next.name);
 }
 
-/** Whether all voters are as they shall be, and have been for a while. */
+/** Whether all voters have been in their desired state for a while. */
 function isCalm(view: ClusterView): boolean {
-  // A place may have only a volume that is kept after its member was scaled away.
+  // A slot may consist only of a volume that was retained after a scale-down.
   const voters = instancesOf(view, 'Voters').filter(({ isWanted, member }) => isWanted || member !== null);
   return (
     view.voters.length === view.target.Voters &&

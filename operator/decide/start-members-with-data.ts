@@ -1,12 +1,12 @@
 /**
- * Starts every pod whose volume has a member's data. Without a quorum nobody knows the members, but their volumes show
- * where their data is, so none of these pods may be missing.
+ * Starts every pod whose volume holds member data. Without a quorum the membership is unknown, so the volumes determine
+ * which pods must run.
  */
 import { type ClusterView, endOfData, setNames } from './cluster-view.ts';
 import type { Outcome } from './rule.ts';
 import { scaleSet } from './scale-statefulset.ts';
 
-/** Sets the ordinals that run; null when the StatefulSets let each of these pods run already. */
+/** Returns null if the StatefulSets already cover all of these pods. */
 export function startMembersWithData(view: ClusterView): Outcome | null {
   for (const set of setNames) {
     const live = view.sets[set];

@@ -1,13 +1,14 @@
 /**
- * Deals with pods that Kubernetes leaves as they are: on nodes that do not answer, or without the claim that they wait for. The operator never removes one by force: Kubernetes' pod garbage
- * collector does that, once the Node has been missing for a while, or is both not ready and tainted out-of-service. A
- * node that is merely silent, or tainted by mistake, may still run its pods.
+ * Handles pods that Kubernetes leaves stuck, either on an unresponsive node or waiting for a missing claim. The
+ * operator never force-deletes a pod. The Kubernetes pod garbage collector does that once the Node has been missing for
+ * a while, or is both not ready and tainted out-of-service. A node that is only unresponsive, or tainted by mistake,
+ * may still be running its pods.
  */
 import type { NodeView } from '../observe/types.ts';
 import { ref } from './cluster-view.ts';
 import { action, firstOf, note, type Rule, skip } from './rule.ts';
 
-/** A claim is made before its pod, but a list of claims may have been read before one of pods. */
+/** A claim is created before its pod, but the claims may have been listed before the pods. */
 const CLAIM_SEEN_MS = 5_000;
 
 export const stuckPods: Rule = ({ instances, nowMs }) =>
@@ -15,7 +16,8 @@ export const stuckPods: Rule = ({ instances, nowMs }) =>
     instances.map(({ pod, volume }) => {
       if (pod === null) return skip;
       if (pod.node === null && volume === null && pod.deletionDueMs === null && nowMs - pod.createdMs > CLAIM_SEEN_MS) {
-        // A StatefulSet makes the claim with the pod. For one that is there it does so when the scheduler next tries, after minutes.
+        // A StatefulSet creates a claim along with the pod. For an existing pod, it does so only at the next scheduling
+        // attempt, minutes later.
         return action(
           { kind: 'DeletePod', pod: ref(pod) },
           pod.name,
@@ -24,7 +26,7 @@ export const stuckPods: Rule = ({ instances, nowMs }) =>
       }
       if (pod.node === null || pod.node.isReady) return skip;
       if (pod.deletionDueMs === null) {
-        // The garbage collector takes only pods that were told to stop, and one that tolerates the taint never was.
+        // The garbage collector removes only terminating pods, and a pod that tolerates the taint never terminates.
         if (!pod.node.isOutOfService) return skip;
         return action({ kind: 'DeletePod', pod: ref(pod) }, pod.name, `its node ${pod.node.name} is out of service`);
       }
@@ -33,7 +35,7 @@ export const stuckPods: Rule = ({ instances, nowMs }) =>
     }),
   );
 
-/** Tells what to do about a node that is not ready, so that it is certain that nothing runs there. */
+/** Advises how to fence a node that is not ready, to guarantee that nothing runs on it. */
 export function nodeFencingAdvice({ name, exists, isOutOfService }: NodeView): string {
   return exists && !isOutOfService
     ? `bring node ${name} back, taint it with node.kubernetes.io/out-of-service, or delete it`

@@ -1,6 +1,6 @@
 /**
- * Takes up a new size from the spec, at a safe point: not in the middle of a replacement, nor of a removal whose ordinal
- * and volume are still there.
+ * Adopts a new size from the spec at a safe point: not during a replacement, and not while a removed member's ordinal
+ * and volume still exist.
  */
 import {
   type ClusterView,
@@ -16,7 +16,7 @@ export const updateTargetSize: Rule<ConfiguredView> = (view) => {
   const { spec, target, status, sets } = view;
   if (spec.replicas === target.Voters && spec.readReplicas === target.Readers) return skip;
   const subject = `scaling to ${spec.replicas}+${spec.readReplicas}`;
-  // A size of 0 comes from a status that was lost while the pods were stopped. To shrink to it would lose everything.
+  // A target of 0 means that the status was lost while the pods were stopped. Scaling to it would lose all data.
   if (target.Voters === 0) return recordTarget(view);
   if (status.replacing !== undefined)
     return note(`${subject} is waiting for the replacement of ${status.replacing.name}`);
@@ -32,7 +32,7 @@ export const updateTargetSize: Rule<ConfiguredView> = (view) => {
     );
     const isOurs = ({ volume }: Instance): boolean => volume!.ownerUid === view.cluster.metadata.uid;
     if (isLeaving || stale.some(isOurs)) return note(`${subject} is waiting for the previous scale-down to finish`);
-    // The operator deletes no volume that an earlier RaftCluster of this name has marked, so it would wait for that in vain.
+    // The operator never deletes a volume marked by an earlier RaftCluster of the same name, so the user must.
     const inTheWay = stale.find(({ ordinal }) => ordinal < wanted)?.volume?.name;
     if (inTheWay !== undefined)
       return note(`${subject} is waiting for you to delete volume ${inTheWay}, left by an earlier RaftCluster`);

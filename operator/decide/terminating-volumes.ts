@@ -1,15 +1,16 @@
 /**
- * Ends pods that hold a deleted volume: Kubernetes keeps it for as long as a pod uses it, and until then nobody can join
- * in that place. The user may have deleted it, or the operator for a replacement that a lost status told of.
+ * Deletes pods that use a terminating volume. Kubernetes keeps the volume while a pod uses it, and no member can join
+ * in that slot until it is gone. The user may have deleted the volume, or the operator did for a replacement whose
+ * status was then lost.
  */
 import { type ConfiguredView, type Instance, ref } from './cluster-view.ts';
 import { action, firstOf, type Outcome, type Rule, skip } from './rule.ts';
 
-/** A member of the configuration keeps its pod: it serves from the deleted volume until it restarts. */
+/** A current member keeps its pod, and serves from the terminating volume until it restarts. */
 export const unblockTerminatingVolumes: Rule<ConfiguredView> = ({ instances }) =>
   deletePodOfTerminatingVolume(instances.filter(({ isWanted, member }) => isWanted && member === null));
 
-/** Deletes the first of these places' pods that holds a deleted volume. */
+/** Deletes the first pod in these slots that uses a terminating volume. */
 export function deletePodOfTerminatingVolume(instances: readonly Instance[]): Outcome {
   return firstOf(
     instances.map(({ pod, volume }) => {

@@ -1,9 +1,9 @@
-/** Gives leadership to another voter before the leader restarts or leaves. */
+/** Transfers leadership to another voter before the leader restarts or is removed. */
 import { answerOfLeader, type ClusterView, type Instance } from './cluster-view.ts';
 import { canBeUpdated } from './replace-broken-pods.ts';
 import { action, note, type Outcome } from './rule.ts';
 
-/** @param reason why the leader has to give leadership up */
+/** @param reason why the leader must step down */
 export function transferLeadership(view: ClusterView, leader: Instance, reason: string): Outcome {
   const successor = successorOf(view, leader);
   if (successor === null) return note(`${leader.name} is the leader, and no other voter can take over`);
@@ -15,8 +15,8 @@ export function transferLeadership(view: ClusterView, leader: Instance, reason: 
 }
 
 /**
- * The next leader: a healthy voter, if possible one that stays and is up to date, so that leadership moves only once;
- * then the one with the longest log.
+ * Chooses a healthy voter as the next leader. It prefers one that stays and has an up-to-date pod, so that leadership
+ * moves only once, and then the one with the longest log.
  */
 function successorOf(view: ClusterView, leader: Instance): Instance | null {
   const peers = answerOfLeader(leader)?.peers ?? [];

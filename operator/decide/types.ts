@@ -1,18 +1,22 @@
-/** The decision of a pass: at most one act on members, pods and volumes, and the shape of the child objects. */
+/**
+ * The result of evaluating the rules: at most one action on members, pods or volumes, and the desired child objects.
+ */
 import type { ApiBootstrap, ApiJoin } from '../../client/types.ts';
 import type { SetName } from '../api/names.ts';
 import type { RaftClusterStatus } from '../api/types.ts';
 
 export type Decision = {
-  /** The one thing to do in this pass; null when there is nothing to do but to wait, or nothing at all. */
+  /** The action for this reconciliation; null if the cluster is waiting or idle. */
   readonly action: Action | null;
   /** The actions that rules ask for, but that are blocked. The reconciler retries them when it has no other action. */
   readonly skipped: readonly PlannedAction[];
   readonly plan: Plan;
-  /** Those of the plan's texts that may stand there for any time: a cluster that waits for nothing else is not stuck. */
+  /**
+   * The plan's messages that are exempt from the progress deadline. A cluster that waits only for these is not stuck.
+   */
   readonly withoutDeadline: readonly string[];
   readonly desired: DesiredState;
-  /** When to look again though nothing has changed; null when a change in Kubernetes will tell. */
+  /** When to reconcile again if nothing changes; null to wait for a change in Kubernetes. */
   readonly requeueAfterMs: number | null;
 };
 
@@ -20,47 +24,47 @@ export type PlannedAction = { readonly action: Action } & Pick<Plan, 'subject' |
 
 /** The plan that users see as `status.plan`. */
 export type Plan = {
-  /** The kind of the act, or `Wait`, or `Steady`. */
+  /** The kind of action, `Wait` or `Steady`. */
   readonly action: string;
-  /** The member, pod or volume that it touches; empty when it touches none. */
+  /** The affected member, pod or volume; empty if there is none. */
   readonly subject: string;
-  /** A sentence that says why this is next, and why now. */
+  /** Why this is the next step. */
   readonly reason: string;
-  /** Sentences that say what keeps it from going on; empty when nothing does. */
+  /** What prevents progress; empty if nothing does. */
   readonly blockers: readonly string[];
 };
 
-/** Everything that the child objects are built from, beside the spec. */
+/** The inputs to the child objects other than the spec. */
 export type DesiredState = {
   readonly image: string;
-  /** The size with which a StatefulSet is created; the size of one that is there is changed by `ScaleSet` alone. */
+  /** The initial size of each StatefulSet. Only `ScaleSet` resizes an existing one. */
   readonly setReplicas: Readonly<Record<SetName, number>>;
-  /** What the PodDisruptionBudget demands; null when there shall be none. */
+  /** The PodDisruptionBudget's `minAvailable`; null for no budget. */
   readonly minAvailable: number | null;
   /**
-   * The role label that each of these pods shall have; null for none. Pods that are not named keep what they have,
-   * since nobody knows.
+   * The desired role label by pod name; null for no label. Unlisted pods keep their label, because their role is
+   * unknown.
    */
   readonly roleLabels: Readonly<Record<string, 'voter' | 'learner' | null>>;
-  /** The name of the leader's pod, for the leader's EndpointSlice; null when it is not known. */
+  /** The leader's pod name for the leader EndpointSlice; null if unknown. */
   readonly leaderPod: string | null;
-  /** Where founders fetch the snapshot that an archive was restored to; null while there is none. */
+  /** The URL from which initial members fetch the snapshot restored from an archive; null until it is available. */
   readonly snapshotUrl: string | null;
   /**
-   * Whether child objects may be written. They stay as they are while the cluster is paused or deleted, or its identity
-   * is in doubt.
+   * Whether child objects may be written. False while the cluster is paused or being deleted, or its identity is in
+   * doubt.
    */
   readonly mayApply: boolean;
 };
 
 /**
- * An act. Each carries what makes a late or doubled one fail: uid and resourceVersion for Kubernetes, the expected
- * config index for membership, the whole record for forming.
+ * Every action carries a precondition that makes a late or duplicate attempt fail: the UID and resourceVersion for
+ * Kubernetes objects, the expected config index for membership changes, and the whole record for bootstrap.
  */
 export type Action =
   /**
-   * Writes intentions to status, before the acts that they announce. Fields given replace those there, as a whole; a
-   * field given as undefined is removed.
+   * Records an intent in the status before the actions that carry it out. Each given field is replaced whole, and an
+   * undefined field is removed.
    */
   | { readonly kind: 'Record'; readonly status: Partial<RaftClusterStatus>; readonly event: ActionEvent }
   | { readonly kind: 'Bootstrap'; readonly record: ApiBootstrap; readonly slots: readonly string[] }
@@ -71,13 +75,13 @@ export type Action =
       readonly incarnation: string;
       readonly expectedConfigIndex: number;
     }
-  /** Tells the new member in this slot to which cluster it belongs. */
+  /** Tells the new member in this slot which cluster to join. */
   | { readonly kind: 'Join'; readonly slot: string; readonly record: ApiJoin }
   | { readonly kind: 'Promote'; readonly memberId: number; readonly name: string; readonly expectedConfigIndex: number }
   /** Makes exactly these members the voters, in one joint change. */
   | { readonly kind: 'SetVoters'; readonly voters: readonly number[]; readonly expectedConfigIndex: number }
   | { readonly kind: 'TransferLeader'; readonly to: number; readonly toName: string }
-  /** Has the members refuse whoever shows no user, or let everybody in again. */
+  /** Enables or disables authentication. */
   | { readonly kind: 'SetAuthentication'; readonly isEnabled: boolean }
   | {
       readonly kind: 'RemoveMember';
@@ -86,30 +90,24 @@ export type Action =
       readonly incarnation: string;
       readonly expectedConfigIndex: number;
     }
-  /** Annotates the volume with what is in it: whose data, of which cluster. */
+  /** Annotates the volume with the member and cluster whose data it holds. */
   | {
       readonly kind: 'MarkVolume';
       readonly volume: VolumeRef;
       readonly incarnation: string;
       readonly clusterId: string | null;
       readonly memberId: number | null;
-      /** What its cluster has begun with; null for one that began empty. */
+      /** The cluster's restore source; null if the cluster started empty. */
       readonly restoredFrom: string | null;
     }
-  /**
-   * Deletes a volume, only after a linearizable read, under `clusterId`, that does not hold `incarnation`: the actor
-   * reads once more.
-   */
+  /** Deletes a volume only if a fresh linearizable read shows cluster `clusterId` without `incarnation`. */
   | {
       readonly kind: 'DeleteVolume';
       readonly volume: VolumeRef;
       readonly incarnation: string;
       readonly clusterId: string;
     }
-  /**
-   * Annotates the volume of a member that was removed, with the policy Retain: it is never used again and never
-   * destroyed.
-   */
+  /** Annotates a removed member's volume under the Retain policy, so that it is never reused or deleted. */
   | { readonly kind: 'ReleaseVolume'; readonly volume: VolumeRef }
   /** Annotates volumes so that Argo CD neither prunes nor deletes them. */
   | { readonly kind: 'ShieldVolumes'; readonly volumes: readonly VolumeRef[] }
@@ -118,36 +116,36 @@ export type Action =
       readonly kind: 'ScaleSet';
       readonly set: SetName;
       readonly replicas: number;
-      /** The value of `spec.ordinals.start`, by which a survivor can run alone, whatever its ordinal. */
+      /** The value of `spec.ordinals.start`, which lets a survivor with any ordinal run alone. */
       readonly start: number;
       readonly resourceVersion: string;
     }
-  /** Goes through the Eviction API, where the API server arbitrates between the operator and a drain. */
+  /** Uses the Eviction API, so that the API server arbitrates between the operator and a drain. */
   | { readonly kind: 'EvictPod'; readonly pod: PodRef }
-  /** Deletes a pod, always with its grace period: otherwise a node that still runs it would not be waited for. */
+  /** Deletes a pod, always with its grace period, so that Kubernetes waits for a node that still runs it. */
   | { readonly kind: 'DeletePod'; readonly pod: PodRef }
   | { readonly kind: 'RecoverQuorum'; readonly slot: string; readonly clusterId: string; readonly nonce: string }
   /**
-   * Deletes a volume without asking a member: one that never held any, or one of a RaftCluster that is deleted with the policy
-   * Delete, when all go together.
+   * Deletes a volume without consulting the members. Either it never held member data, or the whole RaftCluster is
+   * being deleted under the Delete policy.
    */
   | { readonly kind: 'DisposeVolume'; readonly volume: VolumeRef; readonly ownerUid: string }
-  /** Tells members not to wait for the others when they stop: all of them are about to be stopped by somebody else. */
+  /** Tells members not to wait for each other on shutdown, because all of them are about to be stopped externally. */
   | { readonly kind: 'LetStop'; readonly slots: readonly string[] }
-  /** Takes a member that is about to be removed out of the Services, so that no client meets it in that moment. */
+  /** Takes a member out of the Services before its removal, so that no client is routed to it. */
   | { readonly kind: 'LeaveServices'; readonly slot: string }
-  /** Adds the finalizer. This is the first of all acts, before there is anything to clean up. */
+  /** Adds the finalizer. This is the first action, before there is anything to clean up. */
   | { readonly kind: 'AddFinalizer' }
-  /** Keeps Kubernetes from deleting what belongs to a RaftCluster that is deleted and protected. */
+  /** Stops Kubernetes from deleting the dependents of a deleted RaftCluster that has deletion protection. */
   | { readonly kind: 'StopCascade' }
   /**
-   * Removes the finalizer, which is the last step of a deletion. Immediately before, it shields volumes from Argo CD as far
-   * as the API server lets it: a policy that forbids these annotations must not keep the RaftCluster for ever.
+   * Removes the finalizer as the last step of a deletion. It first protects the volumes from Argo CD where allowed: a
+   * policy that forbids these annotations must not block the deletion forever.
    */
   | {
       readonly kind: 'RemoveFinalizer';
       readonly toShield: readonly VolumeRef[];
-      /** Whether the pods outlive the RaftCluster. If not, its members are told that all of them stop. */
+      /** Whether the pods outlive the RaftCluster. If not, the members are notified that all of them are stopping. */
       readonly podsStay: boolean;
     };
 

@@ -1,9 +1,9 @@
-/** Which image a cluster may go to, by the version that it must have (spec.version). */
+/** Validates image changes against the required version (`spec.version`). */
 import type { ClusterView, Instance } from './cluster-view.ts';
 
 /**
- * The image that the members shall run as soon as nothing speaks against it. The operator's own is none for a cluster
- * that must have another version: its members would stop half-way, and all other clusters would wait for it.
+ * The image that the members should eventually run. The operator's image is not used if the cluster requires another
+ * version: the rollout would stop halfway and block all other clusters.
  */
 export function wantedImage({ spec, status, observed }: ClusterView): string {
   if (spec.image !== undefined) return spec.image;
@@ -11,7 +11,7 @@ export function wantedImage({ spec, status, observed }: ClusterView): string {
   return isOperatorsRight ? observed.operatorImage : (status.image ?? observed.operatorImage);
 }
 
-/** Why spec.version keeps the wanted image from being taken; null when it does not, or the image is taken already. */
+/** Why `spec.version` blocks the desired image; null if it does not or the image is already selected. */
 export function refusedVersion(view: ClusterView): string | null {
   const { spec, status, instances } = view;
   if (spec.version === undefined || status.image === wantedImage(view)) return null;
@@ -26,7 +26,7 @@ export function refusedVersion(view: ClusterView): string | null {
   return null;
 }
 
-/** Why the image of this member, though it is the wanted one, is not what spec.version says; null when it is. */
+/** Why this member's version contradicts `spec.version` although it runs the desired image; null if they match. */
 export function otherVersion(view: ClusterView, { name, answer, isOutdated }: Instance): string | null {
   const { spec, status } = view;
   if (spec.version === undefined || status.image !== wantedImage(view)) return null;
@@ -35,8 +35,8 @@ export function otherVersion(view: ClusterView, { name, answer, isOutdated }: In
 }
 
 /**
- * Why members may not go from one version to the other; null when they may. A text that is no version passes: whoever
- * names an image of their own knows it.
+ * Why members cannot move between these versions; null if they can. Unparsable versions are allowed, because users of
+ * custom images are responsible for them.
  */
 export function objectionToUpgrade(from: string, to: string): string | null {
   const [a, b] = [parse(from), parse(to)];

@@ -1,16 +1,16 @@
-/** Tells how large the members' volumes shall be, and when they shall grow by themselves, up to `storage.growTo`. */
+/** Computes the desired volume size and schedules automatic expansion up to `storage.growTo`. */
 import { bytesText, quantityValue } from '../api/quantity.ts';
 import type { RaftCluster } from '../api/types.ts';
 import { type ClusterView, type Instance, isoTime } from './cluster-view.ts';
 
 const GIB = 2 ** 30;
-/** Volumes grow when less than this part of one is free, and by a quarter: more than a third is free then. */
+/** Volumes expand by a quarter when less than this fraction is free. More than a third is free afterward. */
 const LEAST_FREE = 1 / 5;
 const GROWTH = 5 / 4;
-/** EBS takes no other change of a volume for six hours after one. */
+/** EBS allows one modification of a volume every six hours. */
 const EVERY_MS = 6 * 3_600_000;
 
-/** What the spec says, or the larger size that the volumes were given by themselves. */
+/** The size in the spec, or the larger size chosen by automatic expansion. */
 export function wantedSize({ spec, status }: Pick<RaftCluster, 'spec' | 'status'>): string {
   const { size } = spec.storage;
   const grown = status.volumeGrowth?.size ?? size;
@@ -18,8 +18,8 @@ export function wantedSize({ spec, status }: Pick<RaftCluster, 'spec' | 'status'
 }
 
 /**
- * How large the volume in this place shall be. That of a newcomer begins with the size in the StatefulSet's template,
- * which cannot change. It shall not stay smaller than the members' volumes are, whoever has made those larger.
+ * The desired size of this slot's volume. A new volume starts with the size in the StatefulSet's immutable claim
+ * template. It must grow to at least the size of the members' volumes, even if those were expanded externally.
  */
 export function wantedSizeIn(view: ClusterView, instance: Instance): string {
   const wanted = wantedSize(view);
@@ -28,8 +28,8 @@ export function wantedSizeIn(view: ClusterView, instance: Instance): string {
 }
 
 /**
- * Whether a newcomer has to wait until its volume has grown. The leader's data would fill one that is smaller than those of
- * the members, and a member with a full disk has all of them refuse writes.
+ * Whether a new member must wait for its volume to expand. The leader's data could fill a smaller volume, and one full
+ * disk makes the whole cluster reject writes.
  */
 export function isTooSmallToJoin(view: ClusterView, { volume }: Instance): boolean {
   return volume?.canExpand === true && (volume.capacityBytes ?? 0) < smallestOfMembers(view);
@@ -38,10 +38,10 @@ export function isTooSmallToJoin(view: ClusterView, { volume }: Instance): boole
 export type Growth =
   | { readonly kind: 'NotNeeded' }
   | { readonly kind: 'Due'; readonly size: string; readonly why: string }
-  /** Volumes do not grow by themselves, though they should, or nobody can tell. */
+  /** Automatic expansion is needed but blocked, or the need cannot be determined. */
   | { readonly kind: 'HeldUp'; readonly why: string };
 
-/** Which size all volumes shall be given next: they get the same one, for all members hold the same data. */
+/** The next size for the volumes. All get the same size, because all members hold the same data. */
 export function growthOf(view: ClusterView): Growth {
   const { spec, status, nowMs } = view;
   const { growTo } = spec.storage;
@@ -75,22 +75,22 @@ export function growthOf(view: ClusterView): Growth {
       ? { kind: 'NotNeeded' }
       : heldUp(`automatic volume expansion is unavailable: ${silent.name} does not report its disk usage`);
   }
-  // A growth that the storage still owes comes first: another one would only be refused.
+  // Let a pending expansion finish first, because another one would be rejected.
   if (instances.some((instance) => isGrowing(view, instance))) return { kind: 'NotNeeded' };
   const againMs = Date.parse(status.volumeGrowth?.at ?? '') + EVERY_MS;
   if (nowMs < againMs) {
     const again = `the next automatic expansion is possible at ${isoTime(againMs)}, six hours after the last one`;
     return heldUp(`the volume of ${fullest.name} is filling up: ${again}`);
   }
-  // Clouds give whole GiB, so a smaller step would be none.
+  // Cloud providers allocate whole GiB, so a smaller step would have no effect.
   const nextBytes = Math.min(Math.ceil((hasBytes * GROWTH) / GIB) * GIB, mostBytes);
   return { kind: 'Due', size: bytesText(nextBytes), why: `the volume of ${fullest.name} is filling up` };
 }
 
-/** Whether a volume has so little free space that writes may soon be refused. */
+/** Whether a volume has so little free space that writes may soon be rejected. */
 function isFillingUp({ spec }: ClusterView, { answer }: Instance): boolean {
   if (answer?.disk_free_bytes === undefined || answer.disk_size_bytes === undefined) return false;
-  // Writes that were refused are taken again with half as much again as this.
+  // Members accept writes again once 1.5 times this amount is free.
   const refusedBelow = bytesOf(spec.config.minFreeSpace ?? '0');
   return answer.disk_free_bytes < Math.max(answer.disk_size_bytes * LEAST_FREE, 1.5 * refusedBelow);
 }
@@ -100,13 +100,13 @@ function isGrowing(view: ClusterView, instance: Instance): boolean {
   return requestedBytes < bytesOf(wantedSizeIn(view, instance)) || (capacityBytes ?? 0) < requestedBytes;
 }
 
-/** Whether the storage cannot give what a volume asks for, and may be asked for this much instead. */
+/** Whether the volume's expansion failed and its request can be lowered to `bytes`. */
 function hasFailed({ volume }: Instance, bytes: number): boolean {
   const { hasGrowthFailed, requestedBytes, capacityBytes } = volume!;
   return hasGrowthFailed && capacityBytes !== null && capacityBytes < bytes && bytes < requestedBytes;
 }
 
-/** The bytes of the smallest volume that has a member's data; 0 when there is none. */
+/** The capacity of the smallest volume with member data; 0 if there is none. */
 export function smallestOfMembers({ instances }: ClusterView): number {
   const sizes = instances.flatMap(({ isMember, volume }) => (isMember ? (volume?.capacityBytes ?? []) : []));
   return sizes.length === 0 ? 0 : Math.min(...sizes);

@@ -1,6 +1,6 @@
 /**
- * Empties a wanted place whose volume holds a former member, because nothing can join there until then. It is written
- * down as a replacement, which wipes the volume by the contract.
+ * Wipes a desired slot whose volume holds a former member's data, because no member can join there until then. The wipe
+ * is recorded as a replacement, so the same safety checks apply.
  */
 import { type ConfiguredView, holds, type Instance, isoTime } from './cluster-view.ts';
 import { firstOf, note, type Outcome, type Rule, record, skip } from './rule.ts';

@@ -25,8 +25,8 @@ export interface ApiServer {
 }
 
 /**
- * How long a token is used before its file is read again; client-go takes the same time. The kubelet replaces a token
- * after 80% of its lifetime of at least 10 minutes, so the old one stays valid for longer than this.
+ * How long a token is cached before its file is reread, as in client-go. The kubelet replaces a token after 80% of its
+ * lifetime of at least 10 minutes, so the old token outlasts this period.
  */
 const tokenIsFreshMs = 60_000;
 

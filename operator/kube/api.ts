@@ -35,8 +35,8 @@ export interface HttpKubeApiOptions {
   /** For example `quorate-operator/1.2.3`. */
   readonly userAgent: string;
   /**
-   * Limit for the requests of this client; default: 50 a second, with bursts of 100. Leader election needs a KubeApi of
-   * its own, so that its renewals never wait behind other requests.
+   * The client's rate limit; default: 50 requests per second with bursts of 100. Leader election needs its own KubeApi,
+   * so that renewals never wait behind other requests.
    */
   readonly rate?: Rate;
   /** The deadline of requests that set none; default: 10 s. */
@@ -63,7 +63,7 @@ export class HttpKubeApi implements KubeApi {
     });
   }
 
-  /** Closes all connections; requests under way fail with `Unreachable`. */
+  /** Closes all connections. In-flight requests fail with `Unreachable`. */
   close(): Promise<void> {
     return this.#connection.close();
   }
@@ -87,7 +87,7 @@ export class HttpKubeApi implements KubeApi {
     try {
       return await this.#pages(kind, scope, { ...query, limit: pageSize }, options);
     } catch (error) {
-      // The snapshot behind the pages was compacted before the last page was read: one request gets all.
+      // The list's snapshot was compacted before the last page was read, so fetch everything in one request.
       if (!isKubeError(error, 'Gone')) throw error;
       return this.#pages(kind, scope, query, options);
     }
@@ -99,7 +99,7 @@ export class HttpKubeApi implements KubeApi {
     { resourceVersion, timeoutSeconds, signal }: WatchOptions,
   ): AsyncGenerator<WatchEvent<T>, void, undefined> {
     const query = { ...queryOf(scope), watch: true, allowWatchBookmarks: true, resourceVersion, timeoutSeconds };
-    // A separate controller, so that the connection is also closed when the caller just leaves its loop.
+    // Use a separate controller, so that the connection also closes when the caller exits its loop.
     const reading = new AbortController();
     const stop = () => reading.abort();
     signal.addEventListener('abort', stop);

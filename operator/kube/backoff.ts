@@ -7,10 +7,10 @@ export interface Backoff {
 }
 
 /**
- * Doubles with each failure, up to `mostMs`. The result is then reduced at random by up to half, so that after an
- * outage not all clients retry at the same moment.
+ * Doubles with each failure, up to `mostMs`. Jitter reduces the result by up to half, so that clients do not all retry
+ * at once after an outage.
  *
- * @param failures the number of failures in a row, at least 1
+ * @param failures the number of consecutive failures, at least 1
  */
 export function backoffMs({ firstMs, mostMs }: Backoff, failures: number, random: Random): number {
   const full = Math.min(mostMs, firstMs * 2 ** Math.min(failures - 1, 30));

@@ -1,6 +1,6 @@
 /**
- * Keeps a copy of all objects of one kind: it lists, then watches, and retries forever. client-node's informer stops at
- * the first error other than 410, and waits forever on a connection whose peer died without closing it.
+ * Caches all objects of one kind by listing and then watching, with unlimited retries. The informer in client-node
+ * stops at the first error other than 410, and hangs on a connection whose peer died without closing it.
  */
 import { backoffMs } from './backoff.ts';
 import { pause } from './clock.ts';
@@ -10,14 +10,11 @@ import { Store } from './store.ts';
 import type { Cache, Change, Clock, Kind, KubeApi, KubeObject, Random, Scope, Stored, WatchEvent } from './types.ts';
 
 export interface CacheTimes {
-  /**
-   * How long a watch may last, less a random part of up to a fifth. The API server sends a bookmark before it ends the
-   * watch.
-   */
+  /** The watch timeout, reduced by up to 20% jitter. The API server sends a bookmark before it ends the watch. */
   readonly watchMs: number;
   /** A watch that delivers nothing for this long counts as dead. Must be longer than `watchMs`. */
   readonly idleMs: number;
-  /** How often to list everything again, in case a watch missed something; jittered like `watchMs`. */
+  /** The interval between full lists, in case a watch missed a change; jittered like `watchMs`. */
   readonly relistMs: number;
   readonly backoff: { readonly firstMs: number; readonly mostMs: number };
 }
@@ -45,7 +42,7 @@ export interface CacheOptions<T extends KubeObject> {
   readonly observer?: CacheObserver;
 }
 
-/** Starts to list and watch at once, until the returned cache is stopped. */
+/** Starts listing and watching immediately, and continues until the cache is stopped. */
 export function startCache<T extends KubeObject>(options: CacheOptions<T>): Cache<T> {
   return new ReflectedCache(options);
 }
@@ -123,7 +120,7 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
           failures = 0;
         });
       } catch (error) {
-        // Any other error is a bug here or in a listener, and must crash the process rather than be retried in silence.
+        // Any other error is a bug here or in a listener, and must crash the process instead of being retried silently.
         if (!isKubeError(error)) throw error;
         if (signal.aborted) return;
         failures += 1;
@@ -174,16 +171,16 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
         this.#lastContactMs = this.#clock.nowMs();
         this.#take(next.value);
       }
-      // Without even a bookmark, the version may lie in the future of the API server, as after the restore of an etcd
-      // backup, whose versions are lower: such a watch stays silent forever, so list again.
+      // If not even a bookmark arrived, the version may be ahead of the API server, as after an etcd restore. Such a
+      // watch stays silent forever, so list again.
       if (!heard) this.#resourceVersion = null;
       if (this.#clock.nowMs() - began < watchMs / 2) {
-        // An API server that shuts down, or a proxy, ends watches early. Without a backoff, retries would flood it.
+        // A proxy or a stopping API server ends watches early. Without a backoff, retries would flood it.
         throw new KubeError('Unreachable', `watch ${this.kind.kind}: ended early`);
       }
       alive();
     } catch (error) {
-      // A watch that delivered something has a valid version: the next watch goes on from there, without a list.
+      // A watch that delivered events has a valid version, so the next watch resumes from it without a list.
       if (!heard || isKubeError(error, 'Gone')) this.#resourceVersion = null;
       throw error;
     } finally {
@@ -219,7 +216,7 @@ class ReflectedCache<T extends KubeObject> implements Cache<T> {
       const isRepeated =
         known === null ? event.type === 'DELETED' : !isOlder(known.metadata.resourceVersion, resourceVersion);
       if (isRepeated) return;
-      // This event is older than others already seen: it may be outdated or the latest on its object. A list decides.
+      // An out-of-order event may be outdated or may be the latest for its object. Only a list can tell.
       this.#resourceVersion = null;
       throw new KubeError('ServerError', `watch ${this.kind.kind}: events out of order at ${resourceVersion}`);
     }

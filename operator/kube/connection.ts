@@ -24,7 +24,7 @@ export interface HttpAnswer {
   readonly body: AsyncIterable<Buffer>;
 }
 
-/** How many requests other than watches are under way at once; further ones wait. */
+/** The maximum number of concurrent requests other than watches. */
 const requestConnections = 8;
 const connectTimeoutMs = 5000;
 
@@ -46,7 +46,7 @@ export class Connection {
         (error: Error) => callback(error, null),
       );
     };
-    // undici's own timeouts are off: requests have deadlines on the given clock, which tests can move.
+    // Disable undici's timeouts. Request deadlines use the injected clock, which tests can advance.
     const options = { connect, headersTimeout: 0, bodyTimeout: 0, pipelining: 1 };
     this.#requests = new Pool(origin, { ...options, connections: requestConnections });
     this.#watches = new Pool(origin, { ...options, connections: null });
@@ -71,14 +71,14 @@ export class Connection {
   async #send(request: HttpRequest): Promise<HttpAnswer> {
     let answer = await this.#sendOnce(request, false);
     if (answer.status === 401) {
-      // The token was probably rotated. The API server has done nothing yet, so it is safe to retry with a new token.
+      // The token was probably rotated. The request had no effect, so it is safe to retry with a new token.
       await answer.discard();
       answer = await this.#sendOnce(request, true);
     }
     return answer;
   }
 
-  /** Closes all connections; requests and watches under way fail. */
+  /** Closes all connections. In-flight requests and watches fail. */
   async close(): Promise<void> {
     await Promise.all([this.#requests.destroy(), this.#watches.destroy()]);
   }

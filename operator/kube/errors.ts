@@ -1,4 +1,4 @@
-/** The one error for failed requests to the Kubernetes API; its code says what went wrong. */
+/** The error type for all failed Kubernetes API requests. Its code identifies the cause. */
 import type { KubeErrorCause, KubeErrorCode } from './types.ts';
 
 export interface KubeErrorDetails {
@@ -7,7 +7,7 @@ export interface KubeErrorDetails {
   readonly cause?: unknown;
 }
 
-/** The message says what was requested and what the API server answered. It may be shown to users. */
+/** The message contains the request and the API server's response. It may be shown to users. */
 export class KubeError extends Error {
   override readonly name = 'KubeError';
   readonly code: KubeErrorCode;
@@ -21,7 +21,7 @@ export class KubeError extends Error {
     this.retryAfterMs = details.retryAfterMs ?? null;
   }
 
-  /** Whether a write that failed with this error may have been carried out nevertheless. */
+  /** Whether a write that failed with this error may still have taken effect. */
   get mayHaveHappened(): boolean {
     return undecided.has(this.code);
   }
@@ -33,7 +33,7 @@ export function isKubeError(error: unknown, ...codes: readonly KubeErrorCode[]):
   return error instanceof KubeError && (codes.length === 0 || codes.includes(error.code));
 }
 
-/** Whether a write was refused because the caller's copy of the object is outdated; read it again and decide anew. */
+/** Whether a write was rejected because the caller's copy of the object is stale. Reread it and decide again. */
 export function isStaleView(error: unknown): error is KubeError {
   return isKubeError(error, 'Conflict', 'AlreadyExists', 'NotFound');
 }

@@ -1,7 +1,6 @@
 /**
- * Writes Kubernetes events (events.k8s.io/v1) about what the operator does. Repeats of an event are counted in one
- * object, each reason has a budget per subject, and memory is bounded: a loop that runs wild must neither fill etcd nor
- * suppress events with other reasons.
+ * Writes the operator's Kubernetes events (events.k8s.io/v1). Repeats are aggregated in one object, each reason is rate
+ * limited per subject, and memory is bounded. A runaway loop must neither fill etcd nor suppress other events.
  */
 import { type Backoff, backoffMs } from './backoff.ts';
 import { microTime, pause } from './clock.ts';
@@ -23,14 +22,14 @@ export interface EventsOptions {
 
 export interface EventsObserver {
   /**
-   * Called when an event is not written.
+   * Called when an event is dropped.
    *
-   * @param error why the API server did not take it; null if a limit of the operator itself suppressed the event
+   * @param error why the API server rejected it; null if one of the operator's own limits suppressed it
    */
   dropped(reason: string, error: KubeError | null): void;
 }
 
-/** The limits of client-go's spam filter, here for each reason of a subject: 25 at once, then one every 5 minutes. */
+/** The limits of client-go's spam filter, applied per subject and reason: a burst of 25, then one every 5 minutes. */
 const reasonRate = { perSecond: 1 / 300, burst: 25 };
 /** A repeat after this time becomes a new event instead of a higher count, as in client-go. */
 const seriesMs = 6 * 60_000;
@@ -102,11 +101,11 @@ export class Events implements EventRecorder {
     this.#write(series);
   }
 
-  /** Writes the waiting events, for at most `withinMs` milliseconds; records nothing after that. */
+  /** Flushes pending events for at most `withinMs` milliseconds, and records no events afterward. */
   async stop(withinMs: number): Promise<void> {
     const late = this.#options.clock.after(withinMs, () => this.#stopping.abort());
     await this.#writing;
-    // Counts that have risen since their last update, which was too recent for another one.
+    // Flush the counts whose update was still being rate limited.
     for (const series of this.#series.values()) {
       if (series.writtenCount > 0 && series.count > series.writtenCount) this.#waiting.add(series);
     }
@@ -169,8 +168,8 @@ export class Events implements EventRecorder {
       if (writtenCount > 0) await api.patch(eventKind, { namespace, name }, series, { signal });
       else await api.create(eventKind, { ...event, ...series }, { signal });
     } catch (error) {
-      // AlreadyExists: an earlier try created the event, but its answer was lost. NotFound: Kubernetes has deleted the
-      // event, by default after an hour.
+      // AlreadyExists: an earlier attempt created the event, but its response was lost. NotFound: Kubernetes has
+      // deleted the event, by default after an hour.
       if (isKubeError(error, 'AlreadyExists') && writtenCount === 0) return;
       if (!isKubeError(error, 'NotFound') || writtenCount === 0) throw error;
       await api.create(eventKind, { ...event, ...series }, { signal });

@@ -1,6 +1,6 @@
 /**
- * Credentials from the program that a kubeconfig names under `exec`, as client-go runs it: with KUBERNETES_EXEC_INFO, the
- * terminal where it may ask its user something, and again only when what it gave has ended or was refused.
+ * Gets credentials from a kubeconfig's `exec` plugin. As in client-go, the plugin receives KUBERNETES_EXEC_INFO, may
+ * prompt on the terminal, and runs again only when its credential has expired or was rejected.
  */
 import { spawn } from 'node:child_process';
 import path from 'node:path';
@@ -11,13 +11,13 @@ export interface ExecPlugin {
   readonly command: string;
   readonly args?: readonly string[] | null;
   readonly env?: readonly { readonly name: string; readonly value: string }[] | null;
-  /** What to say when there is no such program. */
+  /** The message to show if the plugin is not installed. */
   readonly installHint?: string;
   readonly provideClusterInfo?: boolean;
   readonly interactiveMode?: 'Never' | 'IfAvailable' | 'Always';
 }
 
-/** What the program is told of the cluster, where the kubeconfig wants that. */
+/** The cluster information for a plugin with `provideClusterInfo`. */
 export interface ExecClusterInfo {
   readonly server: string;
   readonly 'tls-server-name'?: string;
@@ -33,7 +33,7 @@ export interface ExecCredential {
 }
 
 export interface ExecSurroundings {
-  /** The folder of the kubeconfig, to which a command with a slash in it is relative. */
+  /** The kubeconfig's directory. A command that contains a slash is resolved against it. */
   readonly directory: string;
   readonly cluster: ExecClusterInfo;
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -42,7 +42,9 @@ export interface ExecSurroundings {
 
 const defaultApiVersion = 'client.authentication.k8s.io/v1';
 
-/** Returns a function that gives the present credential; with `refresh` a new one. It throws Error, in words for users. */
+/**
+ * Returns a function that yields the current credential, or a new one with `refresh`. Its errors are meant for users.
+ */
 export function execCredentials(
   plugin: ExecPlugin,
   surroundings: ExecSurroundings,
@@ -52,7 +54,7 @@ export function execCredentials(
   return (refresh) => {
     if (current !== null && !refresh && Date.now() < endsAtMs) return current;
     endsAtMs = Number.POSITIVE_INFINITY;
-    // Several connections open at once: the program is run for all of them one time, as it may ask for a password.
+    // Concurrent connections share one run of the plugin, because it may prompt for a password.
     const running = run(plugin, surroundings).then((credential) => {
       const { expirationTimestamp } = credential;
       if (expirationTimestamp !== undefined) endsAtMs = Date.parse(expirationTimestamp);
@@ -80,7 +82,7 @@ async function run(plugin: ExecPlugin, surroundings: ExecSurroundings): Promise<
   try {
     status = (JSON.parse(output) as { readonly status?: ExecCredential } | null)?.status;
   } catch {
-    // Below: what it printed may be half a secret, and is not repeated.
+    // Reported below without the output, which may contain part of a secret.
   }
   if (status?.token === undefined && status?.clientCertificateData === undefined)
     throw new Error(`kubeconfig: exec plugin ${plugin.command} printed no credential`);
@@ -95,7 +97,7 @@ function outputOf(
 ): Promise<string> {
   const program = /[/\\]/.test(command) ? path.resolve(directory, command) : command;
   return new Promise((resolve, reject) => {
-    // What it has to say, such as where to log in, goes to the user at once.
+    // Pass the plugin's messages, such as a login URL, straight to the user.
     const child = spawn(program, [...(args ?? [])], {
       env,
       stdio: [isInteractive ? 'inherit' : 'ignore', 'pipe', 'inherit'],

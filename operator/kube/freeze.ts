@@ -1,7 +1,4 @@
-/**
- * Freezes a value and everything in it, in place: a reader that changed a cached object would corrupt it for all
- * others.
- */
+/** Deep-freezes a value in place. A reader that modified a cached object would corrupt it for all other readers. */
 export function deepFreeze<T>(value: T): T {
   if (typeof value === 'object' && value !== null && !Object.isFrozen(value)) {
     Object.freeze(value);

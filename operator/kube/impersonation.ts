@@ -1,4 +1,4 @@
-/** Requests in the name of somebody else, as a kubeconfig asks for them and client-go makes them. */
+/** User impersonation from a kubeconfig, as implemented by client-go. */
 
 /** Fields of a user in a kubeconfig. */
 export interface Impersonation {
@@ -9,8 +9,8 @@ export interface Impersonation {
 }
 
 /**
- * @param user as the kubeconfig calls whoever makes the requests
- * @throws Error when nobody is named: the API server would go by the caller's own name, and so by other rights
+ * @param user the name of the kubeconfig user that makes the requests
+ * @throws Error if `as` is missing, because the API server would then use the caller's own permissions
  */
 export function impersonationHeaders(user: string, given: Impersonation): Readonly<Record<string, string | string[]>> {
   const { as: name, 'as-uid': uid, 'as-groups': groups = [], 'as-user-extra': extra = {} } = given;
@@ -26,7 +26,7 @@ export function impersonationHeaders(user: string, given: Impersonation): Readon
   throw new Error(`kubeconfig: user ${user}: as-uid, as-groups and as-user-extra require as, the user to impersonate`);
 }
 
-/** The key as the name of a header may have it; the API server undoes this. */
+/** Escapes a key for use in a header name. The API server unescapes it. */
 function escaped(key: string): string {
   return encodeURIComponent(key).replace(/[()]/g, (sign) => `%${sign.charCodeAt(0).toString(16)}`);
 }

@@ -11,7 +11,7 @@ const serviceAccountDirectory = '/var/run/secrets/kubernetes.io/serviceaccount';
 export interface Surroundings {
   readonly clock: Clock;
   readonly env: Readonly<Record<string, string | undefined>>;
-  /** Where token, namespace and certificate are; default: where the kubelet mounts the service account. */
+  /** The directory with the token, namespace and certificate; default: the service account mount. */
   readonly directory?: string;
 }
 

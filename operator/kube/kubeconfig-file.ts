@@ -1,4 +1,4 @@
-/** What a kubeconfig file holds, by the names that it has there, and checked as far as Quorate reads it. */
+/** Parses a kubeconfig file. Only the fields that Quorate uses are validated. */
 import { readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { parse } from 'yaml';
@@ -27,7 +27,7 @@ export interface KubeconfigUser {
   readonly hasAuthProvider: boolean;
   readonly exec: ExecPlugin | null;
   readonly impersonation: Impersonation;
-  /** The folder of the kubeconfig that has this user. */
+  /** The directory of the kubeconfig that defines this user. */
   readonly directory: string;
 }
 
@@ -47,7 +47,11 @@ export interface KubeconfigFile {
 
 type Fields = Readonly<Record<string, unknown>>;
 
-/** Paths in it are relative to its folder. @throws Error whose message names the file; its cause is the system's */
+/**
+ * Resolves paths against the file's directory.
+ *
+ * @throws Error that names the file, with the underlying error as its cause
+ */
 export async function readKubeconfigFile(file: string): Promise<KubeconfigFile> {
   const directory = path.dirname(file);
   const pathIn = (fields: Fields, name: string): string | undefined => {
@@ -93,7 +97,7 @@ export async function readKubeconfigFile(file: string): Promise<KubeconfigFile> 
   }
 }
 
-/** The entries of a list such as `clusters`, in which each has a name, and its fields under `inner`. */
+/** The entries of a list such as `clusters`. Each has a name, and its fields are under `inner`. */
 function entriesOf(
   content: Fields,
   list: string,
@@ -107,7 +111,7 @@ function entriesOf(
   }));
 }
 
-/** An empty text counts as absent, as in kubectl. */
+/** An empty string counts as absent, as in kubectl. */
 function textIn(fields: Fields, name: string): string | undefined {
   const value = fields[name];
   return typeof value === 'string' && value !== '' ? value : undefined;

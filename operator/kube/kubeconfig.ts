@@ -16,8 +16,8 @@ import {
 
 export interface KubeconfigChoice {
   /**
-   * The files to merge, as in KUBECONFIG: if several define the same name, the first file wins. Those that do not exist
-   * are passed over, as long as one does.
+   * The files to merge, as in KUBECONFIG. If several define the same name, the first file wins. Missing files are
+   * skipped, but at least one must exist.
    */
   readonly files: readonly string[];
   /** The context to use; default: the current context. */
@@ -91,10 +91,10 @@ export async function kubeconfigApiServer({ files, context }: KubeconfigChoice):
   };
 }
 
-/** The user of a context that names none, such as one that leads to a proxy which brings credentials of its own. */
+/** The user for a context without one, such as a context for a proxy that adds its own credentials. */
 const nobody: KubeconfigUser = { name: '', exec: null, hasAuthProvider: false, impersonation: {}, directory: '.' };
 
-/** The file comes before the text beside it, and is read each time: whoever renews the token writes it there. */
+/** The token file takes precedence over the inline token. It is read every time, because the token may be rotated. */
 async function tokenOf(user: KubeconfigUser, fromPlugin: () => Promise<ExecCredential>): Promise<string | undefined> {
   if (user.tokenFile !== undefined) return (await readFile(user.tokenFile, 'utf8')).trim();
   return user.token ?? (await fromPlugin()).token;

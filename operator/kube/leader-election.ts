@@ -1,11 +1,11 @@
 /**
- * Leader election: only the operator that holds a Lease acts. It follows client-go's leaderelection, and also tells
- * until when leadership is certain (`validUntilMs`).
+ * Leader election: only the operator that holds a Lease acts. It follows client-go's leaderelection, and also reports
+ * how long leadership is guaranteed (`validUntilMs`).
  *
- * Each process measures durations on its own monotonic clock and ignores the times in the Lease, so clocks that differ
- * do no harm. A candidate waits for the whole lease duration after it last saw the Lease change. The leader counts from
- * just before it sent its last renewal, and only for the shorter renew deadline. The difference between the two leaves
- * time for writes that are still under way when leadership ends.
+ * Each process measures durations on its own monotonic clock and ignores the times in the Lease, so clock skew is
+ * harmless. A candidate waits for the full lease duration after it last saw the Lease change. The leader counts from
+ * just before it sent its last renewal, and only for the shorter renew deadline. The difference leaves time for writes
+ * that are in flight when leadership ends.
  */
 import { microTime, pause } from './clock.ts';
 import { isKubeError, isStaleView, type KubeError } from './errors.ts';
@@ -17,7 +17,7 @@ export interface LeaderElectionTimes {
   readonly leaseDurationMs: number;
   /** How long a leader that cannot renew stays leader. Must be shorter than the lease duration. */
   readonly renewDeadlineMs: number;
-  /** The time between two tries to acquire or renew. Must be less than half of the renew deadline. */
+  /** The interval between attempts to acquire or renew. Must be less than half of the renew deadline. */
   readonly retryPeriodMs: number;
 }
 
@@ -29,26 +29,22 @@ export const defaultLeaderElectionTimes: LeaderElectionTimes = {
 };
 
 export interface LeaderElectionOptions {
-  /** A separate client, since renewals must not wait behind throttled requests of the operator's passes. */
+  /** A separate client, so that renewals never wait behind the reconcilers' throttled requests. */
   readonly api: KubeApi;
   readonly clock: Clock;
   readonly random: Random;
   readonly lease: ObjectName;
-  /**
-   * Unique to this process, for example pod name and a random part: a restarted process must not pass for the old one.
-   */
+  /** Unique to this process, such as the pod name plus a random suffix. A restarted process must get a new identity. */
   readonly identity: string;
   readonly times?: LeaderElectionTimes;
   readonly onStarted: () => void;
-  /**
-   * Called when leadership is lost: end the process at once, since another operator may already act. Not for `release`.
-   */
+  /** Called when leadership is lost, but not on `release`. Exit immediately, because another operator may be acting. */
   readonly onLost: (why: string) => void;
   readonly observer?: LeaderElectionObserver;
 }
 
 export interface LeaderElectionObserver {
-  /** Called when a try to acquire or renew has failed; it will be retried. */
+  /** Called when an attempt to acquire or renew fails. It will be retried. */
   failed(error: KubeError): void;
   /** Called when the holder of the Lease changes; null if nobody holds it. */
   holderChanged(holder: string | null): void;
@@ -69,7 +65,7 @@ export class LeaderElection implements Leadership {
   #seen: Seen | null = null;
   #holder: string | null = null;
 
-  /** Starts at once to compete for the Lease. Throws RangeError if the times contradict each other. */
+  /** Starts competing for the Lease immediately. Throws RangeError if the durations are inconsistent. */
   constructor(options: LeaderElectionOptions) {
     this.#options = options;
     this.#times = options.times ?? defaultLeaderElectionTimes;
@@ -116,7 +112,7 @@ export class LeaderElection implements Leadership {
       await api.patch(leaseKind, lease, { spec }, { uid, resourceVersion, deadlineMs });
       this.#noteHolder(null);
     } catch (error) {
-      // A Lease that cannot be given up simply expires.
+      // If the Lease cannot be released, it expires.
       if (!isKubeError(error)) throw error;
       this.#options.observer?.failed(error);
     }
@@ -133,7 +129,7 @@ export class LeaderElection implements Leadership {
         if (!signal.aborted) observer?.failed(error);
       }
       const { retryPeriodMs } = this.#times;
-      // As in client-go, candidates wait a random extra time so that they do not all try at once; a leader does not.
+      // As in client-go, candidates add jitter so that they do not all try at once. The leader does not.
       const delayMs = this.#state === 'Leader' ? retryPeriodMs : retryPeriodMs * (1 + 1.2 * random());
       await pause(clock, delayMs, signal);
     }
@@ -142,14 +138,14 @@ export class LeaderElection implements Leadership {
   async #acquireOrRenew(): Promise<void> {
     const { clock } = this.#options;
     if (this.#state === 'Leader') {
-      // No read is needed: the resourceVersion makes the write fail if anybody else has changed the Lease.
+      // No read is needed, because the resourceVersion makes the write fail if the Lease has changed.
       const sentMs = clock.nowMs();
       try {
         await this.#take(this.#seen?.lease ?? null);
         this.#won(sentMs);
         return;
       } catch (error) {
-        // Somebody else changed the Lease, or an earlier renewal succeeded and only its answer was lost.
+        // Another process changed the Lease, or an earlier renewal succeeded and its response was lost.
         if (!isStaleView(error)) throw error;
       }
     }
@@ -222,10 +218,10 @@ export class LeaderElection implements Leadership {
 
   #won(sentMs: number): void {
     const { clock, identity, onStarted } = this.#options;
-    // The election ended while the write was under way: we may hold the Lease, but must not act as leader.
+    // The election ended during the write. This process may hold the Lease, but must not act as leader.
     if (this.#state === 'Over') return;
     const untilMs = sentMs + this.#times.renewDeadlineMs;
-    // The answer may arrive after the leadership that it grants has already ended.
+    // The response may arrive after the leadership that it grants has expired.
     if (clock.nowMs() >= untilMs) {
       if (this.#state === 'Leader') this.#lose('the response to the last renewal arrived too late');
       return;
@@ -255,7 +251,7 @@ export class LeaderElection implements Leadership {
   }
 
   /**
-   * Limits each request so that two tries fit into the renew deadline, even if the first hangs on a dead connection.
+   * Limits each request so that two attempts fit into the renew deadline, even if the first hangs on a dead connection.
    */
   get #limits(): { deadlineMs: number; signal: AbortSignal } {
     const { renewDeadlineMs, retryPeriodMs } = this.#times;

@@ -1,6 +1,6 @@
 /**
- * Sends requests with rate limit, retry and deadline. A request waits for the client's own rate limit and is retried
- * when the API server throttles it (429), but it is never sent after `notAfterMs`, when its sender may no longer act.
+ * Sends requests with a rate limit, retries and a deadline. A request waits for the client-side rate limit and is
+ * retried if the API server throttles it (429). It is never sent after `notAfterMs`, when leadership may have ended.
  */
 import { pause } from './clock.ts';
 import type { Connection, HttpAnswer, HttpRequest } from './connection.ts';
@@ -32,9 +32,7 @@ export interface Surroundings {
   readonly observer: RequestObserver;
 }
 
-/**
- * Whether a 429 is the final answer, such as an eviction that a PodDisruptionBudget refuses. Other 429s are retried.
- */
+/** Whether a 429 is final, as for an eviction that a PodDisruptionBudget refuses. Other 429s are retried. */
 export type IsAnswer = (refusal: KubeError) => boolean;
 
 const never: IsAnswer = () => false;
@@ -52,8 +50,8 @@ export class Requests {
     const description = describe(ask);
     const notAfterMs = options.notAfterMs ?? Number.POSITIVE_INFINITY;
     refuseLate(clock, notAfterMs, description);
-    // Ends at notAfterMs: a request that still waits for a connection must not be sent later. A request already sent
-    // fails as a Timeout then, although its write may be carried out.
+    // End at notAfterMs, so that a request that is waiting for a connection is not sent later. An in-flight request
+    // then fails with Timeout, although its write may take effect.
     const durationMs = Math.min(options.deadlineMs ?? deadlineMs, notAfterMs - clock.nowMs());
     const deadline = startDeadline(clock, durationMs, options.signal, description);
     const request = { ...ask, description, signal: deadline.signal };

@@ -1,4 +1,4 @@
-/** Turns a refusal of the API server, that is its HTTP status and its `Status` object, into a KubeError. */
+/** Converts an API server error response (HTTP status and `Status` object) to a KubeError. */
 import { KubeError } from './errors.ts';
 import type { KubeErrorCause, KubeErrorCode } from './types.ts';
 
@@ -47,14 +47,14 @@ function codeOf(httpStatus: number, status: Status): KubeErrorCode {
     case 403:
       return 'Forbidden';
     case 404:
-      // If the kind itself is unknown, the `Status` names no object, or the answer is plain text.
+      // For an unknown kind, the `Status` names no object or the response is plain text.
       return status.details?.name === undefined ? 'KindNotServed' : 'NotFound';
     case 409:
       return status.reason === 'AlreadyExists' ? 'AlreadyExists' : 'Conflict';
     case 410:
       return 'Gone';
     case 422:
-      // The API server answers 422 to a patch whose uid differs from that of the object with this name.
+      // The API server returns 422 for a patch whose UID does not match the live object.
       return status.details?.causes?.some(({ field }) => field === 'metadata.uid') ? 'Conflict' : 'Invalid';
     case 429:
       return 'TooManyRequests';

@@ -11,7 +11,7 @@ export interface Rate {
 export class Throttle {
   readonly #spacingMs: number;
   readonly #credit: number;
-  /** When the bucket will be full again; each request moves this time on by one spacing. */
+  /** When the bucket will be full again. Each request advances this time by one spacing. */
   #fullAtMs = Number.NEGATIVE_INFINITY;
   #heldUntilMs = Number.NEGATIVE_INFINITY;
 
@@ -20,7 +20,7 @@ export class Throttle {
     this.#credit = this.#spacingMs * (burst - 1);
   }
 
-  /** Reserves the next free point in time, and returns how many milliseconds away it is. */
+  /** Reserves the next free slot and returns the delay until then in milliseconds. */
   reserve(nowMs: number): number {
     const free = Math.max(this.#fullAtMs, nowMs);
     this.#fullAtMs = free + this.#spacingMs;

@@ -1,4 +1,4 @@
-/** Sees to it that the status names this operator before it does anything for a cluster, or stands by. */
+/** Records this operator as the cluster's owner in the status before acting on it, or else stands by. */
 import type { Fence } from '../actions/fence.ts';
 import { writeStatus } from '../actions/write-status.ts';
 import type { OperatorCaches } from '../caches.ts';
@@ -13,7 +13,7 @@ export type OwnershipParts = {
   readonly api: KubeApi;
   readonly caches: Pick<OperatorCaches, 'clusters'>;
   readonly clock: Pick<Clock, 'nowMs'>;
-  /** The name of this operator, which all its processes have: the namespace and the name of its Lease. */
+  /** The operator's name, shared by all its processes: the namespace and name of its Lease. */
   readonly operatorName: string;
   readonly memory: Pick<ClusterMemory, 'soleOperator'>;
   readonly fence: Fence;
@@ -21,8 +21,8 @@ export type OwnershipParts = {
 };
 
 /**
- * @returns null when this operator may act; otherwise when to ask again for the cluster
- * @throws KubeError, SpecNotUnderstood: an operator that does not understand the spec neither takes it nor keeps it
+ * @returns null if this operator may act; otherwise when to check again
+ * @throws KubeError, SpecNotUnderstood: an operator neither claims nor keeps a cluster whose spec it cannot parse
  */
 export async function claimOwnership(
   name: ObjectName,

@@ -1,6 +1,6 @@
 /**
- * What the operator remembers of one RaftCluster from one pass to the next. Nothing here may be needed: the next operator
- * begins without it, and finds it out at the price of a request. What must survive is in the status.
+ * In-memory state for one RaftCluster across reconciliations. None of it is essential: a new operator process rebuilds
+ * it with extra requests. Durable state belongs in the status.
  */
 import type { RaftClusterStatus } from '../api/types.ts';
 import type { Random } from '../kube/types.ts';
@@ -17,15 +17,15 @@ export class ClusterMemory {
   readonly mutations = new WebhookMutations();
   readonly blockedActions: BlockedActions;
   readonly soleOperator = new SoleOperator();
-  /** The Secrets that were found good, and until when that holds: reading a certificate costs time. */
+  /** Caches the result of validating the Secrets, because parsing certificates is expensive. */
   goodSecrets: {
     readonly versions: string;
     readonly untilMs: number;
     readonly certificates: RaftClusterStatus['certificates'];
   } | null = null;
-  /** The certificate in a Secret of the user's, and until when it need not be read again: no cache has such Secrets. */
+  /** Caches the certificate from a user-provided Secret, which no watch cache contains. */
   userTls: { readonly tls: MemberTls | null; readonly untilMs: number } | null = null;
-  /** What a member said last when it was asked who leads; null before the first answer. */
+  /** The last response to the leader poll; null before the first response. */
   heard: string | null = null;
 
   constructor(random: Random) {
@@ -34,7 +34,7 @@ export class ClusterMemory {
   }
 }
 
-/** The memories of all RaftClusters, by `NAMESPACE/NAME`. */
+/** The in-memory state of all RaftClusters, by `NAMESPACE/NAME`. */
 export class ClusterMemories {
   readonly #random: Random;
   readonly #memories = new Map<string, ClusterMemory>();
@@ -43,7 +43,7 @@ export class ClusterMemories {
     this.#random = random;
   }
 
-  /** The memory of this RaftCluster, which begins with the first question for it. */
+  /** Returns the state of a RaftCluster, creating it on first use. */
   of(key: string): ClusterMemory {
     const known = this.#memories.get(key);
     if (known !== undefined) return known;
@@ -52,7 +52,7 @@ export class ClusterMemories {
     return memory;
   }
 
-  /** Forgets a RaftCluster that is gone. Whoever still works on it keeps what it has, and nobody else sees it. */
+  /** Drops the state of a deleted RaftCluster. Work in progress keeps its own reference, which is no longer shared. */
   forget(key: string): void {
     this.#memories.delete(key);
   }

@@ -1,4 +1,4 @@
-/** Looks at one RaftCluster: observes it, decides, and finds which writes are due. Writes nothing. */
+/** Evaluates one RaftCluster: observes it, decides, and computes the pending writes. Read-only. */
 import { type ResourceWrite, roleLabels } from '../actions/resource-writes.ts';
 import type { OperatorCaches } from '../caches.ts';
 import { type ClusterView, viewOf } from '../decide/cluster-view.ts';
@@ -12,11 +12,11 @@ import type { ClusterMemory } from './cluster-memory.ts';
 import { pendingChildren } from './pending-children.ts';
 import { pendingSecrets } from './pending-secrets.ts';
 
-/** A view of a RaftCluster, and the decision on it: the status tells of the same view that was decided on. */
+/** A view and the decision based on it. Keeping them together makes the status describe the same view. */
 export type DecidedView = { readonly view: ClusterView; readonly decision: Decision };
 
 export type Evaluation = DecidedView & {
-  /** The writes that are due, but for those that were refused a moment ago. */
+  /** The pending writes, except those that were recently refused. */
   readonly writes: readonly ResourceWrite[];
 };
 
@@ -31,7 +31,7 @@ export type EvaluationParts = {
 };
 
 /**
- * @returns null when there is no RaftCluster of this name
+ * @returns null if the RaftCluster does not exist
  * @throws KubeError, SpecNotUnderstood
  */
 export async function evaluate(
@@ -41,7 +41,7 @@ export async function evaluate(
   parts: EvaluationParts,
 ): Promise<Evaluation | null> {
   let sets: readonly Stored<StatefulSet>[] = [];
-  // They are read after the RaftCluster: one that has let them go says so as long as any still names it as its owner.
+  // Read these after the RaftCluster, which shows that it is orphaning them as long as any still has it as owner.
   const statefulSets = async (): Promise<typeof sets> => {
     sets = await source.statefulSets(name);
     return sets;
@@ -59,7 +59,7 @@ export async function evaluate(
   return { ...(hasForgotten ? decideAgain(observed, memory, parts) : withRetry(decidedView, memory, parts)), writes };
 }
 
-/** Judges the same observation once more, with the refusals that are known by now. */
+/** Decides again on the same observation, taking new refusals into account. */
 export function decideAgain(
   observed: Observed,
   memory: ClusterMemory,

@@ -1,4 +1,4 @@
-/** Compares the child objects that a RaftCluster shall have with those that it has. */
+/** Compares the desired and live child objects of a RaftCluster. */
 
 import { type ChildWrite, childWrites, type OwnedChild } from '../actions/children.ts';
 import type { SetName } from '../api/names.ts';
@@ -13,9 +13,9 @@ import { childObjects } from '../resources/child-objects.ts';
 import type { ChildObject, LeaderAddress, LiveSet } from '../resources/types.ts';
 
 /**
- * The writes after which the child objects are as they shall be.
+ * Returns the writes that bring the child objects to their desired state.
  *
- * @param sets from the same reading as `observed`
+ * @param sets from the same read as `observed`
  * @param operatorNamespace the namespace in which the operator runs
  */
 export function pendingChildren(
@@ -50,7 +50,7 @@ function wantedChildren(
   });
 }
 
-/** The objects that the RaftCluster owns, of those kinds that are deleted when they are wanted no more. */
+/** The RaftCluster's objects of the kinds that are pruned when no longer desired. */
 function ownedChildren({ metadata: { uid } }: RaftCluster, caches: OperatorCaches): readonly OwnedChild[] {
   const pruned = [
     caches.services,

@@ -1,11 +1,11 @@
-/** Finds the Secrets of a RaftCluster that have to be issued: those that are missing, and certificates that run out. */
+/** Finds the Secrets of a RaftCluster that must be issued: missing ones and expiring certificates. */
 import { checkSecrets, type DueSecrets } from '../actions/secrets.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { OperatorCaches } from '../caches.ts';
 import type { Clock } from '../kube/types.ts';
 import type { ClusterMemory } from './cluster-memory.ts';
 
-/** How often certificates are looked at. */
+/** The interval between certificate checks. */
 export const SECRETS_CHECK_MS = 600_000;
 
 export type PendingSecretsParts = {

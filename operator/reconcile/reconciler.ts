@@ -1,6 +1,6 @@
 /**
- * Makes one pass over one RaftCluster: look, write what is due, and make at most one act. Nothing is written on the word
- * of a cache: where the cached view asks for a write, everything is read anew and decided again.
+ * Reconciles one RaftCluster: observes it, makes the pending writes and performs at most one action. Writes never rely
+ * on a cache. If the cached view calls for a write, the reconciler rereads everything and decides again.
  */
 import { randomUUID } from 'node:crypto';
 import { doneEvent } from '../actions/action-events.ts';
@@ -36,18 +36,20 @@ export type ReconcilerParts = Omit<EvaluationParts, 'observer'> &
     readonly metrics: OperatorMetrics;
     readonly observer: Omit<ObserverParts, 'refused' | 'blocked' | 'warningsOf'>;
     readonly memories: Pick<ClusterMemories, 'of'>;
-    /** The name of this operator in the status of its clusters, which all its processes have. */
+    /** The operator's name in the status of its clusters, shared by all its processes. */
     readonly operatorName: string;
-    /** The one namespace that the operator looks after; null when it looks after all. */
+    /** The namespace that the operator watches; null for all namespaces. */
     readonly watchedNamespace: string | null;
-    /** Called when a RaftCluster is gone, so that nothing is kept of it. */
+    /** Called to release the state of a deleted RaftCluster. */
     readonly forget: (key: string) => void;
   };
 
-/** How often a well cluster is looked at, and up to half as long: members fail without a word to the API server. */
+/**
+ * The resync interval of a healthy cluster, plus up to 50% jitter. Members can fail without any change in Kubernetes.
+ */
 const RESYNC_MS = 10_000;
 
-/** What the steps of one pass share. */
+/** State shared by the steps of one reconciliation. */
 type ReconcileContext = {
   readonly name: ObjectName;
   readonly memory: ClusterMemory;
@@ -61,7 +63,9 @@ export class Reconciler {
   readonly #evaluationParts: EvaluationParts;
   readonly #cached: Source;
   readonly #fresh: Source;
-  /** Lets clusters take a new image of the operator one by one: the look around and the latch are one step. */
+  /**
+   * Serializes upgrades to the operator's image, so that checking other clusters and recording the image are atomic.
+   */
   #imageTurn: Promise<unknown> = Promise.resolve();
 
   constructor(parts: ReconcilerParts) {
@@ -94,8 +98,8 @@ export class Reconciler {
       }
       if (isKubeError(error, 'TooLate')) {
         log.write('warn', 'not_sent', { message: error.message });
-        // The pass is made again. It was slow, but the lease may have been renewed meanwhile, and then nobody else
-        // would look at this cluster.
+        // Requeue. The reconciliation was slow, but the lease may have been renewed since, in which case no other
+        // process would reconcile this cluster.
         return { againAfterMs: STALE_VIEW_MS };
       }
       const staleViewMs = isStaleView(error) ? memory.requeueBackoff.afterStaleView() : null;
@@ -117,7 +121,7 @@ export class Reconciler {
     const fresh = changesImage(cached)
       ? await this.#inImageTurn(context)
       : await this.#reevaluate(context, this.#fresh);
-    // The cache will tell of it, and the pass after that knows.
+    // The cache will observe the change and trigger another reconciliation.
     return fresh === null ? {} : this.#write(context, fresh);
   }
 
@@ -125,28 +129,28 @@ export class Reconciler {
     return evaluate(name, source, memory, this.#evaluationParts);
   }
 
-  /** Null when the RaftCluster is gone, or another operator has taken charge of it. */
+  /** Null if the RaftCluster is deleted or another operator has claimed it. */
   async #reevaluate(context: ReconcileContext, source: Source): Promise<Evaluation | null> {
     const seen = await this.#evaluate(context, source);
     const { soleOperator } = context.memory;
     return seen !== null && soleOperator.isOurs(seen.view.status.operator, this.#parts.operatorName) ? seen : null;
   }
 
-  /** Makes the writes of a pass: children, then the status, then the act that the status announces. */
+  /** Writes the children, then the status, and then performs the action that the status announces. */
   async #write(context: ReconcileContext, { writes, ...seen }: Evaluation): Promise<Work> {
     const { memory, reporter } = context;
     const { action } = seen.decision;
     let decidedView: DecidedView = seen;
     let { cluster } = seen.view;
     try {
-      // Children are not written before a `Record`, because that decides what they are. One that cannot be written down
-      // decides nothing, and certificates must not expire over it.
+      // A `Record` precedes the children because it determines their content. A blocked `Record` determines nothing,
+      // and must not cause certificates to expire.
       const comesFirst =
         (action?.kind === 'AddFinalizer' || action?.kind === 'Record') && memory.blockedActions.find(action) === null;
       if (!comesFirst) {
         const tell = (note: ActionEvent): void => reporter.tell(cluster, 'Write', note);
         const change = await syncResources(cluster, writes, { ...this.#parts, ...context, tell });
-        // A decision that waited for an object is made anew, on a view that has it.
+        // The decision was waiting for this object, so decide again on a view that includes it.
         if (change === 'Allowed') return { againAfterMs: STALE_VIEW_MS };
         if (change === 'Refused') decidedView = decideAgain(decidedView.view.observed, memory, this.#parts);
       }
@@ -195,8 +199,8 @@ export class Reconciler {
   }
 
   /**
-   * Tells of a spec that is not understood. The status is left as it is: what it says of the spec before may still
-   * hold, and nothing can be said of this one.
+   * Reports a spec that cannot be parsed. The status stays unchanged: it may still be valid for the previous spec, and
+   * nothing is known about the new one.
    */
   #tellNotUnderstood({ namespace, name }: ObjectName, { message }: SpecNotUnderstood, reporter: Reporter): void {
     const object = this.#parts.caches.clusters.get(namespace, name);
@@ -216,12 +220,12 @@ function asksForWrite({ view, decision, writes }: Evaluation, reporter: Reporter
   return differs(view.status, reporter.statusOf({ view, decision }));
 }
 
-/** Whether this cluster takes another image than the one that it runs. The first image of a cluster is no change. */
+/** Whether the decision changes the cluster's image. Selecting the first image does not count. */
 function changesImage({ view, decision: { action } }: DecidedView): boolean {
   return action?.kind === 'Record' && action.status.image !== undefined && view.status.image !== undefined;
 }
 
-/** The event of an error that ends a pass before its act, as when the status is refused. */
+/** The event for an error that ends a reconciliation before its action, such as a rejected status write. */
 function writeFailedEvent(problem: string): ActionEvent {
   const message = `${sentence(`Could not write the cluster's resources or status: ${problem}`)} The operator will retry.`;
   return { type: 'Warning', reason: 'WriteFailed', message };

@@ -1,6 +1,6 @@
 /**
- * Remembers which objects of one RaftCluster the API server refuses to write, and when to ask again: less and less
- * often, so that neither an admission webhook nor the events hear of it at every pass.
+ * Tracks the objects of one RaftCluster that the API server refuses to write. Retries back off, so that admission
+ * webhooks and events are not triggered in every reconciliation.
  */
 
 import { contentOf, objectOf, type ResourceWrite } from '../actions/resource-writes.ts';
@@ -12,7 +12,7 @@ const backoff: Backoff = { firstMs: 5000, mostMs: 60_000 };
 
 type Refusal = {
   readonly write: RefusedWrite;
-  /** The content that was refused: when the operator wants something else, that may be allowed. */
+  /** The refused content. Different content may be accepted. */
   readonly content: string;
   readonly times: number;
   readonly untilMs: number;
@@ -30,7 +30,7 @@ export class Refusals {
     return [...this.#byObject.values()].map(({ write }) => write);
   }
 
-  /** @returns whether this refusal is new, or differs from the one before: then there is something new to decide on */
+  /** @returns whether the refusal is new or has changed, which requires a new decision */
   note(resourceWrite: ResourceWrite, write: RefusedWrite, nowMs: number): boolean {
     const before = this.#byObject.get(keyOf(resourceWrite));
     const times = (before?.times ?? 0) + 1;
@@ -45,10 +45,9 @@ export class Refusals {
   }
 
   /**
-   * Forgets refusals of objects that need not be written any more, as when the spec no longer asks for them, or asks
-   * for something else.
+   * Forgets the refusals of writes that are no longer pending, for example because the spec has changed.
    *
-   * @param due all writes that are due
+   * @param due all pending writes
    * @returns whether anything was forgotten
    */
   keepOnly(due: readonly ResourceWrite[]): boolean {
@@ -64,7 +63,7 @@ export class Refusals {
     return refusal !== undefined && nowMs < refusal.untilMs;
   }
 
-  /** How long until the next object is to be tried again; null when nothing is refused. */
+  /** The time until the next retry; null if nothing is refused. */
   dueInMs(nowMs: number): number | null {
     const times = [...this.#byObject.values()].map(({ untilMs }) => untilMs - nowMs);
     return times.length === 0 ? null : Math.max(0, Math.min(...times));

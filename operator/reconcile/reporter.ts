@@ -1,4 +1,4 @@
-/** Tells users what a pass finds and does: in the status of the RaftCluster, and in events. */
+/** Reports the findings and actions of a reconciliation through the RaftCluster's status and events. */
 import { blockedPlan } from '../actions/blocked-plan.ts';
 import type { Fence } from '../actions/fence.ts';
 import { leaderEvent, stalledEvent } from '../actions/resource-events.ts';
@@ -23,7 +23,7 @@ export type ReporterParts = {
 
 type EventSubject = Parameters<typeof clusterEventSubject>[0];
 
-/** The report of one pass. */
+/** The reporter for one reconciliation. */
 export class Reporter {
   readonly #parts: ReporterParts;
   readonly #memory: Pick<ClusterMemory, 'blockedActions' | 'goodSecrets'>;
@@ -42,7 +42,7 @@ export class Reporter {
     this.#log = log;
   }
 
-  /** The status of this pass. It holds what a `Record` writes down, and what keeps the next act from being made. */
+  /** The new status, including the fields of a `Record` and the blockers of the next action. */
   statusOf({ view, decision: decided }: DecidedView): RaftClusterStatus {
     const { status } = view.cluster;
     const { action, plan, skipped } = decided;
@@ -54,7 +54,7 @@ export class Reporter {
     return this.#withCertificates(this.#parts.statusOf(view, decision, recorded));
   }
 
-  /** @returns the cluster with the status that it has then */
+  /** @returns the cluster with its resulting status */
   async writeStatus(cluster: RaftCluster, status: RaftClusterStatus): Promise<RaftCluster> {
     const written = await writeStatus(cluster, status, this.#parts.api, this.#fence);
     if (written === null) return cluster;
@@ -67,10 +67,10 @@ export class Reporter {
     return written;
   }
 
-  /** Writes a problem into the status, as something that blocks the plan. */
+  /** Writes a problem to the status as a blocker of the plan. */
   async showProblem({ view, decision }: DecidedView, cluster: RaftCluster, problem: string): Promise<void> {
     const plan = blockedPlan(decision.plan, problem);
-    // When the write has failed, the status does not show what was to be recorded.
+    // After a failed write, the status omits the fields that were to be recorded.
     const status = this.#withCertificates(this.#parts.statusOf(view, { ...decision, plan }, cluster.status));
     try {
       await this.writeStatus(cluster, status);
@@ -79,7 +79,7 @@ export class Reporter {
     }
   }
 
-  /** @param action what the operator did, or was doing: the kind of the act, `Write` or `Observe` */
+  /** @param action the operation to report: the kind of action, `Write` or `Observe` */
   tell({ metadata }: { readonly metadata: EventSubject }, action: string, note: ActionEvent): void {
     this.#parts.events.record(clusterEventSubject(metadata), { ...note, action });
   }

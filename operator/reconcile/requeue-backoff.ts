@@ -1,23 +1,20 @@
-/**
- * Keeps an act that changes nothing, or a pass over one RaftCluster that gets nowhere, from being made over and over
- * without a pause.
- */
+/** Prevents hot loops when an action has no effect or the reconciliation of a RaftCluster makes no progress. */
 import type { Action } from '../decide/types.ts';
 
 const FIRST_MS = 250;
 const MOST_MS = 10_000;
-/** How soon a pass is made again whose view was old, when the cache has had time to hear of the change. */
+/** The requeue delay after a stale view, which gives the cache time to catch up. */
 export const STALE_VIEW_MS = 200;
-/** The most passes in a row that may end with an old view: a cache that is behind catches up within fewer. */
+/** The maximum number of consecutive stale views. A lagging cache catches up sooner. */
 const MAX_STALE_VIEWS = 10;
 
 export class RequeueBackoff {
-  /** The last act, and how often it was made in a row. */
+  /** The last action and its number of consecutive repetitions. */
   #last: { readonly action: string; readonly times: number } | null = null;
-  /** Passes in a row that ended because their view was old. */
+  /** The number of consecutive reconciliations that ended with a stale view. */
   #staleViews = 0;
 
-  /** How long to wait before the next pass, in milliseconds: 0 after an act that differs from the one before it. */
+  /** The requeue delay in milliseconds; 0 if the action differs from the previous one. */
   afterAction(action: Action): number {
     const text = JSON.stringify(action);
     const times = this.#last?.action === text ? this.#last.times + 1 : 1;
@@ -31,25 +28,25 @@ export class RequeueBackoff {
   }
 
   /**
-   * @returns how long to wait before the next pass, in milliseconds; null when so many passes in a row have met an old view
-   * that something else must answer so, such as an admission webhook, and the pass has failed
+   * @returns the requeue delay in milliseconds. After too many consecutive stale views, the cause must be something
+   * else, such as an admission webhook. The result is then null, and the reconciliation has failed.
    */
   afterStaleView(): number | null {
     this.#staleViews += 1;
     return this.#staleViews > MAX_STALE_VIEWS ? null : STALE_VIEW_MS;
   }
 
-  /** Whether one more pass with an old view is a failure. */
+  /** Whether the next stale view counts as a failure. */
   get isViewAlwaysStale(): boolean {
     return this.#staleViews >= MAX_STALE_VIEWS;
   }
 
-  /** Notes a pass that got to its end. */
+  /** Records a completed reconciliation. */
   completed(): void {
     this.#staleViews = 0;
   }
 
-  /** Notes a pass in which everything was written, and there was nothing to do: the next act is no repetition. */
+  /** Records a reconciliation with no pending writes or action, so the next action does not count as a repetition. */
   idle(): void {
     this.#last = null;
   }

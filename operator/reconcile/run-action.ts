@@ -1,4 +1,4 @@
-/** Makes the one act of a pass, and tells how it went. */
+/** Performs the action of a reconciliation and reports the outcome. */
 
 import { doneEvent, failedEvent, refusedEvent } from '../actions/action-events.ts';
 import type { Fence } from '../actions/fence.ts';
@@ -45,8 +45,8 @@ export type RunActionParts = {
 };
 
 /**
- * @param cluster with the status that announces the act
- * @throws KubeError, QuorateError when the act did not work, or nobody knows whether it did
+ * @param cluster with the status that announces the action
+ * @throws KubeError, QuorateError if the action failed or its outcome is unknown
  */
 export async function runAction(
   action: Action,
@@ -65,7 +65,7 @@ export async function runAction(
     if (retried === undefined) await reporter.showProblem(decidedView, cluster, failure.problem);
   };
   if (action.kind === 'Record') {
-    // The act's fields were written with the status, so only its event is left.
+    // The action's fields were written with the status, so only its event remains.
     const lost = fieldsNotKept(action.status, cluster.status);
     if (lost.length > 0) {
       metrics.actions.inc({ kind: action.kind, outcome: 'Failed' });

@@ -1,22 +1,24 @@
 /**
- * Keeps two installations of the operator from acting on one RaftCluster. The status names the operator that looks after
- * it. Another one does nothing but ask there, now and then, whether the first is still there: it answers by one more
- * write, and for want of an answer the one who asked takes over. At rest this costs no write, and nobody compares
- * clocks: each process counts on its own how long nothing has changed.
+ * Keeps two operator installations from managing the same RaftCluster. The status names the operator in charge. Another
+ * operator only writes a periodic challenge to the status, which the first answers with another write. If no answer
+ * arrives, the challenger takes over. A sole operator needs no extra writes, and no clocks are compared: each process
+ * measures locally how long the status has been unchanged.
  */
 import type { OperatorInCharge } from '../api/types.ts';
 
-/** How long the operator that is named has time to answer: it does so in its next pass, within seconds. */
+/**
+ * The time that the operator in charge has to answer. It normally does so within seconds, in its next reconciliation.
+ */
 export const ANSWERS_WITHIN_MS = 180_000;
-/** How long an answer holds, until the other operator asks again. */
+/** The delay between an answer and the next challenge. */
 export const ASKS_AGAIN_MS = 300_000;
-/** After this many times without a question the other operator is gone. */
+/** The other operator is considered gone after this long without a challenge. */
 const GONE_AFTER_MS = 3 * (ASKS_AGAIN_MS + ANSWERS_WITHIN_MS);
 
 export type Turn =
-  /** This operator looks after the cluster. `write` is what the status shall say before it does anything else. */
+  /** This operator is in charge. It must first write `write` to the status. */
   | { readonly kind: 'Ours'; readonly write: OperatorInCharge | null }
-  /** Another one does. */
+  /** Another operator is in charge. */
   | {
       readonly kind: 'Theirs';
       readonly inCharge: string;
@@ -24,14 +26,15 @@ export type Turn =
       readonly againAfterMs: number;
     };
 
-/** What the status of one RaftCluster says of its operator, and since when this process has seen it say so. */
+/** Tracks which operator the status of one RaftCluster names, and how long this process has seen it unchanged. */
 export class SoleOperator {
   #seen: { readonly text: string; readonly atMs: number } | null = null;
-  /** Whether the API server keeps the name. It leaves it out where its CustomResourceDefinition is an older one. */
+  /** Whether the API server stores the operator's name. An older CRD prunes the field. */
   #isKept = true;
 
   /**
-   * @param said by the status; undefined when no operator has looked after the cluster, or one that names nobody
+   * @param said from the status; undefined if no operator, or only one that does not record its name, managed the
+   * cluster
    * @param self the name of this operator
    */
   turnOf(said: OperatorInCharge | undefined, self: string, nowMs: number): Turn {
@@ -44,7 +47,7 @@ export class SoleOperator {
       return { kind: 'Ours', write: unchangedMs < GONE_AFTER_MS ? null : { name } };
     }
     const isOurQuestion = other?.name === self;
-    // Whoever else has asked takes over first, so its question gets twice the time.
+    // Another challenger has priority, so wait twice as long for its challenge.
     const waitsMs =
       other === undefined ? 0 : !isOurQuestion ? 2 * ASKS_AGAIN_MS : other.answered ? ASKS_AGAIN_MS : ANSWERS_WITHIN_MS;
     if (unchangedMs < waitsMs)
@@ -54,12 +57,12 @@ export class SoleOperator {
     return { kind: 'Theirs', inCharge: name, write: question, againAfterMs: ANSWERS_WITHIN_MS };
   }
 
-  /** Whether the operator `self` may act on a cluster whose status says this. */
+  /** Whether the operator `self` may act on a cluster with this status. */
   isOurs(said: OperatorInCharge | undefined, self: string): boolean {
     return said === undefined ? !this.#isKept : said.name === self;
   }
 
-  /** Notes what the status says after a write: whoever was asked has time from then on. */
+  /** Records the status after a write, which starts the timeout for an answer. */
   noteWritten(said: OperatorInCharge | undefined, nowMs: number): void {
     this.#isKept = said !== undefined;
     this.#unchangedMs(said, nowMs);

@@ -1,6 +1,6 @@
 /**
- * Writes the upkeep of one pass. An object that the API server refuses keeps neither the others waiting nor the act:
- * the rules decide what has to wait for it, because they see the refusal.
+ * Makes the resource writes of one reconciliation. A refused object blocks neither the other writes nor the action. The
+ * rules see the refusal and decide what must wait for it.
  */
 
 import { type ChildWrite, hadNoEffect, mutatedFields } from '../actions/children.ts';
@@ -30,8 +30,8 @@ export type SyncParts = {
 };
 
 /**
- * @returns whether a write succeeded that had been refused before, or else whether one is refused that was not
- * @throws KubeError that is no judgement of one object; what was written before is told all the same
+ * @returns whether a previously refused write succeeded, or else whether a write was newly refused
+ * @throws KubeError if the failure is not specific to one object; earlier writes are still reported
  */
 export async function syncResources(
   cluster: RaftCluster,
@@ -41,8 +41,8 @@ export async function syncResources(
   const done: ResourceWrite[] = [];
   const altered: ChildWrite[] = [];
   let [isRefused, isAllowed] = [false, false];
-  // After a write for which the API server took too long, the others wait for the next pass: they could take as long,
-  // and this pass would never come to its act.
+  // After a write times out, defer the rest to the next reconciliation. They could be equally slow, and the action
+  // would never run.
   let slow: RefusedWrite | null = null;
   try {
     for (const one of writes) {

@@ -1,15 +1,14 @@
 /**
- * Remembers what admission webhooks make of the objects that the operator writes for one RaftCluster. Writing them again
- * would have the webhook do the same again, for ever: so the change is told once, and lived with until somebody changes
- * the object otherwise.
+ * Remembers how admission webhooks mutate the objects of one RaftCluster. Rewriting such an object would loop forever,
+ * so the mutation is reported once and accepted until the object changes in another way.
  */
 import { type ChildWrite, contentOf, type KeptChild, mutatedFields } from '../actions/children.ts';
 
 export class WebhookMutations {
-  /** The content of objects that are not as they were written, by object. */
+  /** The stored content of each mutated object. */
   readonly #kept = new Map<string, string>();
 
-  /** @returns whether the API server has changed what was written, and not in the same way before */
+  /** @returns whether the API server mutated the write in a new way */
   note(child: KeptChild): boolean {
     const { write, stored } = child;
     const object = keyOf(write);
@@ -23,7 +22,7 @@ export class WebhookMutations {
     return before !== content;
   }
 
-  /** Whether the object is as the API server has kept it when the operator wrote the same. */
+  /** Whether the live object equals the stored result of an earlier identical write. */
   isKnown(write: ChildWrite): boolean {
     if (write.verb !== 'PutBack' || write.live === null) return false;
     return this.#kept.get(keyOf(write)) === contentOf(write, write.live);

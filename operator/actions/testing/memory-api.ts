@@ -1,4 +1,4 @@
-/** A KubeApi that holds objects in memory and keeps their preconditions; it notes every write. */
+/** An in-memory KubeApi that enforces preconditions and records every write. */
 import { KubeError } from '../../kube/errors.ts';
 import type {
   ApplyOptions,

@@ -1,4 +1,4 @@
-/** A cluster of three that is well, as `observe` would show it. */
+/** A healthy three-member cluster, as `observe` would report it. */
 import type { ApiStatus } from '../../../client/types.ts';
 import { raftClusterSpec } from '../../api/spec.ts';
 import type { Members } from '../../members/types.ts';
@@ -80,7 +80,7 @@ export function statusOf(name: string, isLeader: boolean): ApiStatus {
   };
 }
 
-/** Members that note each call, as its name and arguments, and answer with what `answers` has for it. */
+/** Fake members that record the name and arguments of each call, and respond from `answers`. */
 export function recordingMembers(
   calls: unknown[][],
   answers: Partial<Record<keyof Members, (...args: unknown[]) => unknown>> = {},

@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { rules } from '../rules.ts';
 
-/** A part of a core type that is handed to the pod as it is. */
+/** A fragment of a core Kubernetes type that is passed through to the pod unchanged. */
 export const opaque = z.record(z.string(), z.unknown());
 export const text = z.record(z.string(), z.string()).meta({ maxProperties: 64 });
 

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { listMap, rules } from '../rules.ts';
 import { foreignKeys, opaque, text } from './fields.ts';
 
-/** An element of a list of core types, known by its name; the rest of it is handed on. */
+/** A list element of a core Kubernetes type, keyed by name. Its other fields are passed through. */
 const named = z.looseObject({
   name: z.string().min(1).max(253).describe('Name of the entry. Must be unique in this list.'),
 });

@@ -16,7 +16,7 @@ const tls = z.object({
     .describe('Secret with tls.crt, tls.key and ca.crt. Required if mode is Secret.'),
 });
 
-/** Rules against switching TLS on or off: members of two modes could not talk to each other while the change rolls. */
+/** Forbids changing the TLS mode, because members in different modes could not communicate during the rollout. */
 function tlsRules(use: 'peer' | 'client'): readonly Rule[] {
   return [
     {

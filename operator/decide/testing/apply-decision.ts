@@ -1,4 +1,4 @@
-/** Makes a decision come true in the modelled world, all at once and without fail. */
+/** Applies a decision to the model world, atomically and without failures. */
 import type { ApiMember } from '../../../client/types.ts';
 import { type Effect, effectOf } from '../action-effect.ts';
 import type { Decision } from '../types.ts';
@@ -6,10 +6,10 @@ import { hasServing, quorumViolations, violationsOf } from './invariants.ts';
 import { CLUSTER } from './observe-world.ts';
 import { clusterIdOf, directoryOf, runs, type World } from './world.ts';
 
-/** Changes `world` as the decision would. @returns the promises that it broke */
+/** Mutates `world` according to the decision and returns the invariant violations. */
 export function applyDecision(world: World, decision: Decision): string[] {
   const { action, desired } = decision;
-  // Children are written first, as in a pass; but not before a `Record`, whose content they are made from.
+  // As in a reconciliation, children are written first, except before a `Record`, which determines their content.
   if (desired.mayApply && action?.kind !== 'Record' && action?.kind !== 'AddFinalizer')
     applyDesiredState(world, decision);
   if (action === null) return [];
@@ -71,7 +71,7 @@ function apply(world: World, effect: Effect): void {
     case 'VolumesChanged':
       for (const name of effect.names) {
         const volume = world.volumes[name] ?? {};
-        // This world knows less of a volume than an observation does.
+        // The model tracks fewer volume fields than an observation has.
         const known = Object.entries(effect.fields).filter(([field]) => field in volume);
         Object.assign(volume, Object.fromEntries(known));
       }
@@ -97,7 +97,7 @@ function apply(world: World, effect: Effect): void {
   }
 }
 
-/** Tells the founders in these slots that run; the others are told by a later act, or never. */
+/** Sends the record to the running initial members in these slots. The others get it from a later action, or never. */
 function bootstrapCluster(world: World, { record, members, slots }: Extract<Effect, { kind: 'Formed' }>): void {
   for (const slot of slots) {
     const directory = directoryOf(world, slot);
@@ -125,6 +125,6 @@ function recoverAlone(world: World, { slot, clusterId }: Extract<Effect, { kind:
   directory.grant = { kind: 'Survivor', clusterId, id };
   const nextId = (world.rafts[former]?.nextId ?? id) + 1;
   const marks = (world.rafts[former]?.marks ?? []).filter((mark) => mark === 0 || mark === id);
-  // The keys stay, and whose they are.
+  // The keys and their origin are preserved.
   world.rafts[clusterId] = { ...world.rafts[former], configIndex: 1, members: [self], nextId, leader: id, marks };
 }

@@ -1,4 +1,4 @@
-/** Deliberate bugs, each a `decide` that is wrong in one way. They show that the checks of invariants.ts bite. */
+/** Injected bugs: variants of `decide` with one defect each. They show that the checks in invariants.ts can fail. */
 import type { Observed, Slot } from '../../observe/types.ts';
 import { viewOf } from '../cluster-view.ts';
 import { decide } from '../decide.ts';
@@ -7,7 +7,7 @@ import type { Decide } from './model-checker.ts';
 
 export type Bug = {
   readonly name: string;
-  /** Makes the wrong `decide` anew for every run, because some remember. */
+  /** Creates a fresh faulty `decide` for each run, because some are stateful. */
   readonly make: () => Decide;
   /** The failure that the checks must report. */
   readonly caught: RegExp;

@@ -1,6 +1,6 @@
 /**
- * What an act must never do, whoever decides on it: every broken promise is a sentence. The checks know the modelled world
- * itself, not what the operator was told of it.
+ * The safety invariants of actions. Each violation is described by a sentence. The checks inspect the model world
+ * directly, not the operator's observation of it.
  */
 import type { ApiMember } from '../../../client/types.ts';
 import { podName } from '../../api/names.ts';
@@ -18,7 +18,7 @@ import {
   type World,
 } from './world.ts';
 
-/** The promises that an act breaks, judged by the world before it. */
+/** The invariants that an action violates, given the world before the action. */
 export function violationsOf(action: Action, world: World): string[] {
   switch (action.kind) {
     case 'Record':
@@ -109,7 +109,7 @@ export function violationsOf(action: Action, world: World): string[] {
   }
 }
 
-/** Checks what is written to the status: forming is never forgotten, and what was founded stays what it is. */
+/** Checks that a status write never clears `hasFormed` or replaces the bootstrap record. */
 function forgotten(world: World, status: Partial<World['status']>): string[] {
   const { hasFormed, founding } = world.status;
   const problems: string[] = [];
@@ -119,7 +119,7 @@ function forgotten(world: World, status: Partial<World['status']>): string[] {
   return problems;
 }
 
-/** A cluster that is said to have taken over has no pod any more that would do it. */
+/** Checks that a standby is not recorded as taken over too early, which would remove the pod that does the takeover. */
 function notTakenOver({ rafts, status }: World, { follow }: Partial<World['status']>): string[] {
   const isFollowing = rafts[status.clusterID ?? '']?.following !== undefined;
   return follow?.state === 'TakenOver' && isFollowing ? ['a cluster that follows is said to have taken over'] : [];
@@ -135,7 +135,7 @@ function secondCluster(world: World, { record, slots }: Extract<Action, { kind: 
     const isFounder = record.founders.some(({ incarnation }) => incarnation === directory?.incarnation);
     return isFounder && directory?.grant === null && runs(world, slot);
   });
-  // A cluster of which nothing is left anywhere, not even in the status, is none any more.
+  // A cluster that has left no trace, even in the status, no longer exists.
   const held = Object.values(world.volumes).map(({ directory }) =>
     directory === null ? null : clusterIdOf(directory),
   );
@@ -153,7 +153,7 @@ function badLeader(world: World, to: number): string[] {
   return isAlive(world, id, member) ? [] : ['leadership is given to one that is away'];
 }
 
-/** Checks a change of membership, which needs a quorum and the present configuration. */
+/** Checks a membership change, which requires a quorum and the current configuration. */
 function byMembers(world: World, expected: number, check: (raft: Raft) => string[]): string[] {
   const id = world.status.clusterID ?? '';
   const raft = world.rafts[id];
@@ -197,7 +197,7 @@ function badRecovery(world: World, action: Extract<Action, { kind: 'RecoverQuoru
   ];
 }
 
-/** Checks the leader when somebody joins: a newcomer's first snapshot is the leader's. */
+/** Checks the leader during a join, because a new member's first snapshot comes from the leader. */
 function badSource(world: World): string[] {
   const id = world.status.clusterID ?? '';
   const marks = world.rafts[id]?.marks ?? [];
@@ -207,8 +207,8 @@ function badSource(world: World): string[] {
 }
 
 /**
- * Checks that no evidence is lost: a member whose keys differ is replaced by its user alone, and while nobody knows
- * whose keys are wrong, no member is.
+ * Checks that evidence of corruption is preserved: only the user replaces a divergent member, and no member is replaced
+ * while it is unknown which one is corrupt.
  */
 function lostEvidence(world: World, raft: Raft, id: number): string[] {
   if (raft.marks.includes(0)) return ['a member is removed while nobody knows whose keys are right'];
@@ -222,8 +222,8 @@ function lostEvidence(world: World, raft: Raft, id: number): string[] {
 }
 
 /**
- * Checks that a healthy voter is scaled away only while all that stay are healthy, and enough: otherwise fewer failures
- * are survived.
+ * Checks that a scale-down removes a healthy voter only if enough voters remain and all of them are healthy. Otherwise
+ * it would reduce fault tolerance.
  */
 function lostSpare(world: World, raft: Raft, id: number): string[] {
   const { replicas = 0 } = world.status.target ?? {};
@@ -243,7 +243,7 @@ function tooManyLearners(world: World, raft: Raft, newcomer: string): string[] {
   return learners > allowed ? [`${learners} learners are being added at once`] : [];
 }
 
-/** Whether somebody who matters has this incarnation: a member of the configuration that is valid at present. */
+/** Whether a member of the current configuration has this incarnation. */
 function isCountedOn(world: World, incarnation: string | null): boolean {
   const raft = world.rafts[world.status.clusterID ?? ''];
   return raft === undefined || raft.members.some((member) => member.incarnation === incarnation);
@@ -254,10 +254,7 @@ export function isRecovering({ status }: World): boolean {
   return step === 'StoppingOthers' || step === 'Recovering' || step === 'WipingOthers';
 }
 
-/**
- * Checks the quorum: if there was one, there is one after the act, whatever that stops, except for the restart of one
- * or two voters.
- */
+/** Checks that an action preserves an existing quorum. Restarts in a cluster of one or two voters are exempt. */
 export function quorumViolations(world: World, id: string, action: Action): string[] {
   const raft = world.rafts[id];
   if (raft === undefined || hasServing(world, id)) return [];
@@ -268,8 +265,7 @@ export function quorumViolations(world: World, id: string, action: Action): stri
 }
 
 /**
- * Whether a quorum of the voters serves. One whose pod is being deleted does not count, though its process still
- * answers; nor does one whose keys differ.
+ * Whether a quorum of voters is serving. Divergent members do not count, nor do terminating pods that still respond.
  */
 export function hasServing(world: World, id: string): boolean {
   const raft = world.rafts[id];
@@ -287,7 +283,7 @@ function isServing(world: World, raft: Raft, member: ApiMember): boolean {
   );
 }
 
-/** Whether the ordinal of this place stays. */
+/** Whether the StatefulSet keeps this slot's ordinal. */
 function isKept(world: World, name: string): boolean {
   const set = world.sets.Voters;
   const ordinal = Number(name.slice(CLUSTER.length + 1));

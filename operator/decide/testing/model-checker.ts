@@ -1,4 +1,4 @@
-/** Leads the modelled world on: until it is quiet, at random, or through all states up to a number. */
+/** Drives the model world: until it converges, by a random walk, or by a bounded exhaustive search. */
 import type { RaftClusterSpec } from '../../api/types.ts';
 import { type ClusterView, viewOf } from '../cluster-view.ts';
 import type { Decision } from '../types.ts';
@@ -9,14 +9,14 @@ import { BROKEN, newWorld, type World } from './world.ts';
 
 export type Decide = (view: ClusterView) => Decision;
 
-/** Thrown at a broken promise, with the steps that led to it. */
+/** An invariant violation, with the steps that led to it. */
 export class Violation extends Error {
   constructor(problems: readonly string[], trace: readonly string[]) {
     super(`${problems.join('; ')}\n${trace.join('\n')}`);
   }
 }
 
-/** Makes one pass of the operator. @throws Violation */
+/** Runs one reconciliation. @throws Violation */
 export function reconcileOnce(world: World, decide: Decide, trace: string[]): Decision {
   const decision = decide(viewOf(observeWorld(world)));
   if (decision.action !== null)
@@ -29,8 +29,9 @@ export function reconcileOnce(world: World, decide: Decide, trace: string[]): De
 const MOST_ROUNDS = 400;
 
 /**
- * Lets the operator and the world take turns without further faults, until neither has anything to do. @throws
- * Violation
+ * Alternates between the operator and the world, without new faults, until both are idle.
+ *
+ * @throws Violation
  */
 export function untilQuiet(world: World, decide: Decide, trace: string[]): Decision {
   for (let round = 0; round < MOST_ROUNDS; round++) {
@@ -50,7 +51,7 @@ export function untilQuiet(world: World, decide: Decide, trace: string[]): Decis
   throw new Violation([`no rest after ${MOST_ROUNDS} rounds`], trace.slice(-60));
 }
 
-/** Changes by a user who changes their mind, and consents to whatever is offered. */
+/** Spec edits by a user who keeps changing the spec and acknowledges any offered recovery. */
 export function editMoves(world: World): Move[] {
   const edit = (name: string, change: (spec: RaftClusterSpec) => Partial<RaftClusterSpec>): Move => ({
     name: `user: ${name}`,
@@ -81,7 +82,7 @@ export function editMoves(world: World): Move[] {
 
 const WALK_STEPS = 150;
 
-/** Takes random steps, then lets everything become quiet. @returns the world at rest */
+/** Takes random steps, then lets the world converge and returns it. */
 export function walk(spec: RaftClusterSpec, random: () => number, decide: Decide, trace: string[]): World {
   const world = newWorld(spec, 3);
   const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)]!;
@@ -96,7 +97,7 @@ export function walk(spec: RaftClusterSpec, random: () => number, decide: Decide
     } else make(world, pick(editMoves(world)), trace);
   }
   if (world.spec.image === BROKEN) world.spec = { ...world.spec, image: 'a' };
-  // Silent nodes come back; nodes that are out of service stay away.
+  // Unresponsive nodes return; out-of-service nodes do not.
   for (const [name, how] of Object.entries(world.deadNodes)) if (how === 'Silent') delete world.deadNodes[name];
   trace.push('from here on nothing happens by itself');
   untilQuiet(world, decide, trace);
@@ -122,9 +123,8 @@ function make(world: World, { name, apply }: Move, trace: string[]): void {
 export type Explored = { readonly states: number; readonly isComplete: boolean };
 
 /**
- * Visits every state that can be reached, breadth first: after each, the operator makes a pass, or the world makes any
- * one of its moves, or a fault happens while there are any left. An operator that is killed and comes back is among
- * these, since it remembers nothing.
+ * Visits all reachable states breadth first. Each step is a reconciliation, a move by the world, or a fault while the
+ * fault budget lasts. This covers operator restarts, because the operator is stateless.
  */
 export function explore(start: World, decide: Decide, faults: (world: World) => Move[], mostStates: number): Explored {
   type Node = { readonly world: World; readonly from: Node | null; readonly how: string };
@@ -153,7 +153,7 @@ export function explore(start: World, decide: Decide, faults: (world: World) => 
   return { states: seen.size, isComplete: true };
 }
 
-/** The world as a text, with ids numbered in order of appearance: which number a pod has got does not matter. */
+/** Serializes the world with IDs renumbered in order of appearance, so that equivalent states compare equal. */
 function canonical(world: World): string {
   const names = new Map<string, string>();
   const { counter: _, ...rest } = world;
@@ -165,8 +165,8 @@ function canonical(world: World): string {
 }
 
 /**
- * Random numbers that are uniform in [0, 1), the same for the same seed (Numerical Recipes' linear congruence is enough
- * to choose moves).
+ * A seeded generator of uniform numbers in [0, 1). The linear congruential generator from Numerical Recipes is good
+ * enough for choosing moves.
  */
 export function seeded(seed: number): () => number {
   let state = (Math.imul(seed, 2_654_435_761) + 1) >>> 0;

@@ -1,4 +1,4 @@
-/** The world as a pass of the operator would observe it, freshly. */
+/** Converts the model world to a fresh observation. */
 import type { ApiStatus } from '../../../client/types.ts';
 import { podName, type SetName } from '../../api/names.ts';
 import { finalizer } from '../../api/types.ts';
@@ -69,7 +69,7 @@ export function observeWorld(world: World): Observed {
   };
 }
 
-/** The members' comparison of their keys, as those tell it that answer. */
+/** The result of the members' consistency check, as reported by those that respond. */
 function comparisonIn({ rafts }: World, slots: readonly Slot[], id: string | undefined): Observed['comparison'] {
   const raft = id === undefined ? undefined : rafts[id];
   const isTold = slots.some(
@@ -259,7 +259,7 @@ function setView(world: World, set: SetName): Observed['sets'][SetName] {
   };
 }
 
-/** The PodDisruptionBudget as the disruption controller would have it, from the labels. */
+/** The PodDisruptionBudget status that the disruption controller would compute from the labels. */
 function pdbOf(world: World): Observed['pdb'] {
   const voters = Math.max(world.status.target?.replicas ?? 0, 0);
   if (voters < 3) return null;

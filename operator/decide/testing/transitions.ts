@@ -1,7 +1,4 @@
-/**
- * The moves that the modelled world makes by itself: Kubernetes' controllers, members, faults, users. Each is one small
- * step.
- */
+/** The model world's own transitions: single steps by Kubernetes controllers, members, faults and users. */
 import { sourceToFollow } from '../../api/follow.ts';
 import { podName } from '../../api/names.ts';
 import { CLUSTER } from './observe-world.ts';
@@ -19,10 +16,10 @@ import {
 
 export type Move = { readonly name: string; readonly apply: (world: World) => void };
 
-/** The id of the cluster that is followed. */
+/** The ID of the source cluster of a standby. */
 const SOURCE = '00000000000000ff';
 
-/** Moves that must happen sooner or later. */
+/** Moves that must eventually happen. */
 export function progressMoves(world: World): Move[] {
   const moves: Move[] = [];
   for (const set of ['Voters', 'Readers'] as const) {
@@ -50,7 +47,7 @@ export function progressMoves(world: World): Move[] {
       if (pod.hasLeft === true && ordinal < (set === 'Voters' ? replicas : readReplicas))
         moves.push({ name: `${name} is ready again`, apply: (w) => void delete w.pods[name]!.hasLeft });
       const isNodeUp = world.deadNodes[name] === undefined;
-      // Where no kubelet answers, Kubernetes' pod garbage collector ends the pod, once the node is out of service.
+      // Without a responding kubelet, the pod garbage collector removes the pod once the node is out of service.
       if (pod.phase === 'Terminating' && (isNodeUp || world.deadNodes[name] === 'OutOfService'))
         moves.push({ name: `end ${name}`, apply: (w) => void delete w.pods[name] });
       if (pod.phase === 'Starting' && isNodeUp && !pod.template.includes(BROKEN))
@@ -97,7 +94,7 @@ export function progressMoves(world: World): Move[] {
   return moves;
 }
 
-/** What the pod of `quorate follow` does. */
+/** The moves of the `quorate follow` pod. */
 function followMoves(world: World): Move[] {
   const source = sourceToFollow(world);
   const id = world.status.clusterID ?? '';
@@ -148,7 +145,7 @@ function startPod(name: string): (world: World) => void {
   };
 }
 
-/** Whether the time until this member is replaced runs, as lost-members.ts judges it. */
+/** Whether this member's replacement timer is running, as defined in lost-members.ts. */
 function isLostNow(world: World, name: string): boolean {
   const id = world.status.clusterID;
   const member = id === undefined ? undefined : world.rafts[id]?.members.find((one) => one.name === name);
@@ -178,7 +175,7 @@ function noteLoss(name: string): (world: World) => void {
   };
 }
 
-/** Faults that may happen, a few times. */
+/** Faults, which may occur a limited number of times. */
 export function faultMoves(world: World): Move[] {
   const moves: Move[] = [];
   for (const name of Object.keys(world.pods)) {
@@ -231,10 +228,7 @@ export function faultMoves(world: World): Move[] {
   }));
 }
 
-/**
- * A comparison that finds different keys: either one member differs from a quorum, or nobody knows whose keys are
- * wrong.
- */
+/** A failed consistency check: either one member differs from the majority, or no majority agrees. */
 function markMoves(world: World): Move[] {
   const id = world.status.clusterID ?? '';
   const raft = world.rafts[id];
@@ -253,8 +247,8 @@ function markMoves(world: World): Move[] {
 }
 
 /**
- * Lifts the marks of members that differ. The user does this after mending what was wrong, and a quorum must agree to
- * it. Null when there is nothing to lift.
+ * Disarms the alarms of divergent members, as a user does after fixing the cause. This requires a quorum. Null if there
+ * is no alarm.
  */
 export function liftMarks(world: World): Move | null {
   const id = world.status.clusterID ?? '';
@@ -268,7 +262,7 @@ export function liftMarks(world: World): Move | null {
   };
 }
 
-/** Loses the status, as when the RaftCluster is restored from a backup of the API server, or applied anew. */
+/** Clears the status, as when the RaftCluster is restored from an API server backup or reapplied. */
 export const loseStatus: Move = {
   name: 'lose status',
   apply: (world) => {
@@ -278,7 +272,7 @@ export const loseStatus: Move = {
   },
 };
 
-/** Whether every voter that the cluster in the status shall have is there, and nobody else. */
+/** Whether the cluster in the status has exactly its desired voters, and all are available. */
 export function isWhole(world: World): boolean {
   const id = world.status.clusterID ?? '';
   const raft = world.rafts[id];

@@ -1,6 +1,7 @@
 /**
- * A small model of a RaftCluster's world as one plain value: StatefulSets, pods, volumes, the folders in them and what
- * the members have agreed on. Its moves (transitions.ts) are what Kubernetes and the members do; decisions change it (apply-decision.ts).
+ * A small model of a RaftCluster's environment as one plain value: StatefulSets, pods, volumes, data directories and
+ * the replicated state. Kubernetes and the members change it through moves (transitions.ts), and the operator through
+ * decisions (apply-decision.ts).
  */
 import type { ApiBootstrap, ApiMember } from '../../../client/types.ts';
 import type { SetName } from '../../api/names.ts';
@@ -13,7 +14,7 @@ export type Directory = {
     | { kind: 'Founder'; record: ApiBootstrap; id: number }
     | { kind: 'Joiner'; clusterId: string; id: number }
     | { kind: 'Survivor'; clusterId: string; id: number };
-  /** Whether the member has had its first snapshot, or was a founder. */
+  /** Whether the member has received its first snapshot or is an initial member. */
   hasState: boolean;
   isDamaged: boolean;
 };
@@ -32,7 +33,7 @@ export type Volume = {
 
 export type PodModel = {
   id: string;
-  /** Id of the volume that the pod has mounted. */
+  /** The ID of the mounted volume. */
   volume: string;
   template: string;
   phase: 'Starting' | 'Running' | 'Terminating';
@@ -41,22 +42,22 @@ export type PodModel = {
   role: 'voter' | 'learner' | null;
 };
 
-/** The state that the members of one cluster id have agreed on. */
+/** The replicated state of one cluster ID. */
 export type Raft = {
   configIndex: number;
   members: ApiMember[];
   nextId: number;
   leader: number;
   /**
-   * Ids of members whose keys are not those of a quorum, 0 when no quorum tells whose are wrong. They go with their
-   * members.
+   * The IDs of members whose data differs from the majority's, or 0 if no majority agrees. A mark is removed with its
+   * member.
    */
   marks: number[];
-  /** Whether every call needs a user; absent means no. */
+  /** Whether authentication is enabled; defaults to false. */
   isAuthEnabled?: boolean;
-  /** The id of the cluster that this one follows. */
+  /** The ID of the source cluster, if this cluster is a standby. */
   following?: string;
-  /** Whether anything was ever written, here or in the cluster that is followed. */
+  /** Whether any key was ever written to this cluster or its source. */
   hasKeys?: true;
 };
 
@@ -71,21 +72,21 @@ export type World = {
   pods: Record<string, PodModel>;
   volumes: Record<string, Volume>;
   rafts: Record<string, Raft>;
-  /** For how long members have taken no part; `Long` is beyond the threshold. */
+  /** How long members have not participated. `Long` exceeds the threshold. */
   lost: Record<string, 'Short' | 'Long'>;
-  /** Nodes that have stopped, each by the name of its pod. */
+  /** Failed nodes, by pod name. */
   deadNodes: Record<string, 'Silent' | 'OutOfService'>;
-  /** Numbers the pods, volumes and incarnations. */
+  /** Generates IDs for pods, volumes and incarnations. */
   counter: number;
   faultsLeft: number;
 };
 
-/** The template of pods, as far as this model knows it: nothing else of the spec changes it. */
+/** The model's pod template. No other spec field affects it. */
 export function templateOf({ spec, status }: World): string {
   return `${status.image ?? ''} ${spec.restartedAt ?? ''}`;
 }
 
-/** A word that keeps pods from starting when their template has it. */
+/** Pods fail to start if their template contains this word. */
 export const BROKEN = 'broken';
 
 export function directoryOf(world: World, name: string): Directory | null {
@@ -94,7 +95,7 @@ export function directoryOf(world: World, name: string): Directory | null {
   return volume !== undefined && pod?.volume === volume.id ? volume.directory : null;
 }
 
-/** Whether the member's process runs, whatever it has to say. */
+/** Whether the member's process is running, in any state. */
 export function runs(world: World, name: string): boolean {
   const pod = world.pods[name];
   return (
@@ -111,7 +112,7 @@ export function clusterIdOf(directory: Directory): string | null {
   return grant.kind === 'Founder' ? grant.record.cluster_id : grant.clusterId;
 }
 
-/** Whether a member of the configuration runs, with its data. */
+/** Whether a configuration member is running with its data. */
 export function isAlive(world: World, clusterId: string, member: ApiMember): boolean {
   const directory = directoryOf(world, member.name);
   if (directory === null || !runs(world, member.name) || directory.isDamaged) return false;
@@ -129,7 +130,7 @@ export function hasQuorum(world: World, clusterId: string): boolean {
   return voters.filter((member) => isAlive(world, clusterId, member)).length >= Math.floor(voters.length / 2) + 1;
 }
 
-/** The id of the leader: the one that led, if it can, else the first voter that is alive. 0 when there is none. */
+/** The leader's ID: the previous leader if it can still lead, otherwise the first live voter. 0 if there is none. */
 export function leaderIn(world: World, clusterId: string): number {
   const raft = world.rafts[clusterId];
   if (raft === undefined || !hasQuorum(world, clusterId)) return 0;

@@ -1,6 +1,6 @@
 /**
- * A Lease that several processes use, each over an unreliable network of its own. The test decides when each request
- * arrives and when it is answered: a request that its sender has given up may still be carried out.
+ * A Lease shared by several processes, each on its own unreliable network. The test controls when each request and
+ * response is delivered, so an abandoned request may still take effect.
  */
 import { startDeadline } from '../deadline.ts';
 import { KubeError } from '../errors.ts';
@@ -10,17 +10,17 @@ import type { Clock, KubeApi, Preconditions, RequestOptions, Stored } from '../t
 export interface Call {
   readonly who: string;
   readonly verb: 'get' | 'create' | 'patch';
-  /** The request arrives and is carried out; its answer is still under way. */
+  /** Delivers and executes the request. The response stays in flight. */
   readonly arrive: () => void;
-  /** The answer arrives at the sender, if the request has been carried out. */
+  /** Delivers the response, if the request was executed. */
   readonly answer: () => void;
-  /** The connection is lost: the sender sees an error, but the request may still arrive and be carried out. */
+  /** Drops the connection. The sender sees an error, but the request may still be executed. */
   readonly lose: () => void;
 }
 
 export class LeaseServer {
   lease: Stored<Lease> | null = null;
-  /** The calls under way, oldest first. */
+  /** The in-flight calls, oldest first. */
   readonly calls: Call[] = [];
   #version = 0;
 
@@ -52,7 +52,7 @@ export class LeaseServer {
     return api as KubeApi;
   }
 
-  /** Carries out and answers all calls under way, except those of one process; returns their number. */
+  /** Completes all in-flight calls except those of one process, and returns their number. */
   settleAll(except?: string): number {
     const settled = this.calls.filter(({ who }) => who !== except);
     for (const call of settled) {

@@ -1,6 +1,6 @@
 /**
- * An API server on localhost that answers nothing by itself: the test takes each request and decides whether to answer
- * it late, incompletely, wrongly or never.
+ * A local API server that never responds automatically. The test takes each request and responds late, incompletely,
+ * incorrectly or not at all.
  */
 import assert from 'node:assert/strict';
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
