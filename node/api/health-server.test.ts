@@ -90,6 +90,6 @@ test("a standby's incomplete copy fails readiness on the client port, but not th
   const { server, get } = await start(t);
   const { member, request } = await startTestApi(t);
   server.watch({ member, metrics });
-  member.readinessAnswer = { ready: false, checks: [{ name: 'standby_copy', ok: false }] };
+  member.readinessResponse = { ready: false, checks: [{ name: 'standby_copy', ok: false }] };
   assert.deepEqual([(await request('/readyz')).status, (await get('/readyz')).status], [503, 200]);
 });
