@@ -5,12 +5,12 @@ updates:
     schedule: { interval: weekly }
     groups:
       development: { dependency-type: development }
-      node: { patterns: ['node-linux-*'] }
+      node: { patterns: ["node-linux-*"] }
   - package-ecosystem: github-actions
     directories: [/, /.github/actions/setup]
     schedule: { interval: monthly }
   - package-ecosystem: gomod
-    directories: ['/test/**/*']
+    directories: ["/test/**/*"]
     schedule: { interval: monthly }
     groups:
-      test-programs: { patterns: ['*'] }
+      test-programs: { patterns: ["*"] }

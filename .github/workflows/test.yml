@@ -9,7 +9,7 @@ on:
       seed:
         description: Seed of the property tests
         type: string
-        default: '1'
+        default: "1"
 
 permissions:
   contents: read

@@ -1,8 +1,8 @@
 /** Users and roles as etcd keeps them, in the buckets `auth`, `authUsers` and `authRoles`. */
 import { createHmac } from 'node:crypto';
 import { type AuthState, byName, type Role, type User } from '../../store/auth/state.ts';
-import { type PermissionMessage, permissionMessage, permissionTypes, permittedKeys } from '../proto/permission.ts';
 import { tokenKeyFrom } from '../../store/auth/token-key.ts';
+import { type PermissionMessage, permissionMessage, permissionTypes, permittedKeys } from '../proto/permission.ts';
 import { type ReflectedCodec, reflected } from '../proto/reflected.ts';
 import { ProtoWriter } from '../proto/writer.ts';
 import type { Entry } from './bolt-pages.ts';

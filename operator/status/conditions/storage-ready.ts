@@ -1,7 +1,7 @@
 /** StorageReady: whether every volume exists, is as large as the spec says, and is not full. */
 
 import { quantityValue } from '../../api/quantity.ts';
-import { wholeSentence, listed, verb } from '../../api/sentence.ts';
+import { listed, verb, wholeSentence } from '../../api/sentence.ts';
 import { blockerText } from '../../decide/blocked-actions.ts';
 import { growthOf, isTooSmallToJoin, wantedSize, wantedSizeIn } from '../../decide/volume-size.ts';
 import type { Slot } from '../../observe/types.ts';

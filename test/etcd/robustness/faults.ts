@@ -5,7 +5,7 @@
 import { rm } from 'node:fs/promises';
 import { type ApiStatus, compare, createClient, operation, QuorateError } from '../../../client/index.ts';
 import { releases } from '../../../tools/release/releases.ts';
-import { type Member } from '../../harness/process-cluster.ts';
+import type { Member } from '../../harness/process-cluster.ts';
 import { until } from '../../harness/until.ts';
 import { programOf, releasedTree } from '../../upgrade/released-tree.ts';
 import { type Cluster, PATIENCE_MS } from './cluster.ts';
