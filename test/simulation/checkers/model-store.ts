@@ -83,6 +83,8 @@ export class ModelStore {
       case 'Replay':
         if (command.source === this.#followed && command.previous <= this.revision) this.#replay(command, index);
         break;
+      case 'Replicate':
+        throw new Error('the member simulation does not model Replicate; test/standby/ covers it');
       case 'Range':
       case 'LeaseCheckpoint':
       case 'ChangeMembership':
