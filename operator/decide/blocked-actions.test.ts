@@ -43,9 +43,8 @@ function refusing(
   if (action === null || !matches(action)) return observed;
   const key = actionKey(action);
   if (observed.blocked.some((one) => one.key === key)) return observed;
-  const { subject } = plan;
-  const task = `change ${subject}`;
-  const one = { key, kind: action.kind, subject, task, cause: 'Refused', problem, advice: null, attempts: 1 } as const;
+  const task = `change ${plan.subject}`;
+  const one = { key, kind: action.kind, task, cause: 'Refused', problem, advice: null, attempts: 1 } as const;
   return refusing({ ...observed, blocked: [...observed.blocked, { ...one, ...change }] }, matches, change);
 }
 

@@ -58,8 +58,6 @@ export type BlockedAction = {
   /** Identifies the action: see `actionKey`. */
   readonly key: string;
   readonly kind: string;
-  /** The member, pod or volume that the action affects. */
-  readonly subject: string;
   /** The action as a phrase that follows "could not". */
   readonly task: string;
   /**

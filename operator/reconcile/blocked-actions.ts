@@ -33,7 +33,7 @@ export class BlockedActions {
     const before = this.find(action);
     const attempts = before?.cause === failure.cause ? before.attempts + 1 : 1;
     const delayMs = failure.cause === 'Deferred' ? DEFERRED_MS : backoffMs(backoff, attempts, this.#random);
-    const blocked = { ...failure, key, kind: action.kind, subject: why.subject, task: taskOf(action, why), attempts };
+    const blocked = { ...failure, key, kind: action.kind, task: taskOf(action, why), attempts };
     this.#byKey.set(key, { blocked, retryAtMs: nowMs + delayMs });
   }
 
