@@ -1,6 +1,6 @@
 /**
- * Asks one member of each cluster every second who leads: an election is no event in Kubernetes, and the leader's Service
- * must follow it. A follower is asked, as it outlives its leader.
+ * Polls one member of each cluster every second for the current leader. Elections are invisible to Kubernetes, but the
+ * leader Service must track them. The poller asks a follower, which survives a leader failure.
  */
 import { labels } from './api/names.ts';
 import type { RaftCluster } from './api/types.ts';
@@ -16,7 +16,7 @@ export type LeaderPollerParts = {
   readonly memories: Pick<ClusterMemories, 'of'>;
   membersOf(cluster: RaftCluster): Promise<Members>;
   readonly isLeader: () => boolean;
-  /** Called when something has changed among the members of this RaftCluster. */
+  /** Called when the members of this RaftCluster report a change. */
   readonly changed: (key: string) => void;
 };
 
@@ -25,7 +25,7 @@ const PERIOD_MS = 1000;
 export class LeaderPoller {
   readonly #parts: LeaderPollerParts;
   readonly #asking = new Set<string>();
-  /** Parsed RaftClusters by the object of the cache, which is replaced at each change: no spec is parsed every second. */
+  /** Avoids parsing every spec each second. The key is the cached object, which is replaced on every change. */
   readonly #read = new WeakMap<Stored<RaftClusterObject>, RaftCluster>();
   #timer: Timer | null = null;
 
@@ -91,7 +91,7 @@ export class LeaderPoller {
     return cluster;
   }
 
-  /** The names of running pods by RaftCluster, sorted. One walk over all pods is cheaper than one for each cluster. */
+  /** The sorted names of running pods by RaftCluster. One scan of all pods is cheaper than one per cluster. */
   #runningPods(): ReadonlyMap<string, readonly string[]> {
     const running = new Map<string, string[]>();
     for (const { metadata, status } of this.#parts.caches.pods.list()) {

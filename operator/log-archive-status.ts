@@ -1,4 +1,4 @@
-/** Tells whether the log of a RaftCluster is archived, and otherwise why not. */
+/** Reports whether the log of a RaftCluster is being archived, and if not, why. */
 import { archivesLog } from './api/archived-log.ts';
 import { labels, logArchiver } from './api/names.ts';
 import type { BackupStatus, RaftCluster } from './api/types.ts';
@@ -12,11 +12,11 @@ import { archiverPort } from './resources/log-archiver.ts';
 export type LogArchiveStatusParts = {
   readonly api: KubeApi;
   readonly deployments: Cache<Deployment> | null;
-  /** Reaches pods. */
+  /** Sends HTTP requests to pods. */
   readonly fetch: (url: string, init: RequestInit) => Promise<Response>;
 };
 
-/** Null when that is not asked for, or nothing is written. */
+/** Null if archiving is not configured or the cluster takes no writes. */
 export async function logArchiveStatus(
   cluster: RaftCluster,
   { api, deployments, fetch }: LogArchiveStatusParts,
@@ -30,7 +30,7 @@ export async function logArchiveStatus(
   if ((deployments?.get(namespace, name)?.status?.availableReplicas ?? 0) > 0) return { archived: true };
   const labelSelector = `${labels.instance}=${metadata.name},${labels.task}=archive-log`;
   const pods = (await api.list(podKind, { namespace, labelSelector })).items;
-  // One on a node that has died goes on ending for long after another has taken its place.
+  // A pod on a dead node stays terminating long after it was replaced.
   const pod = pods.find(({ metadata: { deletionTimestamp } }) => deletionTimestamp === undefined);
   if (pod === undefined) {
     const warnings = await warningsOf({ namespace, by: 'ReplicaSets' });

@@ -1,6 +1,6 @@
 /**
- * Log lines of the operator: JSON, one event a line, by name; the names are stable. Lines of one pass carry the same id.
- * Never the content of a Secret.
+ * The operator's log: one JSON event per line, with stable event names. The lines of one reconciliation share an ID.
+ * Secret data is never logged.
  */
 import type { Logger as PinoLogger } from 'pino';
 import { type LoggerOptions, openLines } from '../node/process/logging.ts';
@@ -9,13 +9,13 @@ export type Level = 'debug' | 'info' | 'warn' | 'error';
 
 export type Log = {
   readonly write: (level: Level, event: string, fields?: Readonly<Record<string, unknown>>) => void;
-  /** Makes a log whose lines all carry these fields. */
+  /** Creates a log that adds these fields to every line. */
   readonly child: (fields: Readonly<Record<string, unknown>>) => Log;
-  /** Writes what is still in memory, synchronously: for the last words of a process. */
+  /** Synchronously flushes buffered lines. Call it before the process exits. */
   readonly flush: () => void;
 };
 
-/** @param stream standard error unless given */
+/** @param stream defaults to standard error */
 export function createLog(level: Level | 'silent', stream?: LoggerOptions['destination']): Log {
   const { lines, flush } = openLines(level, null, stream);
   return over(lines, flush);

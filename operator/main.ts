@@ -1,4 +1,4 @@
-/** The operator as a process: runs until a signal, or until the lease is lost. */
+/** The operator process. It runs until it receives a signal or loses the lease. */
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { ConfigError, type Environment, type Flags } from '../node/config/parse-config.ts';
@@ -22,31 +22,31 @@ import { createLog, type Log } from './logging.ts';
 import { createOperatorMetrics, type OperatorMetrics } from './metrics.ts';
 import { Operator } from './operator.ts';
 
-/** Exit codes, for whoever supervises the process. */
+/** Exit codes. */
 const CLEAN_STOP = 0;
 const LEASE_LOST = 75;
 
-/** How long the end of the process waits for events that are still to be written. */
+/** How long shutdown waits for pending events. */
 const LAST_EVENTS_MS = 2000;
-/** How long the operator waits, when it starts, for an API server that does not answer. */
+/** The retry delay at startup if the API server does not respond. */
 const START_AGAIN_MS = 2000;
-/** After this silence a cache counts as cut off: bookmarks come every half minute at least. */
+/** A cache counts as disconnected after this long without contact. Bookmarks arrive at least every 30 seconds. */
 const SILENCE_MS = 180_000;
 
 /**
- * The operator's own limit for requests: a pass that writes reads about ten objects and lists anew, and many clusters
- * may want one at once.
+ * The client-side rate limit. A reconciliation that writes makes about ten fresh reads and lists, and many clusters may
+ * reconcile at once.
  */
 const REQUEST_RATE = { perSecond: 100, burst: 200 };
 
-/** Leadership without an election: whoever switched that off vouches that this is the only operator. */
+/** Permanent leadership. A user who disables leader election guarantees that only one operator runs. */
 const always: Leadership = { isLeader: true, validUntilMs: Number.POSITIVE_INFINITY };
 
 /**
- * Runs until SIGTERM or SIGINT, then stops cleanly and hands the lease back; or until the lease is lost.
+ * Runs until the lease is lost, or until SIGTERM or SIGINT, which cause a clean stop and release the lease.
  *
  * @returns the exit code
- * @throws ConfigError, also when it cannot find its API server or its image; Error of the system when it cannot listen
+ * @throws ConfigError, including when the API server or image cannot be found; a system error if it cannot listen
  */
 export async function runOperator(flags: Flags, env: Environment): Promise<number> {
   const config = parseOperatorConfig(flags, env);
@@ -60,7 +60,7 @@ export async function runOperator(flags: Flags, env: Environment): Promise<numbe
   process.once('SIGTERM', stop);
   process.once('SIGINT', stop);
   const server = await findApiServer(config, env);
-  // This timer keeps the process alive: those that wait for the API server do not.
+  // Keeps the process alive, because the timers that wait for the API server do not.
   const alive = setInterval(() => undefined, 2 ** 30);
   try {
     return await new Process(config, server, env, log, stopping.signal).run(ending.promise);
@@ -79,7 +79,7 @@ class Process {
   readonly #signal: AbortSignal;
   readonly #metrics: OperatorMetrics = createOperatorMetrics();
   readonly #identity: string;
-  /** Resolves with null when the operator is to stop. */
+  /** Resolves with null when the operator should stop. */
   readonly #stopped: Promise<null>;
   #caches: OperatorCaches | null = null;
   #leadership: Leadership | null = null;
@@ -98,8 +98,7 @@ class Process {
   async run(ended: Promise<number>): Promise<number> {
     const health = await this.#serveHealth();
     const api = this.#newApi();
-    // Events have a client of their own: an API server that has no time for them holds their requests back, and no
-    // others.
+    // Events use their own client, so that throttled events do not delay other requests.
     const apiForEvents = this.#newApi();
     const events = this.#newEvents(apiForEvents);
     let election: LeaderElection | null = null;
@@ -179,7 +178,7 @@ class Process {
       identity: this.#identity,
       onStarted: () => this.#lead(),
       onLost: (why) => {
-        // Nothing more may begin. Writes that are under way carry the end of the leadership with them.
+        // No new work may start. In-flight writes are bounded by the leadership deadline.
         this.#log.write('error', 'lease_lost', { why });
         this.#log.flush();
         process.exit(LEASE_LOST);
@@ -250,11 +249,11 @@ class Process {
       : `the watch of ${silent.kind.plural} has received nothing from the API server for too long`;
   }
 
-  /** Asks until the API server answers; null when the operator was stopped before that. */
+  /** Retries until the API server responds; null if the operator is stopped first. */
   async #untilAnswered<T>(ask: () => Promise<T>): Promise<T | null> {
     while (!this.#signal.aborted) {
       try {
-        // A server that hangs must not hold up the end.
+        // A hung API server must not delay shutdown.
         return await Promise.race([ask(), this.#stopped]);
       } catch (error) {
         if (error instanceof ConfigError) throw error;

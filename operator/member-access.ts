@@ -1,4 +1,4 @@
-/** Knows how to reach the members of each RaftCluster: addresses, certificates and token, from the caches. */
+/** Provides access to the members of each RaftCluster, using addresses, certificates and the token from the caches. */
 import { adminTokenSecret, labels, tlsSecret } from './api/names.ts';
 import type { RaftCluster } from './api/types.ts';
 import type { OperatorCaches } from './caches.ts';
@@ -11,7 +11,7 @@ import type { Members } from './members/types.ts';
 import type { ClusterMemories } from './reconcile/cluster-memory.ts';
 import { clientScheme, prestopKey } from './resources/member-arguments.ts';
 
-/** How long a user's own Secret is remembered: it carries no label of ours, so no cache has it. */
+/** How long a user-provided Secret is cached. It lacks the operator's label, so no watch cache contains it. */
 const USER_SECRET_MS = 60_000;
 
 export class MemberAccess {
@@ -48,12 +48,12 @@ export class MemberAccess {
     });
   }
 
-  /** The authority of the certificates that members show to clients, as PEM; null where it is not known, or there is none. */
+  /** The CA of the members' client-facing certificates as PEM; null if it is unknown or TLS is disabled. */
   async caOf(cluster: RaftCluster): Promise<string | null> {
     return clientScheme(cluster) === 'https' ? ((await this.#tlsOf(cluster))?.ca ?? null) : null;
   }
 
-  /** Closes the connections to the members of a RaftCluster that is gone. */
+  /** Closes the connections to the members of a deleted RaftCluster. */
   disconnect(key: string): void {
     this.#connections.forget(key);
   }
@@ -74,7 +74,7 @@ export class MemberAccess {
     return tls;
   }
 
-  /** The pod's address, found by a host name as `podHost` makes it: POD.PEERS.NAMESPACE.svc. */
+  /** Looks up a pod's address from a host name in the `podHost` format: POD.PEERS.NAMESPACE.svc. */
   #addressOf(host: string): string | null {
     const [pod = '', , namespace = ''] = host.split('.');
     const found = this.#caches.pods.get(namespace, pod);

@@ -1,4 +1,4 @@
-/** Every metric of the operator, with its help, in one place. */
+/** Defines all of the operator's metrics and their help texts. */
 import { Counter, collectDefaultMetrics, Gauge, Histogram, Registry } from 'prom-client';
 
 export type OperatorMetrics = {

@@ -1,4 +1,4 @@
-/** Puts the parts of the operator together; it acts from when it leads until it is stopped. */
+/** Assembles the operator's components. The operator acts from the time it becomes leader until it is stopped. */
 import { randomBytes } from 'node:crypto';
 import { VERSION } from '../node/process/version.ts';
 import type { RaftCluster } from './api/types.ts';
@@ -30,23 +30,20 @@ export type OperatorParts = {
   readonly metrics: OperatorMetrics;
   readonly events: Events;
   readonly image: string;
-  /** The namespace and the name of the Lease: by these the status of a RaftCluster says which operator looks after it. */
+  /** The namespace and name of the Lease. This identifies the managing operator in a RaftCluster's status. */
   readonly operatorName: string;
-  /** The one namespace that the operator looks after; null when it looks after all. */
+  /** The namespace that the operator watches; null for all namespaces. */
   readonly namespace: string | null;
   /** The namespace in which the operator runs. */
   readonly operatorNamespace: string;
-  /** The domain of the Kubernetes cluster's DNS. */
+  /** The DNS domain of the Kubernetes cluster. */
   readonly clusterDomain: string;
   readonly workers: number;
-  /** Whether the chart brings the alerts of all members; see `MonitoringContext`. */
+  /** Whether the Helm chart provides the alerts for all members; see `MonitoringContext`. */
   readonly chartBringsAlerts: boolean;
 };
 
-/**
- * How long a change waits for others before its pass: they come in flocks, as when a pod starts, and one pass looks at
- * them all.
- */
+/** How long to coalesce changes before reconciling. They arrive in bursts, for example when a pod starts. */
 const COALESCE_MS = 20;
 const PASSWORD_BYTES = 32;
 
@@ -57,7 +54,7 @@ export class Operator {
   readonly #queue: WorkQueue;
   readonly #backupQueue: WorkQueue;
   readonly #userQueue: WorkQueue;
-  /** Keys that wait for a worker, and since when. */
+  /** The time at which each waiting key was queued. */
   readonly #waitingSince = new Map<string, number>();
 
   constructor(parts: OperatorParts) {
@@ -137,13 +134,13 @@ export class Operator {
     });
   }
 
-  /** For how long the RaftCluster that came first has been waiting for a worker; 0 when none waits. */
+  /** How long the oldest queued RaftCluster has waited for a worker; 0 if the queue is empty. */
   get oldestWaitMs(): number {
     const [since] = this.#waitingSince.values();
     return since === undefined ? 0 : this.#parts.clock.nowMs() - since;
   }
 
-  /** Begins to act: every RaftCluster that there is gets a pass. */
+  /** Starts acting as leader and queues every RaftCluster. */
   lead(): void {
     for (const { metadata } of this.#parts.caches.clusters.list()) {
       const key = `${metadata.namespace}/${metadata.name}`;
@@ -156,7 +153,7 @@ export class Operator {
     this.#leaderPoller.start();
   }
 
-  /** Stops acting; its promise resolves when the last pass has ended. */
+  /** Stops acting, and resolves when the last reconciliation has finished. */
   async stop(): Promise<void> {
     this.#leaderPoller.stop();
     await Promise.all([this.#queue.shutDown(), this.#backupQueue.shutDown(), this.#userQueue.shutDown()]);

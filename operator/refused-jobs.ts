@@ -1,8 +1,8 @@
-/** Remembers which backups cannot begin, because the API server refuses their Jobs: nothing in Kubernetes says so. */
+/** Tracks backups whose Jobs the API server refuses to create. No Kubernetes object records this. */
 import type { RefusedJob } from './observe/types.ts';
 
 export class RefusedJobs {
-  /** By the key of the RaftCluster, then by the uid of the RaftBackup. */
+  /** Keyed by RaftCluster key, then by RaftBackup UID. */
   readonly #refused = new Map<string, ReadonlyMap<string, RefusedJob>>();
 
   of(cluster: string, run: string): RefusedJob | null {
@@ -15,7 +15,11 @@ export class RefusedJobs {
     this.#refused.set(cluster, new Map(this.#refused.get(cluster)).set(run, refused));
   }
 
-  /** Forgets those that have begun meanwhile, or are gone. @param runs that have no Job */
+  /**
+   * Forgets runs that have started or were deleted.
+   *
+   * @param runs the runs that have no Job
+   */
   keepOnly(cluster: string, runs: readonly string[]): void {
     const kept = [...(this.#refused.get(cluster) ?? [])].filter(([run]) => runs.includes(run));
     if (kept.length === 0) this.#refused.delete(cluster);

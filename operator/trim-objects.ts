@@ -1,4 +1,4 @@
-/** A KubeApi for caches of kinds whose objects are large: fields that nobody reads are dropped at once. */
+/** A KubeApi for caching large objects. It drops unused fields on arrival. */
 import { definedOf } from './defined-of.ts';
 import type { Node, PersistentVolume, Pod } from './kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, ObjectList, Stored, WatchEvent } from './kube/types.ts';
@@ -6,7 +6,7 @@ import type { Kind, KubeApi, KubeObject, ObjectList, Stored, WatchEvent } from '
 export type Trim<T extends KubeObject> = (object: Stored<T>) => Stored<T>;
 
 export function trimmingApi<T extends KubeObject>(api: KubeApi, trim: Trim<T>): KubeApi {
-  // The cache that uses this API asks for one kind only, the one that `slim` is for.
+  // The cache that uses this API requests only the kind that `trim` handles.
   const of = <K extends KubeObject>(object: Stored<K>) => trim(object as unknown as Stored<T>) as unknown as Stored<K>;
   return {
     get: (kind, name, options) => api.get(kind, name, options),
@@ -35,7 +35,7 @@ export function trimmingApi<T extends KubeObject>(api: KubeApi, trim: Trim<T>): 
   };
 }
 
-/** Drops a node's list of images, which is longer than all else that is known of it. */
+/** Drops a node's image list, which is larger than the rest of the object. */
 export const trimNode: Trim<Node> = ({ apiVersion, kind, metadata, spec, status }) => ({
   apiVersion,
   kind,
@@ -44,7 +44,7 @@ export const trimNode: Trim<Node> = ({ apiVersion, kind, metadata, spec, status 
   status: { conditions: (status?.conditions ?? []).filter(({ type }) => type === 'Ready').map(withoutHeartbeat) },
 });
 
-/** Keeps of each PersistentVolume only where its disk is. */
+/** Keeps only the disk location of a PersistentVolume. */
 export const trimPersistentVolume: Trim<PersistentVolume> = ({ apiVersion, kind, metadata, spec }) => ({
   apiVersion,
   kind,

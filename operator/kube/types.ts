@@ -1,6 +1,6 @@
 /**
- * The interfaces between the operator and the Kubernetes API: which calls there are, and what callers may rely on.
- * api.ts implements them over HTTP, the simulation in memory.
+ * The interfaces between the operator and the Kubernetes API, and their guarantees. api.ts implements them over HTTP,
+ * and the simulation in memory.
  */
 import type { V1ObjectMeta } from '@kubernetes/client-node';
 
@@ -18,7 +18,7 @@ export type Wire<T> = T extends Date
 
 export type ObjectMeta = Wire<V1ObjectMeta>;
 
-/** What every Kubernetes object has. It may not be stored yet, so `uid` and `resourceVersion` may be missing. */
+/** The fields common to all Kubernetes objects. `uid` and `resourceVersion` are missing until the object is stored. */
 export interface KubeObject {
   readonly apiVersion?: string | undefined;
   readonly kind?: string | undefined;
@@ -50,18 +50,18 @@ export interface ObjectName {
   readonly name: string;
 }
 
-/** Which objects of a kind; without `namespace`, those of all namespaces. Both selectors have the syntax of kubectl. */
+/** Selects objects of a kind, in all namespaces if `namespace` is absent. Both selectors use kubectl syntax. */
 export interface Scope {
   readonly namespace?: string;
   readonly labelSelector?: string;
-  /** By fields that the API server lets one select by; few kinds have any. */
+  /** Few kinds have selectable fields. */
   readonly fieldSelector?: string;
 }
 
 export type KubeErrorCode =
   /** The object or its namespace does not exist. */
   | 'NotFound'
-  /** The API server knows no such kind: its CRD is not installed. */
+  /** The API server does not serve this kind, because its CRD is not installed. */
   | 'KindNotServed'
   /** A precondition (resourceVersion, uid) no longer holds, or another field manager owns a field. Read it again. */
   | 'Conflict'
@@ -76,15 +76,15 @@ export type KubeErrorCode =
   | 'Unauthorized'
   /** Refused by RBAC, by a quota, or because the namespace is being deleted (`causes` has `NamespaceTerminating`). */
   | 'Forbidden'
-  /** HTTP status 5xx, or an invalid response. A write may have been carried out. */
+  /** HTTP status 5xx, or an invalid response. A write may have taken effect. */
   | 'ServerError'
-  /** No answer: the connection was refused or lost. A write may have been carried out. */
+  /** The connection was refused or lost. A write may have taken effect. */
   | 'Unreachable'
-  /** No answer within the deadline. A write may have been carried out. */
+  /** No response within the deadline. A write may have taken effect. */
   | 'Timeout'
   /** Not sent, because `notAfterMs` had passed. */
   | 'TooLate'
-  /** The caller's signal aborted. A write may have been carried out. */
+  /** The caller's signal aborted. A write may have taken effect. */
   | 'Aborted';
 
 export interface KubeErrorCause {
@@ -96,17 +96,17 @@ export interface KubeErrorCause {
 }
 
 export interface RequestOptions {
-  /** Time for the whole request, with waits and retries, in milliseconds; default: that of the client (10 s). */
+  /** The timeout of the whole request, including waits and retries; default: the client's timeout (10 s). */
   readonly deadlineMs?: number;
   /**
-   * Monotonic time (Clock.nowMs) after which the request is no longer sent (`TooLate`) and its answer no longer
-   * awaited. Pass `Leadership.validUntilMs` with every write of a pass, so that a former leader writes nothing.
+   * The monotonic time (Clock.nowMs) after which the request is neither sent (`TooLate`) nor awaited. Pass
+   * `Leadership.validUntilMs` with every write, so that a former leader writes nothing.
    */
   readonly notAfterMs?: number;
   readonly signal?: AbortSignal;
 }
 
-/** What must still be true of the object when the write is carried out; otherwise the write fails with `Conflict`. */
+/** Conditions that the object must meet at the time of the write. Otherwise the write fails with `Conflict`. */
 export interface Preconditions {
   readonly uid?: string;
   readonly resourceVersion?: string;
@@ -200,8 +200,8 @@ export interface KubeApi {
   ): Promise<Stored<T>>;
 
   /**
-   * Deletes the object, and in the background everything that it owns. After `Accepted` the object may still exist for
-   * a while: finalizers and the grace period delay its end.
+   * Deletes the object, and its dependents in the background. After `Accepted` the object may still exist until its
+   * finalizers are removed and its grace period has passed.
    */
   delete<T extends KubeObject>(
     kind: Kind<T>,
@@ -230,9 +230,9 @@ export interface Clock {
 export type Random = () => number;
 
 export interface Change<T extends KubeObject> extends ObjectName {
-  /** The object as it was; null when it is new. */
+  /** The previous object; null if it was just created. */
   readonly before: Stored<T> | null;
-  /** The object as it is now; null when it is gone. */
+  /** The current object; null if it was deleted. */
   readonly after: Stored<T> | null;
 }
 
@@ -250,14 +250,16 @@ export interface Cache<T extends KubeObject> {
   /** The objects with an ownerReference to this uid. */
   ownedBy(uid: string): readonly Stored<T>[];
   /**
-   * Calls the listener for each object that changes, after the cache holds the new state; also for changes that a watch
-   * missed and a list then showed. Returns a function that removes the listener.
+   * Calls the listener for each changed object after the cache is updated, including changes that a watch missed and a
+   * later list found. Returns a function that removes the listener.
    */
   onChange(listener: (change: Change<T>) => void): () => void;
   stop(): Promise<void>;
 }
 
-/** Whether this operator may act. Check `isLeader` before every pass, and pass `validUntilMs` to every write. */
+/**
+ * Whether this operator may act. Check `isLeader` before every reconciliation, and pass `validUntilMs` to every write.
+ */
 export interface Leadership {
   readonly isLeader: boolean;
   /**
@@ -284,9 +286,7 @@ export interface EventNote {
   readonly message: string;
 }
 
-/**
- * Writes Kubernetes events. Returns at once and never throws: a failed event must not fail the pass that it reports.
- */
+/** Writes Kubernetes events. Returns immediately and never throws, so a failed event cannot fail a reconciliation. */
 export interface EventRecorder {
   record(subject: EventSubject, note: EventNote): void;
 }

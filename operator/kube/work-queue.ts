@@ -1,17 +1,17 @@
 /**
- * A queue of keys and its workers, like client-go's rate-limiting queue. At most one worker at a time works on a key; a
- * key that is added several times waits only once; and a key whose pass failed is retried with growing delays.
+ * A queue of keys and its workers, like client-go's rate-limiting queue. At most one worker processes a key at a time,
+ * duplicate keys are coalesced, and failures are retried with exponential backoff.
  */
 import { type Backoff, backoffMs } from './backoff.ts';
 import type { Clock, Random, Timer } from './types.ts';
 
 export interface Work {
-  /** When to work on the key again even if nobody adds it, in milliseconds; by default only when it is added. */
+  /** The delay before the key is requeued. By default it is processed again only when added. */
   readonly againAfterMs?: number;
 }
 
 /**
- * One pass for a key. It must observe everything anew, since one pass stands for all calls of `add` before it. A
+ * Reconciles one key. It must observe the current state, because one call covers all preceding calls to `add`. A
  * rejected promise counts as a failure. The signal aborts at shutdown.
  */
 export type Worker = (key: string, signal: AbortSignal) => Promise<Work>;
@@ -33,11 +33,11 @@ export interface WorkQueueOptions {
   readonly observer?: WorkQueueObserver;
 }
 
-/** The state of a key that waits, is being worked on, or failed in its last pass; other keys have no entry. */
+/** The state of a key that is waiting, running or failed last time. Other keys have no entry. */
 interface Entry {
   failures: number;
   running: boolean;
-  /** Since when the key has waited for a worker, in monotonic time; null if it does not. */
+  /** The monotonic time since which the key has waited for a worker; null if it is not waiting. */
   readySinceMs: number | null;
   timer: { readonly timer: Timer; readonly dueMs: number } | null;
 }
@@ -80,7 +80,7 @@ export class WorkQueue {
     this.#start();
   }
 
-  /** Queues the key after `delayMs`, or earlier if it is added. Of several calls, the earliest time counts. */
+  /** Queues the key after `delayMs`, or earlier if it is added. With several calls, the earliest time wins. */
   addAfter(key: string, delayMs: number): void {
     if (this.#stopping.signal.aborted) return;
     if (delayMs <= 0) {
@@ -98,7 +98,7 @@ export class WorkQueue {
     entry.timer = { timer, dueMs };
   }
 
-  /** Drops all waiting keys, aborts the signal of running passes, and resolves when those have ended. */
+  /** Drops all waiting keys, aborts the running workers, and resolves when they have finished. */
   async shutDown(): Promise<void> {
     this.#stopping.abort();
     for (const entry of this.#entries.values()) entry.timer?.timer.cancel();
@@ -111,7 +111,7 @@ export class WorkQueue {
     for (const key of this.#ready) {
       if (this.#running >= this.#workers) return;
       this.#ready.delete(key);
-      // Counted before the pass starts: its first synchronous part may add keys, which calls this function again.
+      // Count the worker before it starts: its synchronous prefix may add keys, which reenters this function.
       this.#running += 1;
       const run = this.#run(key, this.#entryOf(key));
       this.#runs.add(run);
@@ -140,7 +140,7 @@ export class WorkQueue {
       entry.failures += 1;
       const retryInMs = backoffMs(this.#backoff, entry.failures, this.#random);
       this.#observer?.failed(key, error, this.#clock.nowMs() - startedMs, entry.failures, retryInMs);
-      // A failing pass may cause an event for its own key. Without this, the event would end the backoff at once.
+      // A failing worker may trigger an event for its own key, which would otherwise cancel the backoff.
       entry.readySinceMs = null;
       this.addAfter(key, retryInMs);
     }

@@ -10,7 +10,7 @@ import { Agent, fetch as undiciFetch } from 'undici';
 
 export type Fetch = typeof globalThis.fetch;
 
-/** The trusted authorities, and the certificate and key of the operator, all as PEM. */
+/** The trusted CAs and the operator's certificate and key, all as PEM. */
 export type MemberTls = { readonly ca: string; readonly cert: string; readonly key: string };
 
 const CONNECT_TIMEOUT_MS = 1500;

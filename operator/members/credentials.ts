@@ -1,15 +1,15 @@
-/** Reads from the Secrets of a RaftCluster what is needed to speak to its members. */
+/** Reads the credentials for connecting to the members from the Secrets of a RaftCluster. */
 import type { MemberTls } from './connections.ts';
 
 type Secret = { readonly data?: Readonly<Record<string, string>> | undefined };
 
-/** The token for administrative calls; null as long as the Secret does not exist. */
+/** The admin token; null until the Secret exists. */
 export function adminTokenIn(secret: Secret | null): string | null {
   const token = secret?.data?.['token'];
   return token === undefined ? null : decoded(token).trim();
 }
 
-/** The certificate and key; null when a part of them is missing. */
+/** The CA, certificate and key; null if any of them is missing. */
 export function memberTlsIn(secret: Secret | null): MemberTls | null {
   const { 'ca.crt': ca, 'tls.crt': cert, 'tls.key': key } = secret?.data ?? {};
   if (ca === undefined || cert === undefined || key === undefined) return null;

@@ -16,20 +16,20 @@ export type HttpMembersOptions = {
   /** The key of the members' preStop hook. */
   readonly prestopKey: string;
   readonly fetch: Fetch;
-  /** How much longer each answer may take than beside the members; 0 unless given. */
+  /** Extra time added to each deadline for a caller that is far from the members; defaults to 0. */
   readonly distanceMs?: number;
 };
 
 /** For requests that a member answers from its own state. */
 const LOCAL_DEADLINE_MS = 2000;
-/** The preStop hook waits for longer; what it does at once is all that is wanted of it. */
+/** The preStop hook blocks for longer, but only its immediate effect is needed. */
 const HOOK_DEADLINE_MS = 500;
 /** For requests that need the agreement of a quorum. */
 const QUORUM_DEADLINE_MS = 3000;
-/** For changes: each waits for disk writes, a membership change for those of a quorum, a joint one for two in a row. */
+/** For changes, which wait for disk writes: on a quorum for a membership change, and twice for a joint change. */
 const CHANGE_DEADLINE_MS = 8000;
 
-/** Tries each member once. The next pass retries a failed call, after it has observed the cluster anew. */
+/** Tries each member once. The next reconciliation observes the cluster again and retries a failed call. */
 export function httpMembers(options: HttpMembersOptions): Members {
   const { cluster, namespace, scheme, token, prestopKey, fetch, distanceMs = 0 } = options;
   const urlOf = (name: string) => `${scheme}://${podHost(cluster, namespace, name)}:${ports.client}`;

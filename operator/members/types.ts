@@ -1,4 +1,4 @@
-/** The calls that the operator makes to members. `http-members.ts` makes them over HTTP, the simulation in memory. */
+/** The operator's calls to members. `http-members.ts` implements them over HTTP, and the simulation in memory. */
 import type {
   ApiAddMember,
   ApiAddMemberAnswer,
@@ -14,13 +14,13 @@ import type {
 import type { Users } from './users.ts';
 
 /**
- * The members of one cluster, by pod name. A call that takes `names` works with any member that forwards it to the
- * leader: the members are tried in turn. Every call has a deadline. Except for `isOpening`, every call throws the
- * client's `QuorateError`, with a code of docs/reference/http-api.md or of the client itself.
+ * The members of one cluster, by pod name. A call that takes `names` tries the members in turn, and any of them can
+ * forward it to the leader. Every call has a deadline. Except for `isOpening`, every call throws the client's
+ * `QuorateError`, with a code from docs/reference/http-api.md or from the client itself.
  */
 export interface Members {
   status(name: string): Promise<ApiStatus>;
-  /** Whether the member is alive but still opens its data; until then only its health port answers. Never rejects. */
+  /** Whether the member is alive but still opening its data, when only its health port responds. Never rejects. */
   isOpening(name: string): Promise<boolean>;
   /** Reads the Raft configuration (the list of members) linearizably, which needs a quorum. */
   cluster(names: readonly string[]): Promise<ApiCluster>;
@@ -31,13 +31,11 @@ export interface Members {
   promote(names: readonly string[], id: number, expected: ApiExpected): Promise<ApiConfigAnswer>;
   remove(names: readonly string[], id: number, expected: ApiExpected): Promise<ApiConfigAnswer>;
   replaceVoters(names: readonly string[], target: ApiReplaceVoters): Promise<ApiConfigAnswer>;
-  /**
-   * Call this before all members are stopped: for a minute, the preStop hook of this one does not wait for the quorum.
-   */
+  /** Call this before stopping all members. For one minute, this member's preStop hook does not wait for quorum. */
   stopTogether(name: string): Promise<void>;
   /**
-   * For ten seconds this member is not ready, so that no Service sends clients to it, and its answers close their connections.
-   * Never rejects: what is removed without a word is only less polite.
+   * Makes the member unready for ten seconds, so that no Service routes to it and its responses close their
+   * connections. Never rejects: a removal without this step is only less graceful.
    */
   leaveServices(name: string): Promise<void>;
   transferLeader(names: readonly string[], to: number): Promise<void>;

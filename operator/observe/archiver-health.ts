@@ -1,13 +1,13 @@
-/** Asks the pod that archives the log why it is not ready: it goes on trying, so Kubernetes has no last words of it. */
+/** Asks the log archiver pod why it is not ready. It retries instead of exiting, so there is no termination message. */
 import { isIPv6 } from 'node:net';
 import { z } from 'zod';
 
-/** What `quorate backup follow` answers on its health port, in the form in which a member tells its readiness. */
+/** The health response of `quorate backup follow`, in the same format as a member's readiness response. */
 const readiness = z.object({ checks: z.array(z.object({ ok: z.boolean(), message: z.string().optional() })) });
 
 const DEADLINE_MS = 2000;
 
-/** Null when it is well, does not answer, or is of an earlier release, which says nothing. */
+/** Null if the archiver is healthy, does not respond, or runs an earlier release that reports no reason. */
 export async function archiverProblem(
   ip: string,
   port: number,

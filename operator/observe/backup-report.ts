@@ -1,4 +1,4 @@
-/** Reads what `quorate backup run --report-file` wrote: the members' image may be of another version. */
+/** Parses the output of `quorate backup run --report-file`, which may come from another Quorate version. */
 import { z } from 'zod';
 
 const schema = z.object({
@@ -17,7 +17,7 @@ const schema = z.object({
 
 export type BackupReport = z.output<typeof schema>;
 
-/** The report in a container's last words; null when they are none. */
+/** Parses a termination message as a report; null if it is not one. */
 export function reportIn(words: string | null): BackupReport | null {
   try {
     return schema.parse(JSON.parse(words ?? ''));

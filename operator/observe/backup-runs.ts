@@ -1,4 +1,4 @@
-/** Reads RaftBackups, and how far the Jobs have come that do them. */
+/** Reads RaftBackups and the progress of their Jobs. */
 
 import { backupKindName, backupPlural, type RaftBackupStatus } from '../api/backup.ts';
 import { annotations, commandContainer } from '../api/names.ts';
@@ -21,7 +21,7 @@ export const raftBackupKind: Kind<RaftBackupObject> = {
   namespaced: true,
 };
 
-/** @param pods those of the Job */
+/** @param pods the Job's pods */
 export function backupRun(
   { metadata, status = {} }: Stored<RaftBackupObject>,
   job: Stored<Job> | null,
@@ -44,7 +44,7 @@ export function backupRun(
   };
 }
 
-/** Whether Kubernetes is done with a Job. With a sidecar that never ends it is not, though the backup is. */
+/** Whether Kubernetes considers a Job finished. A sidecar can keep it running after the backup is done. */
 export function hasEnded(job: Job): boolean {
   return endOf(job, 'Complete') !== undefined || endOf(job, 'Failed') !== undefined;
 }
@@ -57,7 +57,7 @@ function backupJob(job: Stored<Job>, pods: readonly Pod[]): BackupJob {
   const newestFirst = pods.toSorted((a, b) => createdMs(b) - createdMs(a));
   const [newest] = newestFirst;
   const words = newestFirst.map(terminationMessage).filter((said) => said !== null);
-  // Kubernetes tries again when a sidecar fails after the backup was taken.
+  // Kubernetes retries if a sidecar fails after the backup was taken.
   const report = words.map(reportIn).find((said) => said !== null) ?? null;
   const failure = endOf(job, 'Failed');
   const isOutlived = newest !== undefined && isOutlivedByOthers(newest);
@@ -86,7 +86,9 @@ function isOver(phase: string | undefined): boolean {
   return phase === 'Succeeded' || phase === 'Failed';
 }
 
-/** Whether the command has ended and its pod goes on: then Kubernetes never tries it again, nor counts it as done. */
+/**
+ * Whether the command has exited while its pod keeps running. Kubernetes then neither retries nor completes the Job.
+ */
 function isOutlivedByOthers(pod: Pod): boolean {
   const others = pod.status?.containerStatuses?.filter(({ name }) => name !== commandContainer) ?? [];
   return commandIn(pod)?.state?.terminated !== undefined && others.some(({ state }) => state?.running);
@@ -98,7 +100,7 @@ function whyGivenUp({ reason, message }: { readonly reason?: string; readonly me
   return message ?? reason ?? 'the Job failed, and its pod no longer exists';
 }
 
-/** The container of `quorate backup`, whatever else is in its pod. */
+/** The container that runs `quorate backup`. */
 function commandIn(pod: Pod | undefined) {
   return pod?.status?.containerStatuses?.find(({ name }) => name === commandContainer);
 }
@@ -107,7 +109,7 @@ function createdMs({ metadata }: KubeObject): number {
   return Date.parse(metadata?.creationTimestamp ?? '');
 }
 
-/** What its program said last: its report, or the end of its log. Why the pod ended, when the program could not speak. */
+/** The command's report or the end of its log. If the command left neither, the reason why the pod terminated. */
 function terminationMessage(pod: Pod): string | null {
   const { status } = pod;
   const ended = commandIn(pod)?.state?.terminated;
@@ -116,13 +118,13 @@ function terminationMessage(pod: Pod): string | null {
   return status?.message ?? ended?.reason ?? status?.reason ?? null;
 }
 
-/** The complaint of a `quorate` command at the end of its log; all of it when there is none. */
+/** The last `quorate` error message in a log, or the whole log if there is none. */
 export function errorMessageIn(log: string): string {
   const complaint = log.split('\n').findLast((line) => line.startsWith('quorate: '));
   return complaint?.slice('quorate: '.length) ?? log.trim();
 }
 
-/** Why a pod that shall stay does not work, in its program's words or those of Kubernetes; null when it does not say. */
+/** Why a long-running pod is not ready, according to its command or Kubernetes; null if unknown. */
 export function whyNotReady(pod: Pod): string | null {
   const container = commandIn(pod);
   const ended = container?.state?.terminated ?? container?.lastState?.terminated;

@@ -1,4 +1,4 @@
-/** Reads RaftClusters as the API server hands them out. */
+/** Parses RaftClusters as returned by the API server. */
 
 import { raftClusterSpec } from '../api/spec.ts';
 import { apiVersion, group, kind, plural, type RaftCluster, type RaftClusterStatus } from '../api/types.ts';
@@ -6,13 +6,13 @@ import type { Kind, KubeObject, ObjectName, Stored } from '../kube/types.ts';
 
 export interface RaftClusterObject extends KubeObject {
   readonly spec?: unknown;
-  /** Absent until the first pass has written one. */
+  /** Absent until the first reconciliation writes it. */
   readonly status?: RaftClusterStatus | undefined;
 }
 
 export const raftClusterKind: Kind<RaftClusterObject> = { apiVersion, kind, plural, namespaced: true };
 
-/** Whether an operator of another name looks after this RaftCluster. */
+/** Whether another operator manages this RaftCluster. */
 export function isOfAnother(object: RaftClusterObject | null, operatorName: string): boolean {
   return (object?.status?.operator?.name ?? operatorName) !== operatorName;
 }
@@ -23,7 +23,7 @@ export const clusterEventSubject = ({ namespace, name, uid }: ObjectName & { rea
   metadata: { namespace, name, uid },
 });
 
-/** Thrown at a spec that this operator does not understand, as when it was written past an older CRD. */
+/** Thrown for a spec that this operator cannot parse, for example one that was stored under an older CRD. */
 export class SpecNotUnderstood extends Error {
   constructor(problems: readonly string[]) {
     super(`the spec cannot be parsed: ${problems.join('; ')}`);
@@ -32,7 +32,7 @@ export class SpecNotUnderstood extends Error {
 }
 
 /**
- * The RaftCluster with every default, even of fields that its CRD did not have yet when it was stored.
+ * Parses a RaftCluster and applies all defaults, including those of fields added to the CRD after it was stored.
  *
  * @throws SpecNotUnderstood
  */

@@ -1,7 +1,6 @@
 /**
- * Finds the node with which the quorum would go, as after a drain that left two of three voters on one node, and the
- * voters that could run elsewhere. Only the scheduler knows whether another node has room; everything else that speaks
- * against it is checked here.
+ * Finds a node whose failure would lose quorum, for example after a drain left two of three voters on it, and the
+ * voters that could move. It checks every placement constraint except capacity, which only the scheduler knows.
  */
 import type { ApiMember } from '../../client/types.ts';
 import type { RaftClusterSpec } from '../api/types.ts';
@@ -10,7 +9,9 @@ import type { Stored } from '../kube/types.ts';
 import { nodeView } from './pod-view.ts';
 import type { CriticalNode, Slot } from './types.ts';
 
-/** The name of that node and of the voters there; null when any node may be lost, or when there are too few voters for that. */
+/**
+ * The critical node and its voters. Null if every node may fail, or if there are too few voters to tolerate a failure.
+ */
 export function crowdedNode(
   members: readonly ApiMember[],
   slots: readonly Slot[],
@@ -27,11 +28,10 @@ export function crowdedNode(
 }
 
 /**
- * Names of the nodes that could take a voter: they are well, have no other voter of the cluster, and the spec and the
- * disk allow them.
+ * The names of the nodes that could run a voter: healthy nodes without another voter that the spec and disk allow.
  *
- * @param taken nodes on which voters of the cluster run
- * @param disk null when nothing is known of it: then it may be in the node where the voter is
+ * @param taken the nodes that run the cluster's voters
+ * @param disk null if unknown, in which case it may be local to the voter's current node
  */
 export function nodesFor(
   { scheduling }: Pick<RaftClusterSpec, 'scheduling'>,
@@ -40,7 +40,7 @@ export function nodesFor(
   disk: PersistentVolume | null,
 ): readonly string[] {
   const { defaults, affinity, nodeSelector = {}, tolerations = [] } = scheduling;
-  // A user that does not ask for members on different nodes may want them together.
+  // A user who does not ask to spread the members may want them colocated.
   if (disk === null || defaults === 'None' || affinity?.podAffinity !== undefined) return [];
   if (affinity?.podAntiAffinity !== undefined) return [];
   const required = affinity?.nodeAffinity?.['requiredDuringSchedulingIgnoredDuringExecution'] as Selector | undefined;
@@ -84,8 +84,7 @@ type Term = { readonly matchExpressions?: readonly Expression[]; readonly matchF
 type Selector = { readonly nodeSelectorTerms: readonly Term[] };
 
 /**
- * Whether a selector selects these labels, as the scheduler reads it, but for comparisons of numbers and of fields,
- * which select nothing here.
+ * Whether a node selector matches these labels, as in the scheduler. Numeric and field comparisons never match here.
  */
 function selects(selector: Selector | undefined, labels: Readonly<Record<string, string>>): boolean {
   if (selector === undefined) return true;

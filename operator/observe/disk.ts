@@ -1,20 +1,18 @@
 /**
- * Tells where the disk of a volume is. Only its PersistentVolume knows: the claim names the node for which the disk was
- * made, and keeps that name when a disk on the network has moved on.
+ * Locates the disk of a volume from its PersistentVolume. The claim is unreliable: it names the node for which the disk
+ * was provisioned, even after a network disk has moved.
  */
 import type { PersistentVolume } from '../kube/kinds.ts';
 
 export type NodeLabel = { readonly key: string; readonly value: string };
 
 /**
- * Matches labels of which each node has a value of its own: kubernetes.io/hostname, topology.topolvm.io/node,
- * openebs.io/nodename.
+ * Matches labels whose value is unique per node: kubernetes.io/hostname, topology.topolvm.io/node, openebs.io/nodename.
  */
 const ownLabel = /\/(?:hostname|node|nodename|nodeid)$/;
 
 /**
- * The label of the one node that has a local disk; null for a disk on the network, which every node or those of its
- * zone can attach.
+ * The label of the node that has a local disk; null for a network disk that any node, or any in its zone, can attach.
  */
 export function nodeOfDisk({ spec }: PersistentVolume): NodeLabel | null {
   const [term, ...others] = spec?.nodeAffinity?.required?.nodeSelectorTerms ?? [];

@@ -1,4 +1,4 @@
-/** Reads what `quorate snapshot fetch` says of the snapshot that it has put into a founder's pod. The image may be of another version. */
+/** Parses the report of `quorate snapshot fetch` in an initial member's pod, which may run another Quorate version. */
 import { z } from 'zod';
 import { fetchContainer } from '../api/restore.ts';
 import type { Pod } from '../kube/kinds.ts';
@@ -6,7 +6,7 @@ import type { Pod } from '../kube/kinds.ts';
 const schema = z.object({
   cluster_id: z.string(),
   revision: z.number(),
-  /** Only of an archive that was restored. */
+  /** Present only for a restored archive. */
   backup: z.string().optional(),
   as_of: z.string().optional(),
   is_target: z.boolean().default(true),
@@ -14,7 +14,7 @@ const schema = z.object({
 
 export type FetchedSnapshot = z.output<typeof schema>;
 
-/** Null where nothing was fetched, or an earlier release has fetched it, which says nothing. */
+/** Null if nothing was fetched, or if an earlier release fetched it without a report. */
 export function fetchedSnapshot({ status }: Pod): FetchedSnapshot | null {
   const ended = status?.initContainerStatuses?.find(({ name }) => name === fetchContainer)?.state?.terminated;
   try {

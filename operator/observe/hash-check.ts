@@ -1,15 +1,15 @@
-/** Tells how the members' comparison of their keys came out: the alarm CORRUPT, with names instead of ids. */
+/** Reports the result of the members' consistency check: the CORRUPT alarm, with member names instead of IDs. */
 import type { ApiCluster } from '../../client/types.ts';
 import type { Comparison, Slot } from './types.ts';
 
-/** What a mark holds in place of a member when no quorum says whose keys are wrong. */
+/** The member ID in an alarm when no majority agrees on the data. */
 const NOBODY_KNOWS_WHOSE = 0;
 
 /**
- * The comparison, as the member tells it that has applied the most: marks are made and lifted by entries, which others
- * may not have yet.
+ * The result according to the member with the highest applied index. Alarms are raised and disarmed through log
+ * entries, which other members may not have applied yet.
  *
- * @param clusterId the id in the status; without one, members of any cluster count
+ * @param clusterId the ID in the status; if absent, members of any cluster count
  */
 export function comparisonOf(
   slots: readonly Slot[],

@@ -1,4 +1,4 @@
-/** Reads everything about one RaftCluster into one frozen value; the same from caches and from the API server. */
+/** Reads the state of one RaftCluster into a frozen value, from either the caches or the API server. */
 
 import type { ApiCluster } from '../../client/types.ts';
 import type { SetName } from '../api/names.ts';
@@ -39,7 +39,7 @@ export type ObserverParts = {
   readonly clock: Pick<Clock, 'wallMs'>;
   readonly operatorImage: string;
   readonly operatorVersion: string;
-  /** The hashes of the pod templates. They come from the builders of `resources`, which this room does not import. */
+  /** The pod template hashes. They come from the builders in `resources`, which this module does not import. */
   templateHashes(cluster: RaftCluster): Readonly<Record<SetName, string>>;
   membersOf(cluster: RaftCluster): Promise<Members>;
   monitoring(): MonitoringContext;
@@ -48,11 +48,11 @@ export type ObserverParts = {
   readonly warningsOf: WarningsOf;
 };
 
-/** How long a pod may start before it is asked for what it waits. */
+/** How long a pod may take to start before the operator looks up why it is waiting. */
 const STARTS_WITHIN_MS = 5_000;
 
 /**
- * Observes a RaftCluster; null when there is none of this name.
+ * Observes a RaftCluster; null if it does not exist.
  *
  * @throws KubeError, SpecNotUnderstood
  */
@@ -69,7 +69,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
     cluster.spec.image === undefined ? source.clusters() : [],
   ]);
   const unlabelled = await claimsByName(cluster, claims, source);
-  // The pods and volumes of one cluster share a few nodes and a class, so each of these is read once.
+  // A cluster's pods and volumes share a few nodes and a storage class, so read each of those once.
   const nodeOf = once((node) => source.node(node));
   const canExpandOf = once((storageClass) => canExpand(source, storageClass));
   const [podViews, volumeViews] = await Promise.all([
@@ -115,7 +115,7 @@ export async function observe(name: ObjectName, source: Source, parts: ObserverP
   });
 }
 
-/** What keeps a pod from starting, or a StatefulSet from making it, where the pod itself does not say. */
+/** Why a pod does not start or is not created, if the pod's own status does not say. */
 async function warningOf(
   { pod, name, ordinal }: Slot,
   set: SetView | null,
@@ -133,7 +133,7 @@ async function warningOf(
   return (await warningsOf({ namespace, by: { uid: pod.uid } }))[0];
 }
 
-/** A pod that waits for a Secret says nothing of that, and one that is refused is not there to say it. */
+/** Needs events, because a pod does not report a missing Secret, and a rejected pod does not exist. */
 async function viewRestorer(
   cluster: RaftCluster,
   pods: readonly Stored<Pod>[],
@@ -171,8 +171,8 @@ async function viewVolumes(
 }
 
 /**
- * Claims of known members that no list has, because they have lost their labels, as a copy made by hand has none. The
- * StatefulSet goes by the name alone, so such a claim is the member's volume, and must not be taken for a missing one.
+ * Finds the claims of known members that lack their labels, such as manually copied ones. The StatefulSet matches
+ * claims by name, so such a claim is the member's volume and must not be treated as missing.
  */
 async function claimsByName(
   { metadata: { namespace }, status }: RaftCluster,
@@ -185,7 +185,7 @@ async function claimsByName(
   return found.filter((claim) => claim !== null);
 }
 
-/** Reads each name only the first time that it is asked for. */
+/** Memoizes reads by name. */
 function once<T>(read: (name: string) => Promise<T>): (name: string) => Promise<T> {
   const readings = new Map<string, Promise<T>>();
   return (name) => {
@@ -235,8 +235,8 @@ async function areGone(label: NodeLabel, source: Source): Promise<boolean> {
 }
 
 /**
- * Whether a class lets its volumes grow. Where classes may not be read, growth is tried: the API server refuses it
- * where it cannot be done.
+ * Whether a storage class allows expansion. If the class cannot be read, assume it does: the API server rejects an
+ * unsupported expansion.
  */
 async function canExpand(source: Source, name: string): Promise<boolean> {
   const found = await source.storageClass(name);

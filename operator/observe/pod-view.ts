@@ -1,4 +1,4 @@
-/** Takes from pods and nodes what decisions are made from. */
+/** Extracts the pod and node fields that decisions depend on. */
 
 import { annotations, labels, memberContainer } from '../api/names.ts';
 import { controllerOf } from '../kube/controller-of.ts';
@@ -11,7 +11,7 @@ import type { NodeView, PodView } from './types.ts';
 export type NodeObject = Stored<Node> | 'Absent' | 'NotKnown';
 
 const outOfServiceTaint = 'node.kubernetes.io/out-of-service';
-/** Taints that announce an eviction: whoever takes nodes away marks them so first, and need not cordon them. */
+/** Taints that announce an eviction. Autoscalers set them before removing a node, and may not cordon it. */
 const drainTaints: ReadonlySet<string> = new Set([
   'ToBeDeletedByClusterAutoscaler',
   'karpenter.sh/disrupted',
@@ -25,7 +25,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
   const scheduled = status?.conditions?.find(({ type }) => type === 'PodScheduled');
   const container = spec?.containers.find(({ name }) => name === memberContainer);
   const containerStatus = status?.containerStatuses?.find(({ name }) => name === memberContainer);
-  // A member whose init container does not start waits for it, and says nothing of itself.
+  // If an init container cannot start, the member's own container does not report the cause.
   const waiting = [...(status?.initContainerStatuses ?? []), ...(containerStatus ? [containerStatus] : [])]
     .map(({ state }) => state?.waiting?.reason)
     .find((reason) => reason !== undefined && reason !== 'PodInitializing' && reason !== 'ContainerCreating');
@@ -47,8 +47,8 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
     readyChangedMs: timeOf(ready?.lastTransitionTime),
     createdMs: timeOf(metadata.creationTimestamp) ?? 0,
     deletionDueMs: timeOf(metadata.deletionTimestamp),
-    // The kubelet reports the two reasons in turns, up to five minutes each. They are taken for one, because each
-    // change would put off every deadline.
+    // The kubelet alternates between these two reasons, for up to five minutes each. Merge them, because every change
+    // would reset the deadlines.
     waitingReason: waiting === 'ErrImagePull' ? 'ImagePullBackOff' : (waiting ?? null),
     unschedulable:
       scheduled?.status === 'False'
@@ -62,7 +62,7 @@ export function podView(pod: Stored<Pod>, node: NodeObject): PodView {
 }
 
 export function nodeView(name: string, node: NodeObject): NodeView {
-  // Only a node that is seen to be gone counts as gone: what is not known is no reason to act.
+  // A node counts as gone only if it is known to be absent. Missing information never justifies an action.
   if (node === 'NotKnown' || node === 'Absent') {
     const exists = node === 'NotKnown';
     return { name, exists, isReady: exists, isOutOfService: false, isCordoned: false };

@@ -1,4 +1,4 @@
-/** Asks the members: all at once what each says of itself, and one of them for the configuration. */
+/** Queries all members concurrently for their status, and one of them for the configuration. */
 import type { ApiCluster, ApiStatus } from '../../client/types.ts';
 import type { Members } from '../members/types.ts';
 import type { EmptySlot } from './slots.ts';
@@ -17,7 +17,7 @@ export async function queryMember(members: Members, name: string): Promise<Membe
   try {
     const status = await members.status(name);
     if (status.name === name) return { kind: 'Answered', status };
-    // The address of a pod that is gone may belong to another one by now.
+    // The address of a deleted pod may have been reused.
     return { kind: 'Unreachable', error: `another member, ${status.name}, responds at its address` };
   } catch (error) {
     if (await members.isOpening(name))
@@ -31,10 +31,10 @@ export type ConfigurationReading =
   | { readonly configuration: null; readonly configurationError: string };
 
 /**
- * Reads the configuration linearizably, under the cluster id in the status; without one there, under the only one that
- * members name.
+ * Reads the configuration linearizably, from the cluster with the ID in the status. If the status has none, uses the
+ * only ID that the members report.
  *
- * @param clusterId the id in the status
+ * @param clusterId the ID in the status
  */
 export async function readConfiguration(
   members: Members,
@@ -49,7 +49,7 @@ export async function readConfiguration(
   const wanted = clusterId ?? [...ids][0];
   const ours = candidates.filter(({ status }) => status.cluster_id === wanted);
   if (wanted === undefined || ours.length === 0) return none('no member of the cluster responds');
-  // A linearizable read would wait for a leader that nobody knows.
+  // Without a known leader, a linearizable read would block.
   if (!ours.some(({ status }) => (status.leader ?? 0) !== 0)) return none('no member has a leader');
   const names = ours.sort((a, b) => rank(b.status) - rank(a.status)).map(({ name }) => name);
   try {
@@ -62,8 +62,8 @@ export async function readConfiguration(
 }
 
 /**
- * Ranks members by whom to ask first: the leader, which answers without asking another; of two that think they lead,
- * the one of the later term.
+ * Ranks the members to query. The leader comes first, because it need not forward the request. If two claim leadership,
+ * the later term wins.
  */
 function rank({ role, term, leader }: ApiStatus): number {
   return (role === 'Leader' ? 2 ** 40 : (leader ?? 0) !== 0 ? 2 ** 39 : 0) + Math.min(term ?? 0, 2 ** 38);

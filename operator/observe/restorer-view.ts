@@ -1,4 +1,4 @@
-/** Tells how far the pod is that restores an archive for the founders of a cluster. Pure. */
+/** Reports the progress of the pod that restores an archive for the initial members. Pure. */
 import { isIPv6 } from 'node:net';
 import { annotations, commandContainer, labels, ports } from '../api/names.ts';
 import { archiveText, archiveToRestore } from '../api/restore.ts';
@@ -42,7 +42,7 @@ function problemOf({ state, lastState, restartCount }: ContainerStatus): string 
   if (reason !== undefined && reason !== 'CrashLoopBackOff' && reason !== 'ContainerCreating') {
     return `${reason}: ${message}`;
   }
-  // What fails once may pass by itself, and is tried again at once.
+  // A first failure may be transient and is retried immediately.
   const ended = state?.terminated ?? lastState?.terminated;
   if (ended === undefined || restartCount === 0) return null;
   if (ended.reason === 'OOMKilled')

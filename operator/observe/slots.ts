@@ -1,16 +1,16 @@
-/** Finds the places for members of one RaftCluster, from its pods, volumes and StatefulSets. Pure. */
+/** Derives the slots of one RaftCluster from its pods, volumes and StatefulSets. Pure. */
 import { podHost, podName, ports, type SetName, setName, volumeName } from '../api/names.ts';
 import type { ObjectName } from '../kube/types.ts';
 import type { PodView, SetView, Slot, VolumeView } from './types.ts';
 
 export type Views = {
   readonly sets: Readonly<Record<SetName, SetView | null>>;
-  /** Pods by their name; `volumes` has the names of claims. */
+  /** Keyed by pod name. `volumes` is keyed by claim name. */
   readonly pods: ReadonlyMap<string, PodView>;
   readonly volumes: ReadonlyMap<string, VolumeView>;
 };
 
-/** A slot whose member has not been asked yet. */
+/** A slot whose member has not been queried yet. */
 export type EmptySlot = Omit<Slot, 'report'>;
 
 export function slotsOf(cluster: ObjectName, { sets, pods, volumes }: Views): readonly EmptySlot[] {
@@ -43,7 +43,7 @@ function podOfVolume(volume: string): string {
   return volume.startsWith(prefix) ? volume.slice(prefix.length) : '';
 }
 
-/** Only digits may follow the prefix, since `NAME-read-0` is no voter of `NAME`. */
+/** Only digits may follow the prefix, because `NAME-read-0` is not a voter of `NAME`. */
 function ordinalAfter(prefix: string, name: string): number | null {
   const rest = name.startsWith(prefix) ? name.slice(prefix.length) : '';
   return /^(?:0|[1-9]\d{0,3})$/.test(rest) ? Number(rest) : null;

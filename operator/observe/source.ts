@@ -1,4 +1,4 @@
-/** Where the objects of one RaftCluster are read from: the caches, or the API server itself. */
+/** The sources of a RaftCluster's objects: the caches or the API server. */
 
 import { labels, setName } from '../api/names.ts';
 import { controllerOf } from '../kube/controller-of.ts';
@@ -23,20 +23,17 @@ import type { Cache, Kind, KubeApi, KubeObject, ObjectName, Stored } from '../ku
 import { type RaftClusterObject, raftClusterKind } from './cluster-kind.ts';
 import type { NodeLabel } from './disk.ts';
 
-/**
- * An object that was looked for. `NotKnown`: the operator may not read this kind, as when it has rights in its own
- * namespace only.
- */
+/** The result of a lookup. `NotKnown`: the operator may not read this kind, for example with namespace-scoped RBAC. */
 export type Found<T extends KubeObject> = Stored<T> | 'Absent' | 'NotKnown';
 
 export interface Source {
   cluster(name: ObjectName): Promise<Stored<RaftClusterObject> | null>;
-  /** The RaftClusters of all namespaces that the operator looks after. */
+  /** The RaftClusters in all watched namespaces. */
   clusters(): Promise<readonly Stored<RaftClusterObject>[]>;
   statefulSets(cluster: ObjectName): Promise<readonly Stored<StatefulSet>[]>;
   pods(cluster: ObjectName): Promise<readonly Stored<Pod>[]>;
   claims(cluster: ObjectName): Promise<readonly Stored<PersistentVolumeClaim>[]>;
-  /** The claim of this name, whatever its labels; caches know only claims with labels. */
+  /** Looks up a claim by name, regardless of its labels. The caches contain only labeled claims. */
   claim(name: ObjectName): Promise<Stored<PersistentVolumeClaim> | null>;
   /** The PodDisruptionBudget, which has the name of the RaftCluster. */
   budget(cluster: ObjectName): Promise<Stored<PodDisruptionBudget> | null>;
@@ -48,7 +45,7 @@ export interface Source {
   namespace(name: string): Promise<Found<Namespace>>;
 }
 
-/** Caches of what the operator may read; null for a kind that it may not. */
+/** The caches of the kinds that the operator reads; null for a kind that it lacks permission for. */
 export type Caches = {
   readonly clusters: Cache<RaftClusterObject>;
   readonly statefulSets: Cache<StatefulSet>;
@@ -81,10 +78,11 @@ export function cacheSource(caches: Caches): Source {
 }
 
 /**
- * Reads everything anew that decides about this cluster. Classes, where disks are, and the other clusters come from the
- * caches: the first two do not change, and the last matter only to who takes the operator's image next, when
- * `clustersOf` reads them anew too. The list of all nodes comes from a cache, too: it only says where a voter could
- * move.
+ * Reads everything that decisions depend on directly from the API server. The rest comes from the caches:
+ *
+ * - Storage classes and disk locations do not change.
+ * - Other clusters only determine the upgrade order, and `clustersOf` rereads them for that decision.
+ * - The node list only determines where a voter could move.
  */
 export function freshSource(
   api: KubeApi,
@@ -99,7 +97,7 @@ export function freshSource(
   };
 }
 
-/** Reads the objects of one RaftCluster alone from the API server itself. */
+/** Reads the objects of a single RaftCluster directly from the API server. */
 export function ownObjects(api: KubeApi): Omit<Source, 'clusters' | 'nodes' | 'persistentVolume' | 'storageClass'> {
   const listed = async <T extends KubeObject>(kind: Kind<T>, { namespace, name }: ObjectName) =>
     (await api.list(kind, { namespace, labelSelector: `${labels.cluster}=${name}` })).items;
@@ -133,7 +131,7 @@ export function ownObjects(api: KubeApi): Omit<Source, 'clusters' | 'nodes' | 'p
   };
 }
 
-/** @param watchedNamespace the only one to be read; null for all */
+/** @param watchedNamespace the namespace to read; null for all */
 export async function clustersOf(
   api: KubeApi,
   watchedNamespace: string | null,
@@ -142,8 +140,7 @@ export async function clustersOf(
 }
 
 /**
- * Whether an object belongs to the RaftCluster. One that has lost its label still does, and gets it back only if it is
- * found without it.
+ * Whether an object belongs to the RaftCluster. This includes objects that lost their label, so that it is restored.
  */
 function isOfCluster({ metadata }: Stored<KubeObject>, cluster: string): boolean {
   if (metadata.labels?.[labels.cluster] === cluster) return true;

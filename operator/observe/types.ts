@@ -1,9 +1,9 @@
 /**
- * Everything that a pass of the operator knows: read from Kubernetes and from the members, then frozen. `decide`,
- * `resources` and `status` see nothing else, so a decision can be replayed from one value.
+ * The frozen input of one reconciliation, read from Kubernetes and the members. `decide`, `resources` and `status` see
+ * nothing else, so a decision can be replayed from one value.
  *
- * A slot is a place for one member: an ordinal of one of the two StatefulSets. Its pod and its volume come and go; the
- * member that lives in it is known by the incarnation of the volume, never by the ordinal.
+ * A slot is the place for one member: an ordinal in one of the two StatefulSets. Its pod and volume can be replaced, so
+ * its member is identified by the volume's incarnation, never by the ordinal.
  */
 
 import type { ApiCluster, ApiStatus } from '../../client/types.ts';
@@ -15,42 +15,45 @@ import type { BackupReport } from './backup-report.ts';
 import type { FetchedSnapshot } from './fetched-snapshot.ts';
 
 export type Observed = {
-  /** The wall clock of this pass. Thresholds compare it with times written in objects. */
+  /** The wall-clock time of the observation. Thresholds compare it with timestamps in objects. */
   readonly nowMs: number;
   readonly cluster: RaftCluster;
-  /** The operator's own image: clusters that name none run it, once it is their turn. */
+  /** The operator's image. Clusters without `spec.image` upgrade to it one at a time. */
   readonly operatorImage: string;
   /** The version of that image. */
   readonly operatorVersion: string;
-  /** Hashes of the pod templates that there shall be, with the image in status. A pod with another hash is outdated. */
+  /** The hashes of the desired pod templates, using the image in the status. A pod with another hash is outdated. */
   readonly templateHashes: Readonly<Record<SetName, string>>;
   readonly sets: Readonly<Record<SetName, SetView | null>>;
-  /** All slots that have a pod, a volume, or are asked for by a StatefulSet; sorted by set and ordinal. */
+  /** All slots that have a pod or a volume or are in a StatefulSet's range, sorted by set and ordinal. */
   readonly slots: readonly Slot[];
   /**
-   * The members and their roles, read linearizably from a member of the cluster id in the status or, without one there,
-   * of the only one that was seen. Null when nobody could answer.
+   * The members and their roles, read linearizably from the cluster with the ID in the status, or else from the only
+   * cluster observed. Null if no member could respond.
    */
   readonly configuration: ApiCluster | null;
-  /** Why there is no configuration, for the reader. */
+  /** Why the configuration could not be read. */
   readonly configurationError: string | null;
-  /** Whether the members hold the same keys, as they told. */
+  /** The result of the members' consistency check. */
   readonly comparison: Comparison;
   /**
-   * The node with which the quorum would go. Null when there is none, and when there are too few voters to survive the
-   * loss of any.
+   * The node whose failure would lose quorum. Null if there is none, or if there are too few voters to tolerate any
+   * failure.
    */
   readonly criticalNode: CriticalNode | null;
-  /** The pod that restores the archive with which the cluster begins; null when there is none. */
+  /** The pod that restores the bootstrap archive; null if there is none. */
   readonly restorer: RestorerView | null;
   readonly pdb: { readonly minAvailable: number; readonly disruptionsAllowed: number } | null;
-  /** The objects that the API server refuses to write, as far as is known. */
+  /** The objects that the API server is known to refuse. */
   readonly refused: readonly RefusedWrite[];
   /** The actions whose last attempt did not succeed. */
   readonly blocked: readonly BlockedAction[];
-  /** Whether the namespace is being deleted: then nothing is created, and nothing waits for a quorum. */
+  /** Whether the namespace is being deleted. If so, the operator creates nothing and does not wait for quorum. */
   readonly isNamespaceTerminating: boolean;
-  /** Another cluster that is taking the operator's image now, or is not well after that: this one waits its turn. */
+  /**
+   * Another cluster that is upgrading to the operator's image, or is unhealthy after doing so. This cluster waits for
+   * it.
+   */
   readonly rollingElsewhere: string | null;
 } & MonitoringContext;
 
@@ -76,60 +79,63 @@ export type BlockedAction = {
 };
 
 /**
- * The result of the members' comparison. After a compaction the leader compares the hashes of all keys. A member that
- * differs from a quorum is marked (alarm CORRUPT), and from then on all members refuse writes.
+ * The result of the consistency check. After a compaction, the leader compares the members' hashes of all keys. A
+ * member that differs from the majority gets a CORRUPT alarm, and all members then reject writes.
  */
 export type Comparison =
-  /** No member of the cluster answers, or they are of a version that compares nothing. */
+  /** No member responds, or their version has no consistency check. */
   | { readonly kind: 'NotTold' }
-  /** No member is marked. */
+  /** No member has an alarm. */
   | { readonly kind: 'Equal' }
   | {
       readonly kind: 'Differs';
-      /** Names of the members that are marked. */
+      /** The names of the members with an alarm. */
       readonly members: readonly string[];
-      /** Whether a quorum holds the same keys. If not, nobody knows whose keys are wrong. */
+      /** Whether a majority has the same data. If not, it is unknown which members are corrupt. */
       readonly isDecided: boolean;
     };
 
-/** The kinds that the operators of Prometheus and Grafana have brought, and the alerts that the chart has. */
+/** Which Prometheus and Grafana CRDs are installed, and whether the Helm chart provides alerts. */
 export type MonitoringContext = {
   readonly hasPodMonitors: boolean;
   readonly hasPrometheusRules: boolean;
   readonly hasGrafanaDashboards: boolean;
   /**
-   * Whether the chart brings alerts about the members of all clusters. A cluster that leaves them to Auto then brings
-   * none, or all would be told twice.
+   * Whether the chart provides member alerts for all clusters. If so, `Auto` creates no per-cluster alerts, which would
+   * be duplicates.
    */
   readonly chartBringsAlerts: boolean;
 };
 
 export type RestorerView =
-  /** Its command does not run yet. */
+  /** The command has not started yet. */
   | { readonly kind: 'Starting' }
   | { readonly kind: 'Restoring' }
-  /** The restore has failed more than once, or cannot start. `problem` is in the words of the command, or of Kubernetes. */
+  /** The restore has failed more than once or cannot start. `problem` comes from the command or from Kubernetes. */
   | { readonly kind: 'Failed'; readonly problem: string }
-  /** Founders can fetch the snapshot at this URL, which is another one for each pod: another pod may serve other bytes. */
+  /**
+   * The initial members can fetch the snapshot from this URL. It is unique per pod, because pods may serve different
+   * data.
+   */
   | { readonly kind: 'Serving'; readonly url: string };
 
 export type SetView = {
   readonly uid: string;
   readonly resourceVersion: string;
   readonly replicas: number;
-  /** The value of `spec.ordinals.start`, which is not 0 only while all but one member are kept stopped. */
+  /** The value of `spec.ordinals.start`. It is nonzero only while a single member runs alone. */
   readonly start: number;
   /** The template's hash, from the annotation in its pod template. */
   readonly templateHash: string | null;
-  /** When `kubectl rollout restart` was last asked for; null for never. */
+  /** The time of the last `kubectl rollout restart`; null if there was none. */
   readonly restartedAt: string | null;
-  /** The snapshot that the pods begin with which it makes; null for none. */
+  /** The snapshot that new pods restore; null for none. */
   readonly snapshot: string | null;
-  /** Whether its controller has seen its present generation, so that a pod made from now on has this template. */
+  /** Whether the controller has observed the current generation, so that new pods use this template. */
   readonly isObserved: boolean;
-  /** The uid of the RaftCluster that controls it; null when none does. */
+  /** The UID of the controlling RaftCluster; null if there is none. */
   readonly ownerUid: string | null;
-  /** The uid of the RaftCluster that has made it, which its claim template keeps for ever. */
+  /** The UID of the RaftCluster that created it, as recorded in the immutable claim template. */
   readonly madeForUid: string | null;
   readonly isTerminating: boolean;
 };
@@ -137,32 +143,32 @@ export type SetView = {
 export type Slot = {
   readonly set: SetName;
   readonly ordinal: number;
-  /** The name of the pod and of the member in it, as NAME-0 or NAME-read-0. */
+  /** The name of the pod and its member, such as NAME-0 or NAME-read-0. */
   readonly name: string;
   /** The member's address in the configuration: HOST:PORT, under the headless Service. */
   readonly peerAddress: string;
   readonly pod: PodView | null;
   readonly volume: VolumeView | null;
-  /** What the member in the pod says of itself; null without a pod that could be asked. */
+  /** The member's own report; null if there is no pod to query. */
   readonly report: MemberReport | null;
-  /** What Kubernetes warns of, where it has not started the pod, or not made it. */
+  /** The Kubernetes warning that explains why the pod was not created or started. */
   readonly warning?: string;
 };
 
 export type MemberReport =
   | { readonly kind: 'Answered'; readonly status: ApiStatus }
-  /** The member does not answer. `isOpening`: it is alive, and says on its health port that it still opens its data. */
+  /** The member does not respond. `isOpening`: its health port reports that it is still opening its data. */
   | { readonly kind: 'Unreachable'; readonly error: string; readonly isOpening?: true };
 
 export type PodView = {
   readonly name: string;
   readonly uid: string;
   readonly resourceVersion: string;
-  /** The uid of the StatefulSet that controls it, which may be gone; null when none does. */
+  /** The UID of the controlling StatefulSet, which may no longer exist; null if there is none. */
   readonly setUid: string | null;
-  /** The hash of the template that it was made from. When it is not the desired one, the pod is outdated. */
+  /** The hash of the pod's template. The pod is outdated if this differs from the desired hash. */
   readonly templateHash: string | null;
-  /** The last `kubectl rollout restart` that it has had; null for none. */
+  /** The last `kubectl rollout restart` that the pod reflects; null for none. */
   readonly restartedAt: string | null;
   /** The image that the operator requested for the member. */
   readonly image: string | null;
@@ -174,27 +180,27 @@ export type PodView = {
   readonly isReady: boolean;
   readonly readyChangedMs: number | null;
   readonly createdMs: number;
-  /** The time by which it should have been gone; null unless it is being deleted. */
+  /** The deadline for the pod to terminate; null unless it is being deleted. */
   readonly deletionDueMs: number | null;
-  /** Why the member's container waits, such as ImagePullBackOff or CrashLoopBackOff; null when it does not. */
+  /** Why the member's container is waiting, such as ImagePullBackOff or CrashLoopBackOff; null if it is not. */
   readonly waitingReason: string | null;
-  /** The scheduler's words when it finds no node; null otherwise. */
+  /** The scheduler's message if the pod is unschedulable; null otherwise. */
   readonly unschedulable: string | null;
   readonly node: NodeView | null;
   /** `voter` or `learner` as the PodDisruptionBudget counts it; null on a new pod. */
   readonly roleLabel: string | null;
-  /** The snapshot that was put into it to begin with, as into the pods of founders alone; null for none. */
+  /** The snapshot that the pod restores; null for none. Only initial members have one. */
   readonly snapshot: string | null;
-  /** What that holds, as far as it is known. */
+  /** The contents of that snapshot, if known. */
   readonly fetched: FetchedSnapshot | null;
 };
 
-/** A node with which the quorum would go. */
+/** A node whose failure would lose quorum. */
 export type CriticalNode = {
   readonly name: string;
-  /** Names of the voters that run there. */
+  /** The names of the voters on this node. */
   readonly voters: readonly string[];
-  /** For each of them, names of the nodes that could take it, if they have room. */
+  /** For each voter, the nodes that could run it if they have capacity. */
   readonly ways: Readonly<Record<string, readonly string[]>>;
 };
 
@@ -206,29 +212,29 @@ export type NodeView = {
   readonly exists: boolean;
   readonly isReady: boolean;
   /**
-   * Whether its owner says that nothing runs there, by the taint node.kubernetes.io/out-of-service, and nothing speaks
-   * against that: a node that is ready runs its pods, whatever its taints.
+   * Whether the node has the node.kubernetes.io/out-of-service taint and is not ready. A ready node runs its pods
+   * regardless of its taints.
    */
   readonly isOutOfService: boolean;
-  /** Whether the node is cordoned, or marked by whoever takes nodes away: its pods are about to be evicted. */
+  /** Whether the node is cordoned or tainted for removal, so that its pods are about to be evicted. */
   readonly isCordoned: boolean;
 };
 
-/** Where the disk of a volume is. */
+/** The location of a volume's disk. */
 export type Disk =
-  /** The disk is not made yet, or the operator may not read PersistentVolumes. */
+  /** The disk is not provisioned yet, or the operator may not read PersistentVolumes. */
   | { readonly kind: 'NotKnown' }
-  /** The disk can be attached by any node, or by any of its zone. */
+  /** Any node, or any node in the disk's zone, can attach the disk. */
   | { readonly kind: 'OnNetwork' }
   | {
       readonly kind: 'InNode';
       readonly node: string;
-      /** Whether the disk's node is missing or out of service; said only while the volume's pod has no node. */
+      /** Whether the disk's node is missing or out of service. Reported only while the volume's pod is unscheduled. */
       readonly isNodeGone: boolean;
     };
 
 export type VolumeView = {
-  /** The name of the PersistentVolumeClaim, as data-NAME-0. */
+  /** The name of the PersistentVolumeClaim, such as data-NAME-0. */
   readonly name: string;
   readonly uid: string;
   readonly resourceVersion: string;
@@ -238,79 +244,82 @@ export type VolumeView = {
   readonly requestedBytes: number;
   readonly capacityBytes: number | null;
   /**
-   * Since when the claim's status has had FileSystemResizePending: its disk has grown, and its file system has not. A kubelet
-   * mends that by itself where it can, while the pod runs.
+   * Since when the claim has had FileSystemResizePending: the disk has expanded, but the file system has not. Where
+   * supported, the kubelet resizes it while the pod runs.
    */
   readonly resizePendingSinceMs: number | null;
-  /** Whether the storage says that it cannot give as much as the claim asks for. */
+  /** Whether the storage reports that it cannot provide the requested size. */
   readonly hasGrowthFailed: boolean;
   readonly canExpand: boolean;
   readonly isTerminating: boolean;
-  /** Whether the volume is kept for its user after its member was removed: it is never used again, nor destroyed. */
+  /** Whether the volume is retained after its member was removed. Such a volume is never reused or deleted. */
   readonly isReleased: boolean;
-  /** Whether Argo CD is told, by the operator or by its user, what to do with it. */
+  /** Whether the operator or the user has set Argo CD options on the volume. */
   readonly hasArgoCdProtection: boolean;
   readonly disk: Disk;
-  /** Annotations by which a volume may be known, and destroyed: docs/internals/operator-contract.md, "Deleting a member's data". */
+  /**
+   * The annotations that identify a volume for deletion. See docs/internals/operator-contract.md, "Deleting a member's
+   * data".
+   */
   readonly incarnation: string | null;
   readonly clusterId: string | null;
   readonly memberId: number | null;
-  /** NAMESPACE/NAME of the RaftCluster in which it was marked; null when nobody has said. */
+  /** NAMESPACE/NAME of the RaftCluster that marked the volume; null if not recorded. */
   readonly home: string | null;
-  /** A digest of the `bootstrap.restore` that its cluster has begun with; null when that began empty, or nobody has said. */
+  /** A digest of the cluster's `bootstrap.restore`; null if the cluster started empty or it is not recorded. */
   readonly restoredFrom: string | null;
   /**
-   * The uid of the RaftCluster for which the volume was made. The volume of another one is adopted or left, never
+   * The UID of the RaftCluster that the volume was created for. Other clusters' volumes may be adopted, but never
    * wiped.
    */
   readonly ownerUid: string | null;
 };
 
-/** A run of a backup: a RaftBackup, and how far the Job has come that does it. */
+/** A backup run: a RaftBackup and the progress of its Job. */
 export type BackupRun = {
   readonly name: string;
   readonly uid: string;
   readonly resourceVersion: string;
   readonly createdMs: number;
-  /** The time of the schedule that the operator made it for; null when a user has made it. */
+  /** The scheduled time; null if a user created the run. */
   readonly dueMs: number | null;
   readonly isOwned: boolean;
   readonly isTerminating: boolean;
   readonly status: RaftBackupStatus;
   readonly job: BackupJob | null;
-  /** Why there is no Job, when the API server has refused it. */
+  /** Set if the API server refused to create the Job. */
   readonly refused: RefusedJob | null;
 };
 
 export type RefusedJob = {
-  /** The words of the API server. */
+  /** The API server's message. */
   readonly words: string;
-  /** Whether its name is that of somebody else's Job, so that trying again helps nobody. */
+  /** Whether an unrelated Job has the same name, so that retrying is pointless. */
   readonly isNameTaken: boolean;
   readonly sinceMs: number;
   readonly triedMs: number;
 };
 
-/** `quorate backup run` in a pod. Others may live in that pod, as the proxy of a service mesh does, and never end. */
+/** A Job that runs `quorate backup run`. Its pod may have sidecars that never exit, such as a service mesh proxy. */
 export type BackupJob = {
   readonly uid: string;
   readonly createdMs: number;
-  /** How it ended: as its program did, whatever else its pod still does. */
+  /** The command's outcome, regardless of any sidecars. */
   readonly outcome: 'Complete' | 'Failed' | null;
-  /** Whether a pod of it still runs or shall start. */
+  /** Whether a pod is running or about to start. */
   readonly isActive: boolean;
-  /** Whether the program has run in its newest pod. */
+  /** Whether the command has started in the newest pod. */
   readonly hasStarted: boolean;
-  /** Since when its newest pod has been there; without any the Job itself. */
+  /** The creation time of the newest pod, or of the Job if it has no pod. */
   readonly startingSinceMs: number;
-  /** The uid of that pod, or else of the Job. */
+  /** The UID of the newest pod, or else of the Job. */
   readonly newestUid: string;
-  /** What the last program said that has ended. */
+  /** The termination message of the last command that exited. */
   readonly terminationMessage: string | null;
-  /** Its last words, where they are a report of success. */
+  /** The parsed termination message of a successful command. */
   readonly report: BackupReport | null;
-  /** Why its pod does not start, in the words of Kubernetes. */
+  /** Why the pod does not start, as reported by Kubernetes. */
   readonly waitingFor: string | null;
-  /** Why Kubernetes has given it up. */
+  /** Why Kubernetes marked the Job as failed. */
   readonly givenUpFor: string | null;
 };

@@ -1,4 +1,4 @@
-/** Reads RaftUsers as the API server hands them out. */
+/** RaftUsers as returned by the API server. */
 import { apiVersion } from '../api/types.ts';
 import { type RaftUserSpec, type RaftUserStatus, userKindName, userPlural } from '../api/user.ts';
 import type { Kind, KubeObject } from '../kube/types.ts';

@@ -1,4 +1,4 @@
-/** Takes from claims and StatefulSets what decisions are made from. */
+/** Extracts the claim and StatefulSet fields that decisions depend on. */
 
 import { annotations, argoCdProtection, labels } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';

@@ -1,6 +1,7 @@
 /**
- * Reads what Kubernetes warns of when an object does not come: a Secret that is not there, a quota, a policy that refuses a pod. Only
- * events say so. There are too many of them for a cache, so those of one object are read when it is missed.
+ * Reads the Kubernetes warnings that explain a missing object, such as a missing Secret, a quota or a policy that
+ * rejects a pod. Only events carry this information. There are too many to cache, so they are read on demand per
+ * object.
  */
 import { stableMessage } from '../api/stable-message.ts';
 import { isKubeError } from '../kube/errors.ts';
@@ -9,14 +10,14 @@ import type { Clock, KubeApi, Stored } from '../kube/types.ts';
 
 export type Warned = {
   readonly namespace: string;
-  /** An object by its uid, or all ReplicaSets there, whose names are not known. */
+  /** Selects one object by UID, or all ReplicaSets in the namespace, whose names are unknown. */
   readonly by: { readonly uid: string } | 'ReplicaSets';
 };
 
-/** The warnings that are still given, the oldest first, so that the first one stays the same. */
+/** The current warnings, oldest first, so that the first one is stable. */
 export type WarningsOf = (object: Warned) => Promise<readonly string[]>;
 
-/** How long an answer is good: passes come faster while something is missed. */
+/** How long a result is cached. Reconciliations are more frequent while an object is missing. */
 const GOOD_FOR_MS = 10_000;
 /** Kubernetes retries, and repeats its warning, at least this often: the StatefulSet controller backs off for up to 1,000 s. */
 const GIVEN_WITHIN_MS = 20 * 60_000;
@@ -43,7 +44,7 @@ export class Warnings {
     return notes;
   };
 
-  /** None where events may not be read, or not now: a pass must not fail for want of an explanation. */
+  /** Returns no warnings if events cannot be read. A missing explanation must not fail a reconciliation. */
   async #read(namespace: string, fieldSelector: string, nowMs: number): Promise<readonly string[]> {
     try {
       const { items } = await this.#api.list(eventKind, { namespace, fieldSelector });

@@ -1,4 +1,4 @@
-/** The Secret with the token that administrative calls to the members must carry, and how pods get it. */
+/** The Secret that holds the admin token, and its pod mounts. */
 import { adminTokenSecret } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { Pod, Secret } from '../kube/kinds.ts';

@@ -1,4 +1,6 @@
-/** What a pod needs to reach the place where backups lie: volumes, variables, and arguments of `quorate backup`. */
+/**
+ * The volumes, environment variables and `quorate backup` arguments that a pod needs to reach the backup destination.
+ */
 import { addressOf, type BackupLocation, namedLocation } from '../api/backup-destination.ts';
 import type { Pod } from '../kube/kinds.ts';
 
@@ -9,17 +11,17 @@ export type DestinationParts = {
   readonly volumes: NonNullable<PodSpec['volumes']>;
   readonly mounts: NonNullable<Container['volumeMounts']>;
   readonly env: NonNullable<Container['env']>;
-  /** Secrets whose keys are variables, each of which may be missing. */
+  /** Secrets whose keys become optional environment variables. */
   readonly envFrom: NonNullable<Container['envFrom']>;
-  /** For `--to` of `run` and `follow`, and for `--from` of all others. */
+  /** The `--to` value for `run` and `follow`, and the `--from` value for all other commands. */
   readonly address: string;
-  /** For every command of `quorate backup`. */
+  /** The arguments for every `quorate backup` command. */
   readonly storeArguments: readonly string[];
-  /** For those that read or write the content of backups: `run`, `follow`, `verify` and `restore`. */
+  /** The arguments for commands that read or write backup data: `run`, `follow`, `verify` and `restore`. */
   readonly keyArguments: readonly string[];
 };
 
-/** A path that no mount of a user's can have. */
+/** A reserved path that cannot collide with a user's mount. */
 const backupsPath = '/data/backups';
 const keysPath = '/etc/quorate/backup-keys';
 

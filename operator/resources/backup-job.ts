@@ -1,4 +1,4 @@
-/** The objects of one run of a backup: the RaftBackup that a schedule asks for, and the Job that does it. */
+/** The objects of one backup run: the scheduled RaftBackup and its Job. */
 import type { BackupSpec } from '../api/backup.ts';
 import { backupKindName } from '../api/backup.ts';
 import { annotations, labels } from '../api/names.ts';
@@ -11,7 +11,7 @@ import { commandPodMeta } from './command-pod.ts';
 import { logArchiverLabels } from './log-archiver.ts';
 
 const DAY_SECONDS = 86_400;
-/** With growing pauses these take five minutes: as long as a rollout, or a bucket that is away for a moment. */
+/** With backoff, the retries span five minutes, which covers a rollout or a brief bucket outage. */
 const RETRIES = 5;
 
 export function scheduledBackup(
@@ -28,7 +28,7 @@ export function scheduledBackup(
   };
 }
 
-/** @param run the RaftBackup, which the Job goes with */
+/** @param run the RaftBackup that owns the Job */
 export function backupJob(
   cluster: RaftCluster,
   backup: BackupSpec,
@@ -48,7 +48,7 @@ export function backupJob(
     spec: {
       backoffLimit: RETRIES,
       activeDeadlineSeconds: DAY_SECONDS,
-      // What it said is in the RaftBackup by then; until then its log can be read.
+      // The RaftBackup has the result by then. Until then, the Job's log is available.
       ttlSecondsAfterFinished: DAY_SECONDS,
       template: {
         metadata: commandPodMeta(cluster, {
@@ -67,7 +67,7 @@ export function backupJob(
               'run',
               `--keep=${backup.keep}`,
               '--report-file=/dev/termination-log',
-              // Longer than it takes to elect a leader, or to restart a member.
+              // Longer than a leader election or a member restart.
               '--timeout=60s',
             ],
             cluster.status.leader,
@@ -78,7 +78,9 @@ export function backupJob(
   };
 }
 
-/** Where a pod runs that uses the place of backups: a volume may let only one node have it, and the log's archiver has it all the time. */
+/**
+ * Colocates a pod with the log archiver. A destination volume may attach to only one node, and the archiver holds it.
+ */
 export function besideArchiver(cluster: RaftCluster, backup: BackupSpec): Pick<NonNullable<Pod['spec']>, 'affinity'> {
   if (!backup.continuous || backup.destination.volume === undefined) return {};
   const labelSelector = { matchLabels: logArchiverLabels(cluster) };

@@ -1,4 +1,4 @@
-/** A pod that reads from the members and writes to where backups lie. It is the only one that holds the key to both. */
+/** A pod that reads from the members and writes to the backup destination. No other pod has credentials for both. */
 import type { BackupSpec } from '../api/backup.ts';
 import * as names from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
@@ -14,18 +14,20 @@ type PodSpec = NonNullable<Pod['spec']>;
 type Volume = NonNullable<PodSpec['volumes']>[number];
 type Mount = NonNullable<Container['volumeMounts']>[number];
 
-/** Where a pod unpacks what backups hold. */
+/** The directory in which a pod unpacks backups. */
 export const scratch: Mount = { name: 'quorate-scratch', mountPath: '/data/scratch' };
 
-/** The whole store is unpacked there, and a pod that needs more than a member has is stopped before the node's disk is full. */
+/**
+ * Holds the whole store. The size limit stops a pod that outgrows a member's volume before it fills the node's disk.
+ */
 export function scratchVolume({ spec, status }: RaftCluster): Volume {
   return { name: scratch.name, emptyDir: { sizeLimit: status.volumeSize ?? spec.storage.size } };
 }
 
 /**
- * @param command of `quorate backup`, with its own arguments
- * @param leader the pod that is asked last, because it has enough to do. A pod that stays has none: it would be made anew after
- *   each election
+ * @param command the `quorate backup` subcommand and its arguments
+ * @param leader the pod to contact last, because it is the busiest. Omit it for a long-running pod, which would
+ * otherwise be recreated after every election.
  */
 export function backupPod(
   cluster: RaftCluster,
@@ -54,12 +56,12 @@ export function backupPod(
   return { ...spec, serviceAccountName: backupAccountOf(cluster, backup) };
 }
 
-/** The name of the account as which pods reach the place of backups. */
+/** The name of the ServiceAccount that accesses the backup destination. */
 export function backupAccountOf(cluster: RaftCluster, { serviceAccountName }: BackupSpec): string {
   return serviceAccountName ?? names.backupAccount(cluster.metadata.name);
 }
 
-/** Without any right. It is there for stores that know pods by their account, and for those who read audit logs. */
+/** Has no RBAC permissions. It identifies the pods to object stores and in audit logs. */
 export function backupAccount(cluster: RaftCluster): ServiceAccount {
   return {
     apiVersion: 'v1',
@@ -69,7 +71,7 @@ export function backupAccount(cluster: RaftCluster): ServiceAccount {
   };
 }
 
-/** How the members are reached: their addresses, the token, and of certificates what is needed to be let in. */
+/** The addresses, token and certificates that a pod needs to connect to the members. */
 export function memberParts(
   cluster: RaftCluster,
   leader: string | undefined,

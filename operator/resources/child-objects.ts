@@ -1,6 +1,4 @@
-/**
- * All objects that the operator applies for a RaftCluster. Pods, PersistentVolumeClaims and Secrets are made elsewhere.
- */
+/** All objects that the operator applies for a RaftCluster. Pods, claims and Secrets are created elsewhere. */
 import { needsArchive } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
 import type { DesiredState } from '../decide/types.ts';
@@ -27,11 +25,11 @@ import { statefulSet } from './stateful-set.ts';
 import type { ChildObject, ResourceContext } from './types.ts';
 
 /**
- * Every object that should exist, in the order in which to apply them: what the pods need comes before the
- * StatefulSets. An object of `prunedKinds` that the cluster owns and that is not in this list should be deleted.
+ * The desired objects in apply order: the pods' dependencies come before the StatefulSets. An owned object of
+ * `prunedKinds` that is not in this list should be deleted.
  *
- * Each StatefulSet keeps the `replicas` of the live one. Apply it with the resourceVersion that `context` was read at;
- * otherwise an apply that arrives late reverts a `ScaleSet` act.
+ * Each StatefulSet keeps the `replicas` of the live one. Apply it with the resourceVersion that `context` was read at,
+ * because a late apply would otherwise revert a `ScaleSet` action.
  */
 export function childObjects(
   cluster: RaftCluster,

@@ -23,10 +23,10 @@ export type QuorateCommand = {
 };
 
 /**
- * Labels and annotations of such a pod. Those of the members' pods are among them: a service mesh, say, is told by these to leave
- * a pod alone, or to end with it.
+ * The labels and annotations of such a pod. They include those of the member pods, which may, for example, tell a
+ * service mesh to skip the pod or to exit with it.
  *
- * @param labels by which the operator knows the pod
+ * @param labels the labels by which the operator identifies the pod
  */
 export function commandPodMeta(
   { spec: { podTemplate } }: RaftCluster,
@@ -36,8 +36,8 @@ export function commandPodMeta(
 }
 
 /**
- * How long such a pod stays with a node that does not answer. Members get Kubernetes' five minutes, since their data is there; this
- * one can do its work anywhere, and others wait for it.
+ * How long such a pod tolerates an unresponsive node. Members keep the Kubernetes default of five minutes because their
+ * data is there. This pod can run anywhere, and other work waits for it.
  */
 const soonElsewhere = ['not-ready', 'unreachable'].map((taint) => ({
   key: `node.kubernetes.io/${taint}`,

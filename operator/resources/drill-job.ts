@@ -1,7 +1,7 @@
 /**
- * The Job of `kubectl quorate drill`: writers beside the members, who go on and end by themselves whatever becomes of the one who has
- * asked for them. Where there are backups, the newest is restored first, in the pod's own folder: nothing is broken that could
- * not be had back.
+ * The Job of `kubectl quorate drill`: writers that run next to the members and finish on their own, even if the CLI
+ * exits. If the cluster has backups, the Job first restores the newest one inside its pod, so that the drill never
+ * disrupts a cluster that cannot be restored.
  */
 import { labels } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
@@ -16,19 +16,19 @@ import type { Container } from './quorate-container.ts';
 type PodSpec = NonNullable<Pod['spec']>;
 
 export type DrillRequest = {
-  /** Of the Job. */
+  /** The name of the Job. */
   readonly name: string;
   readonly forMs: number;
-  /** A Secret with the keys `username` and `password`, where the cluster has users. */
+  /** A Secret with the keys `username` and `password`, if the cluster has users. */
   readonly userSecretName: string | null;
 };
 
-/** The container that restores the newest backup to a file, and the one that makes a member's folder of it. */
+/** The containers that restore the newest backup to a file and then build a data directory from it. */
 export const restoringContainers = ['fetch-backup', 'restore-backup'] as const;
 
-/** For what comes before and after the writing: the restore of a backup, and the comparison of all keys. */
+/** The time allowed for restoring a backup before the writes and comparing all keys afterward. */
 const DAY_SECONDS = 86_400;
-/** What the Job has said can be read for so long by whoever has lost it. */
+/** How long the Job's output stays available to a user who was disconnected. */
 const KEPT_SECONDS = 600;
 
 const userDirectory = '/etc/quorate/user';
@@ -55,7 +55,7 @@ export function drillJob(cluster: RaftCluster, image: string, { name, forMs, use
       ownerReferences: [{ apiVersion, kind, name: metadata.name, uid: metadata.uid }],
     },
     spec: {
-      // A second try would begin in the middle of what broke the first.
+      // A retry would start in the middle of the fault that ended the first attempt.
       backoffLimit: 0,
       activeDeadlineSeconds: DAY_SECONDS + Math.ceil(forMs / 1000),
       ttlSecondsAfterFinished: KEPT_SECONDS,
@@ -104,7 +104,7 @@ function withRestore(cluster: RaftCluster, pod: PodSpec): PodSpec {
   };
 }
 
-/** The log is played into a store, that is written to a file, and a member's folder is made of it: each as large as a volume at most. */
+/** Space for the replayed store, its snapshot file and the data directory. Each is at most the size of a volume. */
 function room({ spec, status }: RaftCluster): string {
   return String(3 * quantityValue(status.volumeSize ?? spec.storage.size)!);
 }

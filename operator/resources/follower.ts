@@ -1,4 +1,6 @@
-/** What `spec.bootstrap.follow` asks for: one pod that has the cluster follow another one, or an etcd, and take over from it. */
+/**
+ * Implements `spec.bootstrap.follow`: one pod that replicates a Quorate or etcd cluster and performs the switchover.
+ */
 import { type SourceToFollow, sourceToFollow } from '../api/follow.ts';
 import { labels, follower as nameOf } from '../api/names.ts';
 import type { RaftCluster } from '../api/types.ts';
@@ -16,13 +18,13 @@ const MODES: Readonly<Record<SourceToFollow['mode'], readonly string[]>> = {
 };
 const credentials = 'quorate-source';
 
-/** Null for a cluster that follows none, or has taken over. */
+/** Null if the cluster has no source or has completed its switchover. */
 export function follower(cluster: RaftCluster, { image }: Pick<DesiredState, 'image'>): Deployment | null {
   const source = sourceToFollow(cluster);
   if (source === null) return null;
   const { endpoints, mode, secretName } = source;
-  // A small source is taken over from within a second. Unless it was written down before whom the cluster follows, nobody could tell it
-  // from a cluster with keys of its own.
+  // A switchover from a small source takes under a second. Unless the source is recorded first, the result would be
+  // indistinguishable from a cluster that had its own keys.
   const isWrittenDown = cluster.status.follow !== undefined;
   const members = memberParts(cluster, undefined);
   const secret =
@@ -42,9 +44,9 @@ export function follower(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
       ...secret.map(({ name }) => ({ name, mountPath: paths.source, readOnly: true })),
     ],
   });
-  // Two would disturb each other in the middle of a switch.
+  // Two followers would interfere with each other during a switchover.
   return singlePodDeployment(cluster, nameOf(cluster.metadata.name), {
-    // It lacks the label `cluster`, by which Services find members.
+    // Omit the `cluster` label, which the Services use to select members.
     labels: { [labels.name]: 'quorate-follower', [labels.instance]: cluster.metadata.name, [labels.task]: 'follow' },
     scratchVolumeName: scratch.name,
     spec: withMemberAccount(cluster, spec),

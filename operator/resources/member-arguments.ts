@@ -15,7 +15,7 @@ export const paths = {
   adminToken: '/etc/quorate/admin',
   peerTls: '/etc/quorate/peer-tls',
   clientTls: '/etc/quorate/client-tls',
-  /** What the cluster that is followed asks for. */
+  /** The credentials for the source cluster of a standby. */
   source: '/etc/quorate/source',
 } as const;
 
@@ -41,10 +41,9 @@ export const podVariables: NonNullable<NonNullable<Pod['spec']>['containers'][nu
 ];
 
 /**
- * The secret part of the URL of a member's preStop hook. A call to that URL makes the member not ready, so clients that
- * reach the health port must not be able to guess it; only those who may read the objects of the namespace know it.
- * The key is derived from the uid of the RaftCluster that has made the pods, so that it never changes and needs no Secret of its
- * own.
+ * The secret part of the URL of a member's preStop hook. Calling that URL makes the member unready, so clients that
+ * reach the health port must not be able to guess it. Learning it requires read access to the namespace's objects. The
+ * key is derived from the UID of the RaftCluster that created the pods, so it never changes and needs no Secret.
  */
 export function prestopKey({ metadata, status }: RaftCluster): string {
   return hashOf({ prestop: status.adoptedUID ?? metadata.uid });
@@ -94,7 +93,7 @@ function settings({ config, storage }: RaftClusterSpec): Readonly<Record<string,
     'max-log-size': size(maxLog),
     'log-tail-size': size(maxLog / 4),
     'min-free-space': size(minFree),
-    // Higher than min-free-space: with one threshold, writes would be refused and accepted in turns around it.
+    // Higher than min-free-space, because a single threshold would make writes flap between rejected and accepted.
     'resume-free-space': size(minFree * 1.5),
     'snapshot-rate': size(bytes(config.snapshotBytesPerSecond)),
     'auto-compaction-retention': `${config.autoCompactionRetentionMinutes}m`,
@@ -103,8 +102,8 @@ function settings({ config, storage }: RaftClusterSpec): Readonly<Record<string,
 }
 
 /**
- * What members keep of their log for an archive. It is a variable and no argument, because members of an image that has
- * no such setting would not start with the argument.
+ * How much log the members retain for archiving. This is an environment variable, because an older image would reject
+ * an unknown flag.
  */
 export function logArchiveVariable({ backup, storage }: RaftClusterSpec): typeof podVariables {
   if (backup?.continuous !== true) return [];
@@ -140,7 +139,7 @@ function tls({ tls: { peer, client } }: RaftClusterSpec): Readonly<Record<string
 
 const MIB = 2 ** 20;
 
-/** Throws Error only for a mistake of ours: the schema of the CRD has already checked each quantity. */
+/** Throws only on a bug, because the CRD schema has already validated every quantity. */
 function bytes(quantity: string): number {
   const value = quantityValue(quantity);
   if (value === null) throw new Error(`${quantity} is not a valid quantity`);

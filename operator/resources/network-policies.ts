@@ -1,7 +1,7 @@
 /**
- * Who may call the pods of a cluster, where `spec.networkPolicy` asks for it. Policies add up: what is named here passes
- * whatever another policy of the namespace closes, and whoever else shall pass gets another policy. Calls that pods make are
- * left as others have them: only users know where their backups lie, and what their sidecars call.
+ * The ingress policies for `spec.networkPolicy`. Policies are additive: this traffic is allowed regardless of other
+ * policies in the namespace, and users can allow more with their own policies. Egress is not restricted, because only
+ * users know where their backups go and what their sidecars connect to.
  */
 import {
   labels,
@@ -19,8 +19,8 @@ type Rule = NonNullable<NonNullable<NetworkPolicy['spec']>['ingress']>[number];
 type Peer = NonNullable<Rule['from']>[number];
 
 /**
- * @param operatorNamespace where the pods of the operator are
- * @param archiver the Deployment that archives the log; null when there is none
+ * @param operatorNamespace the namespace of the operator's pods
+ * @param archiver the log archiver's Deployment; null if there is none
  */
 export function networkPolicies(
   cluster: RaftCluster,
@@ -45,14 +45,14 @@ export function networkPolicies(
   };
   return [
     policy(cluster, metadata.name, ofCluster, [
-      // Members call this port, too: `quorate` under `kubectl exec` may ask any of them.
+      // Members use this port too, because `quorate` under `kubectl exec` may contact any of them.
       {
         from: [members, commands, operator, ...(spec.networkPolicy.clientsFrom as readonly Peer[])],
         ports: [tcp(ports.client)],
       },
-      // Founders fetch a restored snapshot on the same port, from a pod that has the label of the cluster.
+      // Initial members fetch a restored snapshot on the same port, from a pod with the cluster's label.
       { from: [members], ports: [tcp(ports.peer)] },
-      // From everywhere: it only tells, and a kubelet or a Prometheus that were forgotten would take members away, or their alerts.
+      // Open to all: the port only reports status, and blocking a kubelet or Prometheus would break members or alerts.
       { ports: [tcp(ports.health)] },
     ]),
     ...(archiver === null

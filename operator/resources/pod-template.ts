@@ -35,14 +35,14 @@ type Volume = NonNullable<PodSpec['volumes']>[number];
 type TemplateState = Pick<DesiredState, 'image'>;
 
 /**
- * The hash that each pod carries as an annotation; a pod with a different hash is outdated and will be restarted. The
- * hash leaves out what is not worth a restart: the parts for a restore, which only founding members need, settings
- * derived from the volume's size, which a member picks up at its next restart, and what only `kubectl exec` reads.
+ * The hash in each pod's annotation. A pod with a different hash is outdated and will be restarted. The hash omits
+ * whatever does not justify a restart: the restore configuration, which only initial members need; settings derived
+ * from the volume size, which apply at the next restart; and variables that only `kubectl exec` reads.
  */
 export function templateHash(cluster: RaftCluster, desired: TemplateState, set: names.SetName): string {
   const storage = { ...cluster.spec.storage, size: '1Gi' };
   const resized = { ...cluster, spec: { ...cluster.spec, storage } };
-  // Clusters exist whose hashes were made with this variable, so the hash goes on having it.
+  // Existing clusters have hashes that include this variable, so it must stay in the hash.
   return hashOf(templateWith(resized, desired, set, nothingToRestore, [endpointsVariable(cluster, 'localhost')]));
 }
 
@@ -143,7 +143,7 @@ function memberContainer(
   };
 }
 
-/** It has the user's variables and mounts, too: the server may have a certificate of the user's own authority, or be behind a proxy. */
+/** Includes the user's variables and mounts, because the server may use a private CA or be behind a proxy. */
 function fetchContainer(
   cluster: RaftCluster,
   image: string,
@@ -155,22 +155,22 @@ function fetchContainer(
     ...quorateContainer(cluster, image),
     name: fetchContainerName,
     args: [...args],
-    // What it has fetched reaches the status so. An image that does not know the variable goes without.
+    // This is how the fetch report reaches the status. An older image ignores the variable.
     env: [...podVariables, { name: 'QUORATE_REPORT_FILE', value: '/dev/termination-log' }, ...(given.env as Variables)],
     resources: resources as NonNullable<Container['resources']>,
     volumeMounts: [...restoreMounts, ...mounts, ...(given.volumeMounts as NonNullable<Container['volumeMounts']>)],
   };
 }
 
-/** With these, the `quorate` CLI under `kubectl exec` asks the member in whose pod it runs, without any option. */
+/** Lets the `quorate` CLI under `kubectl exec` reach the local member without any flags. */
 function execVariables(cluster: RaftCluster): Variables {
-  // A certificate of the user's has the name by which the operator asks the member, but perhaps not `localhost`.
+  // A user-provided certificate has the host name that the operator uses, but may lack `localhost`.
   const ownHost = names.podHost(cluster.metadata.name, '$(POD_NAMESPACE)', '$(POD_NAME)');
   const host = cluster.spec.tls.client.mode === 'Secret' ? ownHost : 'localhost';
   return [endpointsVariable(cluster, host), ...clientTlsVariables(cluster)];
 }
 
-/** One of the ports that the CLI tries by default is the health port in a pod. */
+/** Needed because one of the CLI's default ports is the health port inside a pod. */
 function endpointsVariable(cluster: RaftCluster, host: string): Variables[number] {
   return { name: 'QUORATE_ENDPOINTS', value: `${clientScheme(cluster)}://${host}:${names.ports.client}` };
 }

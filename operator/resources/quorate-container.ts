@@ -1,4 +1,4 @@
-/** What containers have in common that run `quorate`, as a member or for one command. */
+/** The settings shared by all containers that run `quorate`, whether as a member or for one command. */
 import type { RaftCluster } from '../api/types.ts';
 import type { Pod } from '../kube/kinds.ts';
 import { heapOptions } from './heap.ts';
@@ -13,7 +13,7 @@ export function quorateContainer({ spec }: RaftCluster, image: string): Omit<Con
     image,
     imagePullPolicy: spec.imagePullPolicy,
     securityContext: { ...restrictedContainer, ...spec.securityContext },
-    // The pod's status then shows the last lines of the log where the program failed without a termination message.
+    // If the program fails without a termination message, the pod's status shows the end of its log.
     terminationMessagePolicy: 'FallbackToLogsOnError',
   };
 }
@@ -29,14 +29,14 @@ const CERTIFICATE = [
   { name: 'QUORATE_KEY', file: 'tls.key' },
 ];
 
-/** The files of the client port's Secret with which the CLI is let in by members; none without TLS. */
+/** The files in the client TLS Secret that the CLI needs to connect to members; empty without TLS. */
 export function clientTlsFiles({ spec }: RaftCluster): readonly { readonly name: string; readonly file: string }[] {
   const { mode, clientCertificates } = spec.tls.client;
   if (mode === 'Disabled') return [];
   return clientCertificates === 'Required' ? [CA, ...CERTIFICATE] : [CA];
 }
 
-/** Tell the CLI where these are mounted. */
+/** The environment variables that point the CLI to these files. */
 export function clientTlsVariables(cluster: RaftCluster): Variables {
   return clientTlsFiles(cluster).map(({ name, file }) => ({ name, value: `${paths.clientTls}/${file}` }));
 }

@@ -1,7 +1,4 @@
-/**
- * What the founding members need to start from a snapshot. It is no longer in the pod template once the cluster has
- * formed.
- */
+/** The pod template parts that initial members need to start from a snapshot. They are removed after bootstrap. */
 import * as names from '../api/names.ts';
 import { fetchedSnapshot, type Restore, restoreDirectory, snapshotSource } from '../api/restore.ts';
 import type { RaftCluster } from '../api/types.ts';
@@ -13,21 +10,21 @@ type PodSpec = NonNullable<Pod['spec']>;
 type Container = PodSpec['containers'][number];
 
 export type RestoreParts = {
-  /** Names the snapshot, so that it is known which pods begin with it. */
+  /** Names the snapshot, which identifies the pods that restore it. */
   readonly annotations: Readonly<Record<string, string>>;
   readonly volumes: NonNullable<PodSpec['volumes']>;
   readonly mounts: NonNullable<Container['volumeMounts']>;
   /** Fetches the snapshot before the member starts. */
   readonly fetch: {
     readonly args: readonly string[];
-    /** What it mounts beside `mounts`. */
+    /** The mounts in addition to `mounts`. */
     readonly mounts: NonNullable<Container['volumeMounts']>;
   } | null;
 };
 
 export const nothingToRestore: RestoreParts = { annotations: {}, volumes: [], mounts: [], fetch: null };
 const volume = 'quorate-restore';
-/** The volume of a snapshot that has to be converted before the member starts, and where it is mounted for that. */
+/** The volume and mount path of a snapshot that must be converted before the member starts. */
 const sourceVolume = 'quorate-restore-source';
 const sourceDirectory = '/restore-source';
 
@@ -70,7 +67,7 @@ function fetchFrom(url: string, goesOn = false): NonNullable<RestoreParts['fetch
   return { args: ['snapshot', 'fetch', url, fetchedSnapshot, ...(goesOn ? ['--go-on'] : [])], mounts: [] };
 }
 
-/** What an archive was restored to travels encrypted with the token of the cluster, which its members have. */
+/** A snapshot restored from an archive is encrypted in transit with the cluster's admin token. */
 function fetchRestored(url: string): NonNullable<RestoreParts['fetch']> {
   const { args } = fetchFrom(url);
   return { args: [...args, `--token-file=${adminTokenFile}`], mounts: [adminTokenMount] };

@@ -1,6 +1,6 @@
 /**
- * The Deployment that restores an archive once, and hands the result to all founders of a new cluster. Its pod is made
- * anew when it is lost, with its node or otherwise. It goes once the cluster has formed.
+ * The Deployment that restores an archive once and serves the snapshot to all initial members. Its pod is recreated if
+ * it or its node is lost. The Deployment is deleted after bootstrap.
  */
 import { annotations, labels, ports, restorer as restorerName } from '../api/names.ts';
 import { quantityValue } from '../api/quantity.ts';
@@ -16,7 +16,7 @@ import { singlePodDeployment } from './single-pod-deployment.ts';
 
 const volume = 'quorate-restore';
 
-/** Null for a cluster that begins with no archive, or has begun. */
+/** Null if the cluster has no archive to restore or is already bootstrapped. */
 export function restorer(cluster: RaftCluster, { image }: Pick<DesiredState, 'image'>): Deployment | null {
   const archive = archiveToRestore(cluster);
   if (archive === null) return null;
@@ -29,7 +29,7 @@ export function restorer(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
       ...(archive.clusterId === undefined ? [] : [`--cluster-id=${archive.clusterId}`]),
       `--to=${targetOf(archive)}`,
       `--out=${restoreDirectory}/restored`,
-      // The port that members have for each other: what lets these through lets founders fetch from here.
+      // Use the peer port, so that any policy that allows peer traffic also allows fetching the snapshot.
       ...[`--serve=${ports.peer}`, `--token-file=${adminTokenFile}`],
     ],
     env: [...location.env, { name: 'TMPDIR', value: restoreDirectory }],
@@ -37,7 +37,8 @@ export function restorer(cluster: RaftCluster, { image }: Pick<DesiredState, 'im
     volumes: [...location.volumes, adminTokenVolume(cluster), { name: volume, emptyDir: { sizeLimit: room(cluster) } }],
     mounts: [...location.mounts, adminTokenMount, { name: volume, mountPath: restoreDirectory }],
   });
-  // Two pods can come to two states, and there are two while one of them ends: founders must all have fetched from the same one.
+  // Two pods can restore different states, and they overlap while one terminates. All initial members must fetch from
+  // the same pod.
   return singlePodDeployment(cluster, restorerName(cluster.metadata.name), {
     labels: { ...clusterLabels(cluster), [labels.task]: 'restore' },
     annotations: { [annotations.snapshot]: archiveText(archive) },
@@ -52,7 +53,7 @@ function targetOf({ time, revision }: ArchiveToRestore): string {
   return time ?? String(revision ?? 'latest');
 }
 
-/** The entries are played into a store, and the store is written to a file: each is at most as large as a member's volume. */
+/** Space for the replayed store and its snapshot file. Each is at most the size of a member's volume. */
 function room({ spec }: RaftCluster): string {
   return String(2 * quantityValue(spec.storage.size)!);
 }

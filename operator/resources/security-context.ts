@@ -1,4 +1,6 @@
-/** What a pod must say to meet the `restricted` Pod Security Standard. 65532 is the user `nonroot` of distroless images. */
+/**
+ * The settings required by the `restricted` Pod Security Standard. 65532 is the `nonroot` user of distroless images.
+ */
 import type { Pod } from '../kube/kinds.ts';
 
 type PodSpec = NonNullable<Pod['spec']>;

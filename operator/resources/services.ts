@@ -26,7 +26,7 @@ export function peerService(cluster: RaftCluster): Service {
   });
 }
 
-/** Leads to every ready member, because each of them serves reads and writes. */
+/** Routes to every ready member, because each one serves reads and writes. */
 export function clientService(cluster: RaftCluster): Service {
   const { type, annotations } = cluster.spec.services.client;
   const made = service(cluster, names.clientService(cluster.metadata.name), {
@@ -37,13 +37,13 @@ export function clientService(cluster: RaftCluster): Service {
   return { ...made, metadata: { ...made.metadata, annotations } };
 }
 
-/** How clients in any namespace reach it. */
+/** The URL of the client Service, valid in any namespace. */
 export function clientUrl(cluster: RaftCluster): string {
   const { name, namespace } = cluster.metadata;
   return `${clientScheme(cluster)}://${names.clientService(name)}.${namespace}.svc:${names.ports.client}`;
 }
 
-/** Leads to the ready read replicas. */
+/** Routes to the ready read replicas. */
 export function readService(cluster: RaftCluster): Service {
   return service(cluster, names.readService(cluster.metadata.name), {
     type: 'ClusterIP',

@@ -1,6 +1,6 @@
 /**
- * A Deployment of one pod, which is made anew when it is lost, with its node or otherwise. There are two for a moment when the one
- * before still ends.
+ * A Deployment of one pod, which is recreated if it or its node is lost. Two pods may overlap briefly while the old one
+ * terminates.
  */
 import type { RaftCluster } from '../api/types.ts';
 import type { Deployment, Pod } from '../kube/kinds.ts';
@@ -11,13 +11,13 @@ import type { Container } from './quorate-container.ts';
 export type SinglePod = {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
-  /** A folder of the pod that nobody misses. */
+  /** A volume whose contents are disposable. */
   readonly scratchVolumeName?: string;
   readonly spec: NonNullable<Pod['spec']>;
   readonly probes: Pick<Container, 'readinessProbe' | 'livenessProbe'>;
 };
 
-/** The Cluster Autoscaler takes no node away on which a pod has a folder of its own, but for those that are named here. */
+/** The Cluster Autoscaler does not remove a node with a pod that has local volumes, unless they are listed here. */
 const worthlessVolumes = 'cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes';
 
 export function singlePodDeployment(

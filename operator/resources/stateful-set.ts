@@ -43,9 +43,9 @@ export function statefulSet(
 }
 
 /**
- * Kubernetes rejects every change of a StatefulSet's volumeClaimTemplates, labels included, so a later version of the
- * operator must not change what this builds. The operator grows each PersistentVolumeClaim on its own instead, also the
- * claims of ordinals added later, which begin with the old size.
+ * Kubernetes rejects any change to a StatefulSet's volumeClaimTemplates, including labels, so later operator versions
+ * must build the same template. The operator expands each claim individually instead, including the claims of new
+ * ordinals, which start with the original size.
  */
 function claimTemplate(
   cluster: RaftCluster,

@@ -1,14 +1,14 @@
-/** What the builders of child objects read besides spec and shape, and what they return. */
+/** The inputs to the child object builders other than the spec and desired state, and their result type. */
 import type { SetName } from '../api/names.ts';
 import type { Kind, KubeObject } from '../kube/types.ts';
 
 export type ResourceContext = {
   /**
-   * The live StatefulSets; null for one that does not exist. The builders keep the size and the claim templates of a
-   * live StatefulSet: an act of its own changes the size, and Kubernetes forbids a change of the claim templates.
+   * The live StatefulSets; null for one that does not exist. The builders preserve their size, which only a separate
+   * action changes, and their claim templates, which are immutable.
    */
   readonly sets: Readonly<Record<SetName, LiveSet | null>>;
-  /** The pod that `Shape.leaderPod` names; null if there is none, or if it has no IP address yet. */
+  /** The pod that `DesiredState.leaderPod` names; null if there is none or it has no IP address yet. */
   readonly leader: LeaderAddress | null;
   /** The namespace in which the operator runs. */
   readonly operatorNamespace: string;

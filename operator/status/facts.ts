@@ -1,4 +1,4 @@
-/** What several conditions need beside the view of the cluster, computed once: members, voters, wanted and outdated pods. */
+/** Derived facts that several conditions share: members, voters, and desired and outdated pods. */
 import type { MemberStatus, RaftCluster, RaftClusterStatus } from '../api/types.ts';
 import { type ClosedWindow, closedWindow } from '../decide/begin-upgrade.ts';
 import { type ClusterView, quorumOf } from '../decide/cluster-view.ts';
@@ -10,7 +10,7 @@ export type Facts = {
   readonly observed: Observed;
   readonly decision: Decision;
   readonly cluster: RaftCluster;
-  /** The status so far, with what this pass writes down. */
+  /** The current status, including the fields that this reconciliation records. */
   readonly previous: RaftClusterStatus;
   /** The time of the observation, in RFC 3339. */
   readonly now: string;
@@ -20,7 +20,7 @@ export type Facts = {
   readonly voters: Voters;
   /** Names of the pods with an outdated template; pods that are being deleted do not count. */
   readonly outdated: readonly string[];
-  /** The maintenance window for which the operator's image waits; null when it waits for none. */
+  /** The closed maintenance window that delays the upgrade to the operator's image; null if there is none. */
   readonly closedWindow: ClosedWindow | null;
 };
 
@@ -76,8 +76,8 @@ function votersOf(
 }
 
 function outdatedIn({ instances, status }: ClusterView, { image }: RaftClusterStatus): readonly string[] {
-  // When this pass has just recorded a new image, the template hashes are still those of the old one. Without this check, the
-  // status would say for a moment that all pods are up to date, and the next cluster would begin its rollout.
+  // If this reconciliation has just recorded a new image, the template hashes still reflect the old one. Without this
+  // check, the status would briefly report all pods as up to date, and the next cluster would start its rollout.
   const isImageNew = status.image !== image;
   return instances
     .filter(({ pod, isOutdated }) => isOutdated || (isImageNew && pod !== null && pod.deletionDueMs === null))

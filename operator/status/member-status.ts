@@ -1,7 +1,7 @@
 /**
- * `status.members`: an entry for each slot with a pod, a volume or a member, but for a slot that was scaled away once only
- * its volume is left and is being deleted. Values that change with every write to the store are left out, since each
- * change of the status wakes all its watchers.
+ * `status.members`: one entry per slot with a pod, a volume or a member, except a scaled-down slot that has only a
+ * terminating volume. Values that change with every store write are omitted, because every status change notifies all
+ * watchers.
  */
 import type { ApiMember } from '../../client/types.ts';
 import type { MemberStatus, RaftClusterStatus } from '../api/types.ts';
@@ -25,7 +25,7 @@ export function memberStatuses(view: ClusterView, previous: RaftClusterStatus): 
 
 function statusOfInstance(view: ClusterView, instance: Instance, before: MemberStatus | undefined): MemberStatus {
   const { name, pod, volume, answer } = instance;
-  // Without a configuration, the member itself may still know who it is.
+  // Without a configuration, fall back to the member's own view of its identity.
   const member = instance.member ?? (view.configuration === null ? memberIn(answer?.members, name) : null);
   const incarnation = instance.incarnation ?? member?.incarnation;
   const memberId = member?.id ?? answer?.member_id ?? volume?.memberId ?? undefined;
@@ -59,8 +59,8 @@ function roleOf(
 ): MemberStatus['role'] {
   if (leader?.name === name) return 'Leader';
   if (member !== null) return member.role === 'Learner' ? 'Learner' : 'Follower';
-  // The configuration could not be read. The previous role is the best guess, except that no leader is known now. A
-  // voter that has lost its data is still counted on: without it, nobody could tell that the quorum is lost.
+  // The configuration could not be read, so keep the previous role, except that no leader is known. A voter that lost
+  // its data must still count as a voter, or a quorum loss could not be detected.
   if (configuration !== null || before === undefined || answer?.reason === 'Removed') return 'None';
   return before.role === 'Leader' ? 'Follower' : before.role;
 }
@@ -80,7 +80,7 @@ function notReadyReason({ pod, answer, differs }: Instance): string {
   return differs ? 'DataDiffers' : 'NotReady';
 }
 
-/** The time at which it was first seen to be so; no field while it is not. */
+/** The time at which the state was first observed. The field is omitted while the state does not hold. */
 function since<Field extends 'lostSince' | 'diskLostSince'>(
   field: Field,
   isSo: boolean,

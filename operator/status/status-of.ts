@@ -1,7 +1,6 @@
 /**
- * Computes the status of a RaftCluster from the view and the decision of a pass. A pure function that returns the same
- * status for the same view. Values that change with every write or second (indexes, lag, uptime) belong
- * in metrics instead, since each write of the status wakes everyone who watches the RaftCluster.
+ * Computes the status of a RaftCluster from a view and its decision. Pure: the same view yields the same status.
+ * Fast-changing values (indexes, lag, uptime) belong in metrics, because every status write notifies all watchers.
  */
 
 import { podSelector } from '../api/names.ts';
@@ -56,8 +55,8 @@ const finders: Readonly<Record<ConditionType, Finder>> = {
 };
 
 /**
- * @param previous the current status, including what a `Record` act of this pass has written. Recorded intentions are
- *   kept, and so are the times of conditions and plans that have not changed.
+ * @param previous the current status, including the fields of this reconciliation's `Record`. Recorded intents are
+ * preserved, as are the timestamps of unchanged conditions and plans.
  */
 export function statusOf(view: ClusterView, decision: Decision, previous: RaftClusterStatus): RaftClusterStatus {
   const members = memberStatuses(view, previous);
@@ -96,7 +95,7 @@ export function statusOf(view: ClusterView, decision: Decision, previous: RaftCl
   };
 }
 
-/** The image with which all members are ready now, or else were so last. One that this pass has written down is nobody's yet. */
+/** The latest image with which all members were ready. An image that was only just recorded does not count. */
 function lastGoodImage({ view, members, previous }: Facts): string | undefined {
   const wanted = view.instances.filter(({ isWanted }) => isWanted);
   const isReady = (name: string): boolean => members.some((member) => member.name === name && member.ready);
@@ -105,8 +104,8 @@ function lastGoodImage({ view, members, previous }: Facts): string | undefined {
 }
 
 /**
- * The capacity in bytes of the smallest volume that is wanted; null when none is known. A growth may fail for some
- * volumes alone, and can be taken back for those; the others stay as large as they are.
+ * The capacity in bytes of the smallest desired volume; null if unknown. An expansion can fail for only some volumes
+ * and be reverted for those, while the others keep their size.
  */
 function smallestVolume(facts: Facts): number | null {
   const sizes = volumesOf(facts).flatMap(({ capacityBytes }) => capacityBytes ?? []);

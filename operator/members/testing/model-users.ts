@@ -8,13 +8,13 @@ export class ModelUsers implements Users {
   isAuthEnabled = false;
   users = new Map<string, ModelUser>();
   roles = new Map<string, readonly Permission[]>();
-  /** Null for members of a version that knows no limits. */
+  /** Null for a member version without quotas. */
   limits: readonly PrefixLimit[] | null = [];
-  /** Why no limit can be set; null when some can. */
+  /** Why quotas are rejected; null if they are accepted. */
   limitRefusal: string | null = null;
   readonly #write: (write: () => void) => Promise<void>;
 
-  /** @param write makes a change, or fails in its place */
+  /** @param write applies a change or injects a failure */
   constructor(write: (write: () => void) => Promise<void> = async (change) => change()) {
     this.#write = write;
   }
@@ -48,7 +48,7 @@ export class ModelUsers implements Users {
     });
   }
 
-  /** Whether this login is good for a user that may do what this role permits. */
+  /** Whether these credentials are valid and the user has this role. */
   admits({ user, password }: { readonly user: string; readonly password: string | null }, role: string): boolean {
     const known = this.users.get(user);
     return known !== undefined && known.password === password && known.roles.includes(role) && this.roles.has(role);

@@ -1,9 +1,9 @@
-/** Who may call whom, as Kubernetes has it of NetworkPolicies (https://kubernetes.io/docs/concepts/services-networking/network-policies/). */
+/** A model of NetworkPolicy semantics (https://kubernetes.io/docs/concepts/services-networking/network-policies/). */
 import { BlockList, isIPv6 } from 'node:net';
 import type { NetworkPolicy } from '../../kube/kinds.ts';
 
 export type Pod = { readonly namespace: string; readonly labels: Readonly<Record<string, string>> };
-/** A pod, or an address outside of the cluster. The node of a pod always passes: no policy holds its kubelet back. */
+/** A pod or an external address. A pod's own node is always allowed, so no policy blocks its kubelet. */
 export type Caller = Pod | string;
 
 type Spec = NonNullable<NetworkPolicy['spec']>;
@@ -12,7 +12,7 @@ type Peer = NonNullable<Rule['from']>[number];
 type Selector = NonNullable<Peer['podSelector']>;
 type Port = { readonly port: number; readonly protocol: 'TCP' | 'UDP' };
 
-/** Whether a call passes: the one who is called must be let in, and a pod that calls must be let out. */
+/** Whether a connection is allowed by both the destination's ingress rules and the source pod's egress rules. */
 export function passes(
   policies: readonly NetworkPolicy[],
   from: Caller,
@@ -24,7 +24,7 @@ export function passes(
   return isLetOut && isOpen(policies, 'Ingress', to, from, { port, protocol });
 }
 
-/** A pod that no policy selects is open; one that several select takes what any of them lets pass. */
+/** A pod that no policy selects is open. A pod that several policies select allows their union. */
 function isOpen(
   policies: readonly NetworkPolicy[],
   direction: 'Ingress' | 'Egress',

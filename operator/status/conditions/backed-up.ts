@@ -1,4 +1,4 @@
-/** BackedUp: whether the last backup succeeded, and there is one as often as the schedule asks for. */
+/** BackedUp: whether the last backup succeeded and backups are on schedule. */
 import type { BackupSpec } from '../../api/backup.ts';
 import { nextTime } from '../../api/schedule.ts';
 import type { RaftClusterStatus } from '../../api/types.ts';
@@ -37,15 +37,15 @@ export const backedUp: Finder = ({ cluster: { spec }, previous, observed }) => {
   );
 };
 
-/** Since when a cluster that never had a backup has none because they fail. */
+/** Since when backups have been failing, for a cluster that never had a successful one. */
 function failingSince({ conditions = [] }: RaftClusterStatus): string | undefined {
   return conditions.find(({ type, status }) => type === 'BackedUp' && status === 'False')?.lastTransitionTime;
 }
 
 /**
- * Two periods without a backup are one that was missed, and none that made up for it.
+ * A backup is overdue after two periods: one run was missed, and the next did not make up for it.
  *
- * @param since when the last one was taken
+ * @param since the time of the last backup
  */
 function late({ schedule, timeZone }: BackupSpec, since: string | undefined, nowMs: number): Finding | null {
   if (schedule === undefined) return null;

@@ -1,4 +1,4 @@
-/** DataConsistent: whether the members hold the same keys, as far as they have compared them. */
+/** DataConsistent: whether the members' consistency checks found the same data. */
 
 import { listed, verb } from '../../api/sentence.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
@@ -6,7 +6,7 @@ import { type Finder, no, unknown, yes } from './finding.ts';
 export const dataConsistent: Finder = ({ observed: { comparison }, previous }) => {
   if (comparison.kind === 'Equal')
     return yes('Consistent', 'No consistency check has found a difference between the members.');
-  // If no member answers now, the last comparison that was reported still holds.
+  // If no member responds, the last reported result still applies.
   const found = comparison.kind === 'Differs' ? comparison : previous.dataMismatch;
   if (found === undefined) return unknown('NotTold', 'No member has reported the result of a consistency check yet.');
   if (!found.isDecided) {

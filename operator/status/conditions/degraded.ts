@@ -14,7 +14,7 @@ import { restoreFailed } from './restore.ts';
 import { standbyDegraded } from './standby.ts';
 import { storageReady } from './storage-ready.ts';
 
-/** A member that just restarts is away for some seconds, which must not raise an alert. */
+/** A restarting member is unavailable for a few seconds, which must not raise an alert. */
 const BROKEN_AFTER_MS = 60_000;
 
 /** How long an OOM kill counts as degradation. MemorySufficient reports it for longer. */
@@ -50,7 +50,7 @@ function lesserProblem(facts: Facts): Finding {
   );
 }
 
-/** The finding that the quorum is lost. It holds even while nobody has consented to go on without it. */
+/** Reports quorum loss, including before the user has acknowledged a recovery. */
 export function quorumLost(facts: Facts): Finding | null {
   const { quorumRecovery } = facts.previous;
   if (quorumRecovery !== undefined && quorumRecovery.step !== 'Done') {
@@ -98,7 +98,7 @@ const hopeless: ReadonlySet<string> = new Set([
   'CreateContainerError',
 ]);
 
-/** `Enabled` demands a kind, so its absence is reported; with `Auto` the object is simply left out. */
+/** `Enabled` requires the CRD, so its absence is reported. With `Auto` the object is omitted. */
 function missingKinds({ cluster, observed }: Facts): Finding | null {
   const { podMonitor, prometheusRule, dashboards } = cluster.spec.monitoring;
   const missing = [

@@ -56,7 +56,7 @@ export const drainBlocked: Finder = (facts) => {
   );
 };
 
-/** Whether the pod is being deleted and its preStop hook still delays the stop for the sake of the quorum. */
+/** Whether the pod is terminating and its preStop hook is delaying shutdown to preserve quorum. */
 function waitsToStop({ pod, report }: Slot): boolean {
   return pod?.deletionDueMs != null && report?.kind === 'Answered' && report.status.quorum_critical === true;
 }

@@ -1,4 +1,4 @@
-/** What a condition says, without the time of its last transition, which `statusOf` adds. */
+/** A condition without its transition time, which `statusOf` adds. */
 import type { Condition } from '../../api/types.ts';
 import type { Facts } from '../facts.ts';
 
@@ -11,7 +11,7 @@ export const yes = (reason: string, message: string): Finding => ({ status: 'Tru
 export const no = (reason: string, message: string): Finding => ({ status: 'False', reason, message });
 export const unknown = (reason: string, message: string): Finding => ({ status: 'Unknown', reason, message });
 
-/** The finding of another condition as a reason for this one to be True; null unless its reason is one of these. */
+/** Reuses another condition's finding with status True; null unless it has one of these reasons. */
 export function becauseOf({ reason, message }: Finding, reasons: readonly string[]): Finding | null {
   return reasons.includes(reason) ? yes(reason, message) : null;
 }

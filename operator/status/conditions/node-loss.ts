@@ -1,4 +1,4 @@
-/** SurvivesNodeLoss: whether the cluster would go on without any one of the nodes that it runs on. */
+/** SurvivesNodeLoss: whether the cluster keeps quorum if any one node fails. */
 
 import { listed } from '../../api/sentence.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';

@@ -32,9 +32,9 @@ function isAsleep({ observed, cluster, previous }: Facts): boolean {
 }
 
 /**
- * Whether the plan waits for nothing that the operator could get done, so that its deadline does not apply. The rules say
- * what may take any time. A refusal of the API server is no reason either while the members are up to date, as that of a
- * PodMonitor: Degraded reports it, and it must not make the cluster unready, nor keep others from a new operator image.
+ * Whether the plan waits only for things outside the operator's control, so that the progress deadline does not apply.
+ * The rules declare which waits are unbounded. A refused write, such as a PodMonitor, is also exempt while the members
+ * are up to date. Degraded reports it, and it must neither make the cluster unready nor block other clusters' upgrades.
  */
 function waitsForOthers(facts: Facts): boolean {
   const { observed, previous, decision } = facts;

@@ -110,7 +110,7 @@ function notReady(facts: Facts): Finding | null {
   );
 }
 
-/** What the operator waits for, as a sentence before the others: it is why they are true. Empty when it is busy. */
+/** What the operator is waiting for, as a leading sentence that explains the rest. Empty if it is not waiting. */
 function causeOf({ decision: { plan } }: Facts): string {
   return plan.action === 'Wait' ? `${wholeSentence(plan.reason)} ` : '';
 }

@@ -1,4 +1,6 @@
-/** Whether a new cluster waits for an archive that cannot be restored, because of a wrong key or bucket, say. */
+/**
+ * Whether a new cluster is waiting for an archive that cannot be restored, for example due to a wrong key or bucket.
+ */
 import { needsArchive } from '../../api/restore.ts';
 import { wholeSentence } from '../../api/sentence.ts';
 import type { Facts } from '../facts.ts';

@@ -1,4 +1,6 @@
-/** SoleOperator: whether no other operator sees the RaftCluster. Two would undo what each other does, so one stands by. */
+/**
+ * SoleOperator: whether no other operator watches the RaftCluster. Two would undo each other's work, so one stands by.
+ */
 import { type Finder, no, yes } from './finding.ts';
 
 export const soleOperator: Finder = ({ previous: { operator } }) =>

@@ -1,6 +1,6 @@
 /**
- * Stalled: whether the cluster stays as it is until somebody does something. Whoever goes by kstatus (Flux, Helm) reports a
- * failure then, and until then waits for Ready. What passes by itself, however bad, is none.
+ * Stalled: whether the cluster needs manual intervention. kstatus clients (Flux, Helm) then report a failure instead of
+ * waiting for Ready. A transient problem never counts, however severe.
  */
 import { isHeldBack, isLeaving } from '../../api/deletion.ts';
 import type { Facts } from '../facts.ts';
@@ -29,7 +29,7 @@ export const stalled: Finder = (facts) => {
   return cause ?? deletionHeldBack(facts) ?? no('NotStalled', 'No manual intervention is needed.');
 };
 
-/** The cluster serves on, but whoever deleted it has to decide: Kubernetes cannot take a deletion back. */
+/** The cluster keeps serving, but the user must decide how to proceed, because Kubernetes cannot undo a deletion. */
 function deletionHeldBack({ cluster }: Facts): Finding | null {
   if (!isHeldBack(cluster)) return null;
   const { name } = cluster.metadata;

@@ -53,7 +53,7 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
       instance.volume?.hasGrowthFailed === true &&
       isTooSmallToJoin(view, instance),
   );
-  // A smaller size in the spec does not help where it is the members' volumes that a newcomer has to match.
+  // Lowering the spec's size does not help if a new member must match the existing members' volumes.
   if (newcomer !== undefined && wantedSizeIn(view, newcomer) !== size) {
     return no(
       'GrowthFailed',
@@ -82,7 +82,7 @@ export const storageReady: Finder = ({ view, cluster, observed, wantedSlots }) =
   const small = smallerThan(wanted);
   if (small.length > 0) {
     const message = `${listed(small)} ${verb(small, 'is', 'are')} expanding to ${size}.`;
-    // A cloud may take hours for a growth that the operator has chosen by itself, and nobody has to wait for that.
+    // An automatic expansion can take hours in a cloud, and nothing needs to wait for it.
     return isBelowSpec ? no('Growing', message) : yes('Growing', message);
   }
   if (slots.every(({ volume }) => volume === null)) return unknown('NoVolumes', 'There are no volumes yet.');

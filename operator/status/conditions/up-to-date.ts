@@ -4,7 +4,7 @@ import { capitalized, listed, verb } from '../../api/sentence.ts';
 import { otherVersion, refusedVersion, wantedImage } from '../../decide/upgrade-path.ts';
 import { type Finder, no, unknown, yes } from './finding.ts';
 
-/** Reasons for which the members stay as they are until the user changes spec.version or spec.image. */
+/** The reasons that block the rollout until the user changes `spec.version` or `spec.image`. */
 export const versionReasons: readonly string[] = ['VersionRefused', 'OtherVersion'];
 
 export const membersUpToDate: Finder = ({ view, observed, cluster, outdated, previous, closedWindow }) => {
@@ -14,7 +14,7 @@ export const membersUpToDate: Finder = ({ view, observed, cluster, outdated, pre
     return no('VersionRefused', `${capitalized(refusal)}. The members keep running ${previous.image}.`);
   }
   const mismatch = view.instances.map((instance) => otherVersion(view, instance)).find((found) => found !== null);
-  // An image that this pass has written down is not that of any member yet.
+  // No member runs an image that this reconciliation has just recorded.
   if (mismatch !== undefined && previous.image === view.status.image) {
     return no('OtherVersion', `${capitalized(mismatch)}: set spec.image to an image of that version.`);
   }

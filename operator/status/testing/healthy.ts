@@ -41,7 +41,7 @@ export function configurationOf(voters: number): ApiCluster {
   };
 }
 
-/** What a member answers to a request for its status. Member 0 is the leader. */
+/** A member's status response. Member 0 is the leader. */
 export function answerOf(ordinal: number, change: Partial<ApiStatus> = {}): ApiStatus {
   const { name, peer_address, incarnation, id } = memberOf(ordinal);
   return {
