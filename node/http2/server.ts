@@ -2,7 +2,7 @@
  * Serves HTTP/2 on connections accepted by port-sharing.ts. A service such as gRPC handles its own requests, and all
  * others go to the HTTP/1.1 server (http1-bridge.ts).
  *
- *     const server = new Http2Server({ service, answers, isDraining, limits: http2Limits });
+ *     const server = new Http2Server({ service, responseBudget, isDraining, limits: http2Limits });
  *     server.accept(socket, http1);
  */
 import type { Socket } from 'node:net';
