@@ -11,6 +11,8 @@ test('a write above a quota fails with the documented message', { timeout: 180_0
   await using cluster = await UpCluster.start();
   const shell = shellIn(directory.path);
   await shell.run(`export QUORATE_ENDPOINTS=${cluster.endpoints.join(',')}`);
+  // With the default timeout, a slow machine causes retries, which change the error message.
+  await shell.run('quorate() { command quorate "$@" --timeout=60s; }');
   const areCounted = () =>
     until('every member to know what there is', async () => {
       const all = await Promise.all(cluster.endpoints.map((endpoint) => cluster.client.at(endpoint).limits()));
