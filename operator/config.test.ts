@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseOperatorConfig } from './config.ts';
 
-test('a flag wins over its variable, and an empty variable counts as unset', () => {
+test('a flag overrides its environment variable, and an empty variable counts as unset', () => {
   const env = {
     QUORATE_OPERATOR_WORKERS: '3',
     QUORATE_OPERATOR_NAMESPACE: '',
@@ -15,7 +15,7 @@ test('a flag wins over its variable, and an empty variable counts as unset', () 
   assert.equal(config.listen, '[::]:8080');
 });
 
-test('every wrong setting is named with its value', () => {
+test('every invalid setting is reported with its value', () => {
   assert.throws(() => parseOperatorConfig({ workers: 'many' }, { QUORATE_OPERATOR_LOG_LEVEL: 'loud' }), {
     name: 'ConfigError',
     message: /--workers: 'many' must be.*\nQUORATE_OPERATOR_LOG_LEVEL: 'loud' must be/,

@@ -13,11 +13,11 @@ const cluster = { metadata, status, spec: { ...spec, backup: { continuous: true 
 type Answers = {
   readonly pods: readonly object[];
   readonly warnings?: readonly string[];
-  /** What the archiver answers on `/readyz`. */
+  /** The archiver's `/readyz` response. */
   readonly readiness?: object;
 };
 
-/** What is told of a log whose archiver is not available, and the objects whose warnings were read for that. */
+/** The status for an unavailable archiver, and the objects whose warnings were read for it. */
 async function told({ pods, warnings = [], readiness }: Answers) {
   const asked: Warned['by'][] = [];
   const list = async () => ({ items: pods as readonly Pod[], resourceVersion: '1' });
@@ -38,21 +38,21 @@ async function told({ pods, warnings = [], readiness }: Answers) {
 
 const podOf = (more: object) => ({ metadata: { name: 'x', uid: 'u' }, status: more });
 
-test('why the log is not archived is told in the words of the archiver, as long as it runs', async () => {
+test('a running archiver reports why the log is not being archived', async () => {
   const readiness = { ready: false, checks: [{ name: 'archive', ok: false, message: 'the bucket refuses the key' }] };
   const pods = [podOf({ phase: 'Running', podIP: '10.0.0.1' })];
   assert.equal((await told({ pods, readiness })).message, 'the bucket refuses the key');
   assert.equal((await told({ pods })).message, 'the archiver pod is not ready yet');
 });
 
-test('an archiver that does not start has the warning of Kubernetes', async () => {
+test('the Kubernetes warning is reported for an archiver that does not start', async () => {
   const secret = 'MountVolume.SetUp failed for volume "encryption": secret "typo" not found';
   const { message, asked } = await told({ pods: [podOf({ phase: 'Pending' })], warnings: [secret] });
   assert.equal(message, secret);
   assert.deepEqual(asked, [{ name: 'x', uid: 'u' }]);
 });
 
-test('an archiver whose pod is refused has the warning of the set that may not make it', async () => {
+test("the ReplicaSet's warning is reported for a rejected archiver pod", async () => {
   const quota = `Error creating: pods "${metadata.name}-log-archiver-1-x" is forbidden: exceeded quota`;
   const { message, asked } = await told({ pods: [], warnings: ['pods "other-log-archiver-1" is forbidden', quota] });
   assert.equal(message, quota);

@@ -1,4 +1,4 @@
-/** Tests the process with an API server that is scripted; what it does there is tested part by part. */
+/** Tests the process against a scripted API server. Its components have their own tests. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import path from 'node:path';
@@ -9,10 +9,10 @@ import { type Exchange, ScriptedServer, status } from './kube/testing/scripted-s
 import { runOperator } from './main.ts';
 
 const metadata = { name: 'db', namespace: 'apps', uid: 'u', resourceVersion: '1' };
-/** A RaftCluster that is not understood: an event tells of it, and nothing else is written. */
+/** A RaftCluster with an unparsable spec, which causes an event and no other write. */
 const notUnderstood = { metadata, spec: { healing: { mode: 'ByMagic' } } };
 
-test('an API server that has no time for events holds up nothing else', async () => {
+test('throttled events do not delay other requests', async () => {
   const server = await ScriptedServer.start();
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-'));
   const kubeconfig = path.join(directory, 'config');

@@ -47,7 +47,7 @@ const actions: { readonly [Kind in Action['kind']]: Extract<Action, { kind: Kind
 
 const plan = (reason: string) => ({ subject: 'db-1, db-2', reason });
 
-test('every act is told in a sentence, under a reason of one word, also when it fails or is refused', () => {
+test('every action has a one-sentence event with a one-word reason, including failed and deferred ones', () => {
   for (const action of Object.values(actions)) {
     const done = doneEvent(action, plan('the pod template is outdated'));
     assert.match(done.message, /^[A-Z][^.]*[^.:]\.$/, action.kind);
@@ -65,7 +65,7 @@ test('every act is told in a sentence, under a reason of one word, also when it 
   }
 });
 
-test('a pod that goes, a member that leaves and a size that changes say why', () => {
+test('events for pod deletion, member removal and scaling include the reason', () => {
   const said = (action: Action, why: string): string => doneEvent(action, plan(why)).message;
   assert.equal(
     said(actions.EvictPod, 'the pod template is outdated'),

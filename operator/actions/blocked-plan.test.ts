@@ -1,4 +1,4 @@
-/** What cannot be written is told as waiting, and as no progress after a while. */
+/** A failed write is reported as waiting, and eventually as a lack of progress. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { viewOf } from '../decide/cluster-view.ts';
@@ -8,7 +8,7 @@ import { blockedPlan } from './blocked-plan.ts';
 
 const problem = 'apply StatefulSet apps/db: spec.template.spec.containers[1].image: Required value';
 
-test('a spec that the API server refuses for a child object does not look like a cluster at rest', () => {
+test('a rejected child object keeps the plan from reporting Steady', () => {
   const steady = decisionOf();
   assert.equal(steady.plan.action, 'Steady');
   const decision = { ...steady, plan: blockedPlan(steady.plan, problem) };
@@ -22,7 +22,7 @@ test('a spec that the API server refuses for a child object does not look like a
   }
 });
 
-test('what was going to be done stays the plan', () => {
+test('a blocked plan keeps its intended action', () => {
   const plan = { action: 'AddLearner', subject: 'db-3', reason: 'it is empty and wanted', blockers: ['a'] };
   assert.deepEqual(blockedPlan(plan, problem), { ...plan, blockers: ['a', problem] });
 });

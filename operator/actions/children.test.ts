@@ -17,14 +17,14 @@ const set = (replicas: number): ChildObject => ({
 });
 const fence = fenceOf({ isLeader: true, validUntilMs: 1000 }, { nowMs: () => 0 });
 
-/** The object as the API server has it after it was written. */
+/** The object as the API server stores it after the write. */
 function written(write: ChildWrite, change: object = {}): Stored<KubeObject> {
   const { apiVersion, kind } = write.kind;
   const stored = { ...write.object, apiVersion, kind, ...change };
   return { ...stored, metadata: { ...write.object.metadata, uid: 'x', resourceVersion: '1' } } as Stored<KubeObject>;
 }
 
-test('what is not there is created; once it is, there is nothing to do', () => {
+test('missing objects are created, and existing ones need no write', () => {
   const [write] = childWrites([service], [], () => null);
   assert.equal(write?.verb, 'Create');
   const live = written(write!, { spec: { type: 'ClusterIP', clusterIP: '10.0.0.1' } });
@@ -34,7 +34,7 @@ test('what is not there is created; once it is, there is nothing to do', () => {
   );
 });
 
-test('what somebody has changed is put back, and so is what the operator wants otherwise now', () => {
+test('external changes are reverted, and changes to the desired state are applied', () => {
   const [write] = childWrites([service], [], () => null);
   const tampered = written(write!, { spec: { type: 'NodePort' } });
   assert.deepEqual(
@@ -48,7 +48,7 @@ test('what somebody has changed is put back, and so is what the operator wants o
   );
 });
 
-test('what is wanted no more goes, by uid and resourceVersion; what is going already is left', async () => {
+test('obsolete objects are deleted by UID and resourceVersion, unless already terminating', async () => {
   const [write] = childWrites([service], [], () => null);
   const live = written(write!);
   const deletions = childWrites([], [{ kind: serviceKind, object: live }], () => null);
@@ -67,7 +67,7 @@ test('what is wanted no more goes, by uid and resourceVersion; what is going alr
   );
 });
 
-test('the size of a StatefulSet alone is no reason to apply it', () => {
+test('a StatefulSet is not applied if only its size differs', () => {
   const [write] = childWrites([set(3)], [], () => null);
   const live = written(write!);
   assert.deepEqual(
@@ -76,7 +76,7 @@ test('the size of a StatefulSet alone is no reason to apply it', () => {
   );
 });
 
-test('a StatefulSet is applied to the very version that was read, and only ever created when there is none', async () => {
+test('a StatefulSet is applied at the version that was read, and created only if it is missing', async () => {
   const api = new MemoryApi();
   const [creation] = childWrites([set(1)], [], () => null);
   api.put('StatefulSet', { ...written(creation!), metadata: { ...metadata, uid: 'x', resourceVersion: '2' } });
@@ -87,7 +87,7 @@ test('a StatefulSet is applied to the very version that was read, and only ever 
   await assert.rejects(writeChild(apply!, api, fence), { code: 'Conflict' });
 });
 
-test('an object of that name that belongs to somebody else is left alone', async () => {
+test('an object of the same name with another owner is not modified', async () => {
   const api = new MemoryApi();
   api.put('Service', { metadata: { name: 'db', uid: 'x', resourceVersion: '1' } });
   const [creation] = childWrites([service], [], () => null);
@@ -101,7 +101,7 @@ test('an object of that name that belongs to somebody else is left alone', async
   assert.deepEqual(api.writes, []);
 });
 
-test('an object of this RaftCluster whose label was taken away gets it back', async () => {
+test('a removed cluster label is restored', async () => {
   const api = new MemoryApi();
   const [write] = childWrites([service], [], () => null);
   const live = written(write!);
@@ -110,7 +110,7 @@ test('an object of this RaftCluster whose label was taken away gets it back', as
   assert.equal(api.writes[0]?.verb, 'apply');
 });
 
-test('what a StatefulSet was created with can be taken away by an apply later', async () => {
+test('fields set when a StatefulSet is created can be removed by a later apply', async () => {
   const api = new MemoryApi();
   const [write] = childWrites([set(1)], [], () => null);
   const created = { manager: 'quorate', operation: 'Update', fieldsV1: { 'f:spec': { 'f:template': {} } } };

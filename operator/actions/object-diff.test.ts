@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { differences, holds, withoutAdditions } from './object-diff.ts';
 
-test('what the API server adds does not matter', () => {
+test('fields added by the API server are ignored', () => {
   const wanted = { spec: { ports: [{ port: 1 }], selector: { a: 'b' } } };
   assert.equal(
     holds({ spec: { ports: [{ port: 1, protocol: 'TCP' }], selector: { a: 'b' }, type: 'ClusterIP' } }, wanted),
@@ -10,29 +10,29 @@ test('what the API server adds does not matter', () => {
   );
 });
 
-test('a field that differs, or is gone, does', () => {
+test('a changed or missing field is a difference', () => {
   assert.equal(holds({ spec: { type: 'NodePort' } }, { spec: { type: 'ClusterIP' } }), false);
   assert.equal(holds({ spec: {} }, { spec: { type: 'ClusterIP' } }), false);
   assert.equal(holds({}, { spec: { type: 'ClusterIP' } }), false);
 });
 
-test('an entry that somebody has added to a list does', () => {
+test('an extra list entry is a difference', () => {
   assert.equal(holds({ env: [{ name: 'A' }, { name: 'B' }] }, { env: [{ name: 'A' }] }), false);
 });
 
-test('quantities are compared by their value, other texts are not', () => {
+test('quantities are compared by value, and other strings literally', () => {
   assert.equal(holds({ limits: { memory: '1Gi', cpu: 1 } }, { limits: { memory: '1024Mi', cpu: '1000m' } }), true);
   assert.equal(holds({ limits: { memory: '1Gi' } }, { limits: { memory: '2Gi' } }), false);
   assert.equal(holds({ label: '1000m' }, { label: '1' }), false);
 });
 
-test('what is empty may be left out', () => {
+test('empty values may be omitted', () => {
   assert.equal(holds({}, { endpoints: [], annotations: {}, paused: false, value: '' }), true);
   assert.equal(holds({ endpoints: [{ addresses: ['10.0.0.1'] }] }, { endpoints: [] }), false);
   assert.equal(holds({ paused: true }, { paused: false }), false);
 });
 
-test("a stranger's key in a selector is seen and taken out, a field of the API server's is not", () => {
+test('an extra selector key is detected and removed, but a field added by the API server is not', () => {
   const wanted = { spec: { selector: { cluster: 'db' }, ports: [{ port: 1 }] } };
   const actual = { spec: { selector: { cluster: 'db', app: 'x' }, ports: [{ port: 1 }], clusterIP: '10.0.0.1' } };
   assert.equal(holds(actual, wanted), false);
@@ -42,7 +42,7 @@ test("a stranger's key in a selector is seen and taken out, a field of the API s
   assert.equal(holds({ spec: { ...actual.spec, selector: { cluster: 'db' } } }, wanted), true);
 });
 
-test('fields that differ are named by their path', () => {
+test('differing fields are reported by path', () => {
   const wanted = {
     metadata: { labels: { 'a/b': 'c' } },
     spec: { selector: { cluster: 'db' }, ports: [{ port: 1 }], type: 'x' },

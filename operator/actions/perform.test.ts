@@ -58,7 +58,7 @@ test('a pod is deleted by uid and resourceVersion, with its grace period', async
   });
 });
 
-test('another pod of that name stays; one that has changed since is evicted, but not deleted', async () => {
+test('a recreated pod is left alone, and a changed pod can be evicted but not deleted', async () => {
   for (const [present, eviction] of [
     [{ ...pod, resourceVersion: '6' }, 'Done'],
     [{ ...pod, uid: 'another' }, 'Superseded'],
@@ -70,7 +70,7 @@ test('another pod of that name stays; one that has changed since is evicted, but
   }
 });
 
-test('an eviction that a budget refuses says so', async () => {
+test('an eviction refused by a PodDisruptionBudget is reported as refused', async () => {
   const { api, run } = setUp();
   api.put('Pod', { metadata: pod });
   api.eviction = { outcome: 'Refused', message: 'the budget db needs 2', retryAfterMs: null };
@@ -82,7 +82,7 @@ for (const [what, action] of [
   ['go with their RaftCluster', { kind: 'RemoveFinalizer', toShield: [], podsStay: false }],
   ['go with their namespace', { kind: 'LetStop', slots: ['db-0', 'db-1', 'db-2'] }],
 ] as const) {
-  test(`members that ${what} are told first that all are, and one that does not listen holds nothing up`, async () => {
+  test(`members that ${what} are notified first, and an unresponsive one does not block the action`, async () => {
     const { api, calls, run } = setUp(
       {
         stopTogether: (name) => {
@@ -105,7 +105,7 @@ for (const [what, action] of [
   });
 }
 
-test('members that stay are not told to stop', async () => {
+test('members that keep running are not told to stop', async () => {
   const slots = observedCluster().slots.map((slot) => ({ ...slot, pod: podOf(slot.ordinal) }));
   const { api, calls, run } = setUp({}, 1000, observedCluster({ slots }));
   api.put('StatefulSet', { metadata: { name: 'db', uid: 'set-uid', resourceVersion: '4' } });
@@ -118,13 +118,13 @@ test('members that stay are not told to stop', async () => {
   assert.deepEqual(calls, []);
 });
 
-test('membership changes carry the index that they were decided on, and ask the leader first', async () => {
+test('membership changes carry the expected config index and go to the leader first', async () => {
   const { calls, run } = setUp();
   await run({ kind: 'RemoveMember', memberId: 3, name: 'db-2', incarnation: 'inc-2', expectedConfigIndex: 9 });
   assert.deepEqual(calls, [['remove', ['db-1', 'db-0', 'db-2'], 3, { expected_config_index: 9 }]]);
 });
 
-test('a configuration that has moved on supersedes the act, one that is busy refuses it, a lost answer fails', async () => {
+test('a newer configuration supersedes an action, a busy one defers it, and a lost response fails it', async () => {
   const promote: ExternalAction = { kind: 'Promote', memberId: 3, name: 'db-2', expectedConfigIndex: 9 };
   const failing = (code: 'config_index_mismatch' | 'configuration_pending' | 'timeout') =>
     setUp({
@@ -137,7 +137,7 @@ test('a configuration that has moved on supersedes the act, one that is busy ref
   await assert.rejects(failing('timeout').run(promote), QuorateError);
 });
 
-test('once leadership is uncertain, nothing is sent to a member', async () => {
+test('no request is sent to a member once the lease may have expired', async () => {
   const { calls, run } = setUp({}, 400);
   await assert.rejects(run({ kind: 'TransferLeader', to: 1, toName: 'db-0' }), (error: unknown) =>
     isKubeError(error, 'TooLate'),
@@ -145,7 +145,7 @@ test('once leadership is uncertain, nothing is sent to a member', async () => {
   assert.deepEqual(calls, []);
 });
 
-test('a volume is deleted when the members, asked once more, do not know its incarnation', async () => {
+test('a volume is deleted if a fresh configuration does not contain its incarnation', async () => {
   const { api, calls, run } = setUp({ cluster: () => configuration });
   api.put('PersistentVolumeClaim', claim());
   assert.deepEqual(await run(deletion), { kind: 'Done' });
@@ -171,7 +171,7 @@ for (const [what, present, answer] of unsafe) {
   });
 }
 
-test('Argo CD is told to leave a volume alone, as soon as it is marked and when somebody has taken that away', async () => {
+test('Argo CD protection is set when a volume is marked, and restored if it was removed', async () => {
   const incarnation = { incarnation: 'i', clusterId: null, memberId: null, restoredFrom: null };
   for (const action of [
     { kind: 'MarkVolume', volume, ...incarnation },
@@ -185,7 +185,7 @@ test('Argo CD is told to leave a volume alone, as soon as it is marked and when 
   }
 });
 
-test('a policy that forbids to shield a volume does not keep the RaftCluster; an API server that is away does', async () => {
+test('a policy that forbids volume protection does not block finalization, but an unavailable API server does', async () => {
   for (const [code, written] of [
     ['Forbidden', ['PersistentVolumeClaim/data-db-1', 'RaftCluster/db']],
     ['Unreachable', []],
@@ -210,7 +210,7 @@ test('a policy that forbids to shield a volume does not keep the RaftCluster; an
   }
 });
 
-test('a volume stays when the members cannot be asked', async () => {
+test('a volume is not deleted if the members cannot be queried', async () => {
   const { api, run } = setUp({
     cluster: () => {
       throw new QuorateError('unreachable', 'no member answered');
@@ -221,7 +221,7 @@ test('a volume stays when the members cannot be asked', async () => {
   assert.deepEqual(api.writes, []);
 });
 
-test('with its RaftCluster goes only a volume that was made for it', async () => {
+test('deleting a RaftCluster deletes only the volumes created for it', async () => {
   const { api, run } = setUp();
   api.put('PersistentVolumeClaim', claim());
   assert.equal((await run({ kind: 'DisposeVolume', volume, ownerUid: 'another' })).kind, 'Superseded');
@@ -229,7 +229,7 @@ test('with its RaftCluster goes only a volume that was made for it', async () =>
   assert.equal((await run({ kind: 'DisposeVolume', volume, ownerUid: 'cluster-uid' })).kind, 'Done');
 });
 
-test('all founders are told the same record, and one that cannot be told fails the act', async () => {
+test('all initial members get the same bootstrap record, and an unreachable one fails the action', async () => {
   const record = { cluster_id: clusterId, founders: [] };
   const { calls, run } = setUp({
     bootstrap: (name) => {
@@ -247,7 +247,7 @@ test('all founders are told the same record, and one that cannot be told fails t
   );
 });
 
-test("only the operator's own finalizer is taken away, from the RaftCluster that was read", async () => {
+test("only the operator's finalizer is removed, and only from the RaftCluster that was read", async () => {
   const { api, run } = setUp();
   api.put('RaftCluster', { metadata: { name: 'db', uid: 'cluster-uid', resourceVersion: '7' } });
   await run({ kind: 'RemoveFinalizer', toShield: [], podsStay: false });
@@ -255,7 +255,7 @@ test("only the operator's own finalizer is taken away, from the RaftCluster that
   assert.deepEqual(api.writes[0]?.options, { uid: 'cluster-uid', resourceVersion: '7', notAfterMs: 1000 });
 });
 
-test('of a snapshot the first founder says what it has read, and the others are sent that', async () => {
+test('the first initial member reports the snapshot checksum, which is sent to the others', async () => {
   const told: unknown[] = [];
   const { run } = setUp({
     bootstrap: (name, record) => {

@@ -18,7 +18,7 @@ function child(
   return { verb, kind, object: { metadata: { name } }, live: verb === 'Create' ? null : stored(name), fields };
 }
 
-/** Writes of each kind: without an entry for a new kind this does not compile. */
+/** One entry per kind of write. A missing kind does not compile. */
 const writes: { readonly [Verb in ResourceWrite['verb']]: readonly ResourceWrite[] } = {
   Issue: [
     { verb: 'Issue', group: 'token', names: ['db-admin-token'] },
@@ -36,7 +36,7 @@ const writes: { readonly [Verb in ResourceWrite['verb']]: readonly ResourceWrite
   ],
 };
 
-test('each kind of write is told in one sentence, however many objects a pass writes', () => {
+test('each kind of write produces one event, regardless of the number of objects', () => {
   const said = Object.entries(writes).map(([verb, done]) => {
     const notes = writeEvents(done);
     assert.equal(notes.length, 1, verb);
@@ -53,7 +53,7 @@ test('each kind of write is told in one sentence, however many objects a pass wr
   ]);
 });
 
-test('all writes of a pass: a sentence for each kind, in the order of the pass', () => {
+test('the events of a reconciliation follow the write order, one per kind', () => {
   const reasons = writeEvents(Object.values(writes).flat()).map(({ reason }) => reason);
   assert.deepEqual(reasons, [
     'SecretsIssued',
@@ -65,19 +65,19 @@ test('all writes of a pass: a sentence for each kind, in the order of the pass',
   ]);
 });
 
-test('an election is told once: not by the endpoint of the Service that follows it, too', () => {
+test('the leader EndpointSlice update after an election produces no extra event', () => {
   assert.deepEqual(writeEvents([child('Change', endpointSliceKind, 'db-leader-ipv4', ['endpoints'])]), []);
   assert.deepEqual(leaderEvent('db-1'), { type: 'Normal', reason: 'LeaderChanged', message: 'db-1 is the leader.' });
 });
 
-test('a refused write names the object, says why, and what to do', () => {
+test('the event for a refused write gives the object, the reason and advice', () => {
   const words = 'admission webhook "limits" denied the request: too many';
   const note = refusedWriteEvent({ kind: 'PodMonitor', name: 'db', task: 'create', words, advice: 'Find the policy.' });
   assert.equal(note.type, 'Warning');
   assert.equal(note.message, `Could not create PodMonitor db: ${words}. Find the policy.`);
 });
 
-test('a cluster that waits for its user is told once for each cause, and not where an act tells it', () => {
+test('a stalled cluster gets one event per cause, unless an action already reports it', () => {
   const waiting = (status: 'True' | 'False', reason: string) => {
     const times = { observedGeneration: 1, lastTransitionTime: '2026-01-02T03:04:05Z' };
     return { conditions: [{ type: 'Stalled' as const, status, reason, message: 'Do this.', ...times }] };

@@ -30,7 +30,7 @@ async function secretsIn(api: MemoryApi): Promise<ReadSecret> {
   return (name) => found[all.indexOf(name)] ?? null;
 }
 
-test('what is due is issued once, and good from then on until its renewal', async () => {
+test('due Secrets are issued once and stay valid until renewal', async () => {
   const cluster: RaftCluster = clusterOf({ tls: { client: { mode: 'OperatorManaged' } } });
   const api = new MemoryApi();
   const nowMs = Date.now();
@@ -61,7 +61,7 @@ test('what is due is issued once, and good from then on until its renewal', asyn
   });
 });
 
-test('what someone has emptied is due with all that hangs on it', async () => {
+test('an emptied Secret is reissued along with the Secrets that depend on it', async () => {
   const api = new MemoryApi();
   const nowMs = Date.now();
   await writeAll(clusterOf(), nowMs, api);
@@ -70,7 +70,7 @@ test('what someone has emptied is due with all that hangs on it', async () => {
   assert.deepEqual(dueOf(clusterOf(), withoutCa, nowMs), ['db-peer-ca', 'db-peer-tls']);
 });
 
-test('clients are served by every name that they may use: in the own domain of the cluster, and from outside', async () => {
+test('the client certificate covers names in the cluster domain and external names', async () => {
   const nowMs = Date.now();
   const tls = { client: { mode: 'OperatorManaged' } } as const;
   const hostnames = ['db.example.org', '192.0.2.7'];
@@ -93,7 +93,7 @@ test('clients are served by every name that they may use: in the own domain of t
   assert.ok(certificate.checkIP('192.0.2.7') !== undefined);
 });
 
-test('Secrets that a deleted RaftCluster has let go with its pods get their new owner, and stay as they are', async () => {
+test('Secrets orphaned by a deleted RaftCluster are adopted without changing their data', async () => {
   const nowMs = Date.now();
   const api = new MemoryApi();
   await writeAll(clusterOf(), nowMs, api);

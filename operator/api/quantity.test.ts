@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bytesText, quantityValue } from './quantity.ts';
 
-test('a quantity has one value, however it is written', () => {
+test('equivalent notations of a quantity have the same value', () => {
   assert.equal(quantityValue('1Gi'), 2 ** 30);
   assert.equal(quantityValue('1024Mi'), 2 ** 30);
   assert.equal(quantityValue('1.5Gi'), 1.5 * 2 ** 30);
@@ -12,11 +12,11 @@ test('a quantity has one value, however it is written', () => {
   assert.equal(quantityValue('0'), 0);
 });
 
-test('anything else is none', () => {
+test('an invalid quantity parses to null', () => {
   for (const text of ['', 'Gi', '1 Gi', '1gi', 'one', '1.2.3', '1e']) assert.equal(quantityValue(text), null, text);
 });
 
-test('bytes are told in the largest unit that says them exactly', () => {
+test('bytes are formatted in the largest exact unit', () => {
   assert.equal(bytesText(5 * 2 ** 30), '5Gi');
   assert.equal(bytesText(1.5 * 2 ** 30), '1536Mi');
   assert.equal(bytesText(1_000_000_001), '1000000001');

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { stableMessage } from './stable-message.ts';
 
-test('two failures of one kind read the same', () => {
+test('two failures of the same kind produce the same message', () => {
   const of = (ms: number, ip: string, version: number) =>
     stableMessage(
       new Error(
@@ -12,6 +12,6 @@ test('two failures of one kind read the same', () => {
   assert.equal(of(1999, '10.0.0.1', 4711), of(2001, '10.0.0.27', 4712));
 });
 
-test('what it is about stays', () => {
+test('a stable message keeps the subject of the error', () => {
   assert.equal(stableMessage(new Error('pods "db-0" is forbidden')), 'pods "db-0" is forbidden');
 });

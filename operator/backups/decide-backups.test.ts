@@ -75,7 +75,7 @@ function decide(
 const kinds = ({ steps }: BackupPlan): string[] =>
   steps.map((step) => `${step.kind} ${step.kind === 'Schedule' ? step.name : step.run.name}`);
 
-test('the first backup is due at once, the next ones by schedule, and what was missed is made up for once', () => {
+test('the first backup is due immediately, later ones on schedule, and missed ones are made up once', () => {
   assert.deepEqual(kinds(decide([])), ['Schedule db-20260310-1200']);
   const last = runOf('last', proved(nowMs));
   const waiting = decide([last]);
@@ -87,24 +87,24 @@ test('the first backup is due at once, the next ones by schedule, and what was m
   assert.deepEqual(kinds(decide([last, madeUp], at('20T12:00:01'))), []);
 });
 
-test('a run of which the API server says that it was made before it was due does not come again', () => {
+test('a run whose creation time precedes its scheduled time is not repeated', () => {
   const early = runOf('early', { ...proved(at('11T02:59:30')), dueMs: at('11T03:00:00') });
   assert.deepEqual(kinds(decide([early], at('11T03:00:01'))), []);
 });
 
-test('a run that a wrong clock dated holds up no later one', () => {
+test('a run dated by a wrong clock does not delay later runs', () => {
   const ahead = runOf('ahead', { ...proved(nowMs), dueMs: at('30T12:00:00') });
   assert.deepEqual(kinds(decide([ahead], at('11T03:00:00'))), ['Schedule db-20260311-0300']);
 });
 
-test('times are those of the time zone, with its summer time', () => {
+test('the schedule follows its time zone, including daylight saving time', () => {
   const inBerlin = { backup: { ...backup, timeZone: 'Europe/Berlin' } };
   const last = runOf('last', proved(at('28T12:00:00')));
   assert.deepEqual(kinds(decide([last], at('29T00:59:59'), inBerlin)), []);
   assert.deepEqual(kinds(decide([last], at('29T01:00:00'), inBerlin)), ['Schedule db-20260329-0100']);
 });
 
-test('one backup after the other, the oldest first', () => {
+test('backups run one at a time, oldest first', () => {
   const first = runOf('first', { createdMs: nowMs - 1 });
   const second = runOf('second', { dueMs: null });
   assert.deepEqual(kinds(decide([second, first])), ['Tell second', 'Start first']);
@@ -113,7 +113,7 @@ test('one backup after the other, the oldest first', () => {
   assert.equal(running.againAfterMs, 10_000);
 });
 
-test('nothing begins for a cluster that is paused, stopped, deleted, not formed, or says no place; each is told why', () => {
+test('no backup starts for a paused, hibernated, deleted, unbootstrapped or unconfigured cluster, and the run says why', () => {
   const run = runOf('mine', { dueMs: null });
   const cases: readonly (readonly [RegExp, RaftClusterSpecInput, RaftClusterStatus?])[] = [
     [/is paused/, { paused: true }],
@@ -131,7 +131,7 @@ test('nothing begins for a cluster that is paused, stopped, deleted, not formed,
   assert.match(orphan?.status.conditions?.[0]?.message ?? '', /RaftCluster typo does not exist in this namespace/);
 });
 
-test('a RaftCluster that is deleted and protected has its backups as before', () => {
+test('backups continue for a deleted RaftCluster with deletion protection', () => {
   const plain = clusterOf({ backup, deletionProtection: true });
   const deletionTimestamp = '2026-03-10T00:00:00Z';
   const cluster = { ...plain, metadata: { ...plain.metadata, deletionTimestamp } };
@@ -140,7 +140,7 @@ test('a RaftCluster that is deleted and protected has its backups as before', ()
   assert.deepEqual(kinds(decideBackups(leaving, [], nowMs)), []);
 });
 
-test('a proved backup is told with what it holds, and the cluster says from when until when one can go back', () => {
+test('a verified backup reports its contents, and the cluster reports its restorable range', () => {
   const takenAt = '2026-03-10T12:00:00Z';
   const done = runOf('done', { job: jobOf({ outcome: 'Complete', isActive: false, report: reportOf(takenAt) }) });
   const { steps, summary } = decide([done], nowMs + 5000);
@@ -153,7 +153,7 @@ test('a proved backup is told with what it holds, and the cluster says from when
   assert.deepEqual(summary, { restorableFrom, restorableUntil: takenAt, everyRevisionSince, lastProved });
 });
 
-test('a failure is told in the last words of the program, and stays until a later backup succeeds', () => {
+test('a failure reports the termination message until a later backup succeeds', () => {
   const words = 's3://no-such-bucket/: The specified bucket does not exist (NoSuchBucket)';
   const failed = runOf('failed', { job: jobOf({ outcome: 'Failed', isActive: false, terminationMessage: words }) });
   const before = runOf('before', proved(nowMs - 1000));
@@ -172,7 +172,7 @@ test('a failure is told in the last words of the program, and stays until a late
   assert.equal(mended.summary?.failure, undefined);
 });
 
-test('a pod that waits for a Secret is told at once, and gives its turn up after a while', () => {
+test('a pod waiting for a Secret is reported immediately and eventually gives up its turn', () => {
   const waitingFor = 'CreateContainerConfigError: secret "typo" not found';
   const run = runOf('stuck', { job: jobOf({ hasStarted: false, waitingFor }) });
   const early = decide([run]).steps[0];
@@ -180,7 +180,7 @@ test('a pod that waits for a Secret is told at once, and gives its turn up after
   assert.deepEqual(kinds(decide([run], nowMs + 16 * 60_000)), ['Tell stuck', 'GiveUp stuck']);
 });
 
-test('a run whose Job is refused says why at once, lets others go first, and fails in the end', () => {
+test('a run whose Job is refused reports why, lets other runs go first and eventually fails', () => {
   const words = 'exceeded quota: jobs';
   const refused = { words, isNameTaken: false, sinceMs: nowMs, triedMs: nowMs };
   const first = runOf('first', { createdMs: nowMs - 1, refused });
@@ -193,7 +193,7 @@ test('a run whose Job is refused says why at once, lets others go first, and fai
   assert.equal(inTheEnd?.kind === 'Tell' && inTheEnd.event?.reason, 'BackupFailed');
 });
 
-test('a pod that was made anew, as when its node has died, has as long to start as the first', () => {
+test('a recreated pod gets the full start timeout', () => {
   const job = jobOf({ hasStarted: false, startingSinceMs: nowMs + 3_600_000, terminationMessage: null });
   assert.deepEqual(kinds(decide([runOf('moved', { job })], nowMs + 3_600_000 + 16 * 60_000)), [
     'Tell moved',
@@ -201,7 +201,7 @@ test('a pod that was made anew, as when its node has died, has as long to start 
   ]);
 });
 
-test('the cluster tells within minutes what keeps its backup from being taken, and no longer than it does', () => {
+test('the cluster reports a blocked backup within minutes, and only while it is blocked', () => {
   const before = runOf('before', proved(nowMs - 1000));
   const failureOf = (job: Partial<BackupJob>, afterMs: number, runs: readonly BackupRun[] = []) => {
     const stuck = runOf('stuck', { job: jobOf(job) });
@@ -219,7 +219,7 @@ test('the cluster tells within minutes what keeps its backup from being taken, a
   assert.equal(failureOf({}, 61_000), undefined);
 });
 
-test('objects of runs go with their backups, but for those that users have made', () => {
+test('scheduled RaftBackups are deleted with their backups, but user-created ones are kept', () => {
   const runs = [1, 2, 3, 4].map((day) => runOf(`run-${day}`, proved(nowMs - day)));
   const mine = runOf('mine', { ...proved(nowMs - 9), dueMs: null });
   const failed = Array.from({ length: 7 }, (_, at) =>
@@ -234,12 +234,12 @@ test('objects of runs go with their backups, but for those that users have made'
   assert.deepEqual(kinds(decide(runs, nowMs, { backup: undefined })), []);
 });
 
-test('what was proved is still said when somebody has deleted every RaftBackup', () => {
+test('the last verified backup is still reported after all RaftBackups are deleted', () => {
   const before = { restorableFrom: 'a', restorableUntil: 'b' };
   assert.deepEqual(decide([], nowMs, {}, { backup: before }).summary, before);
 });
 
-test('a schedule that never comes, or is none, makes no backup', () => {
+test('an invalid schedule or one that never fires creates no backup', () => {
   for (const schedule of ['0 3 31 2 *', '0 3 * * XYZ']) {
     assert.deepEqual(kinds(decide([], nowMs, { backup: { ...backup, schedule } })), []);
   }

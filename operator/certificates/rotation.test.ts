@@ -31,7 +31,7 @@ async function at(nowMs: number, current: Secrets, names: readonly string[] = ho
 
 const nothing: Secrets = { ca: null, certificate: null };
 
-test('the first pass issues both, the second changes nothing', async () => {
+test('the first call issues the CA and the certificate, and the second changes nothing', async () => {
   const first = await at(start, nothing);
   assert.ok(first.isCaChanged && first.isCertificateChanged);
   const leaf = new X509Certificate(first.certificate['tls.crt']);
@@ -42,7 +42,7 @@ test('the first pass issues both, the second changes nothing', async () => {
   assert.equal(second.isCertificateChanged, false);
 });
 
-test('a certificate is renewed thirty days before its end, by the same authority', async () => {
+test('a certificate is renewed by the same CA thirty days before it expires', async () => {
   const first = await at(start, nothing);
   const before = await at(start + 59 * DAY_MS, first);
   assert.equal(before.isCertificateChanged, false);
@@ -52,7 +52,7 @@ test('a certificate is renewed thirty days before its end, by the same authority
   assert.equal(after.notAfterMs > first.notAfterMs, true);
 });
 
-test('a certificate is issued anew for more names and addresses, and once', async () => {
+test('a certificate is reissued once when names or addresses are added', async () => {
   const first = await at(start, nothing);
   const addresses = ['192.0.2.7', '2001:db8::7', '::ffff:192.0.2.7', '64:ff9b::192.0.2.7', '1:2:3:4:5:6:192.0.2.7'];
   const wanted = [...hosts, 'db.example.org', ...addresses];
@@ -63,7 +63,7 @@ test('a certificate is issued anew for more names and addresses, and once', asyn
   assert.equal((await at(start, more, wanted)).isCertificateChanged, false);
 });
 
-test('a new authority is trusted for an hour before it signs, and the old one until its end', async () => {
+test('a new CA is trusted for an hour before it signs, and the old one until it expires', async () => {
   const first = await at(start, nothing);
   const due = start + (4 * 365 + 1) * DAY_MS;
   const introduced = await at(due, first);
@@ -88,17 +88,17 @@ test('a new authority is trusted for an hour before it signs, and the old one un
   assert.ok(!muchLater.certificate['ca.crt'].includes(first.ca['ca.crt']), 'an expired authority is still listed');
 });
 
-test('an operator that was away between the two writes lets the members read the next authority first', async () => {
+test('after a crash between the two writes, the members still get time to trust the next CA', async () => {
   const first = await at(start, nothing);
   const due = start + (4 * 365 + 1) * DAY_MS;
   const introduced = await at(due, first);
-  // The operator was killed after it wrote the authority's Secret: the members' Secret is still the old one.
+  // The operator crashed after writing the CA Secret, so the members' Secret is still the old one.
   const resumed = await at(due + 2 * HOUR_MS, { ca: introduced.ca, certificate: first.certificate });
   assert.equal(resumed.ca['ca.crt'], first.ca['ca.crt'], 'it signs though no member trusts it');
   assert.ok(resumed.certificate['ca.crt'].includes(introduced.ca['next.crt']!));
 });
 
-test('a lost or spoilt authority is replaced, and what the members trusted stays trusted', async () => {
+test('a lost or corrupt CA is replaced, and previously trusted CAs stay trusted', async () => {
   const first = await at(start, nothing);
   for (const ca of [null, { 'ca.crt': 'nonsense', 'ca.key': '' }]) {
     const mended = await at(start + DAY_MS, { ca, certificate: first.certificate });
@@ -114,7 +114,7 @@ test('a lost or spoilt authority is replaced, and what the members trusted stays
   }
 });
 
-test('members with certificates of both generations speak to each other', async (t) => {
+test('members with certificates from both CA generations can connect to each other', async (t) => {
   const first = await at(start - (4 * 365 + 1) * DAY_MS, nothing);
   const introduced = await at(start, first);
   const signing = await at(start + HOUR_MS + 2, await at(start + 1, introduced));

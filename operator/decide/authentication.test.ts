@@ -4,7 +4,7 @@ import { answerOf, ledSlots, peerOf, settledOf } from '../status/testing/healthy
 import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
 
-/** The decision about a cluster whose members say this of themselves; undefined for members of an older version. */
+/** Decides for a cluster whose members report these authentication states; undefined stands for an older version. */
 function deciding(authentication: 'Enabled' | 'Disabled' | undefined, told: readonly (boolean | undefined)[]) {
   const slots = ledSlots().map((slot, ordinal) => {
     const leads = ordinal === 0 ? { peers: [peerOf(2), peerOf(3)], last_index: 9 } : {};
@@ -15,7 +15,7 @@ function deciding(authentication: 'Enabled' | 'Disabled' | undefined, told: read
   return decide(viewOf(settledOf(authentication === undefined ? {} : { authentication }, {}, { slots })));
 }
 
-test('authentication is set where it is not as asked for, and the plan says first who is locked out', () => {
+test('authentication is set to match the spec, and the plan warns who will be locked out', () => {
   for (const [asked, is, action] of [
     [undefined, false, null],
     [undefined, true, null],
@@ -30,7 +30,7 @@ test('authentication is set where it is not as asked for, and the plan says firs
   assert.equal(reason, 'spec.authentication is Enabled, so unauthenticated clients will be rejected');
 });
 
-test('while a member is of an older version, it waits, and the cluster does not count as stuck', () => {
+test('authentication waits for members of an older version without marking the cluster as stuck', () => {
   const { action, plan, withoutDeadline } = deciding('Enabled', [false, false, undefined]);
   assert.equal(action, null);
   assert.match(plan.reason, /waiting for db-2 to report/);

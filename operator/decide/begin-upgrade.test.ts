@@ -22,7 +22,7 @@ function keepsUp(id: number): NonNullable<ApiStatus['peers']>[number] {
   return { id, match: 9, state: 'Replicate', last_contact_ms: 10, round_trip_ms: 1 };
 }
 
-/** Three members, of which the last already runs the latched image; the operator has another one. */
+/** Three members, of which the last already runs `status.image`. The operator has another image. */
 function latched(
   latchedImage: string,
   last: Partial<PodView>,
@@ -54,7 +54,7 @@ function latchedImage(observed: Observed): string | null {
   return action?.kind === 'Record' ? (action.status.image ?? null) : null;
 }
 
-test("a broken image that is taken out of the spec gives way to the operator's, without hands", () => {
+test("removing a broken image from the spec switches to the operator's image automatically", () => {
   assert.equal(latchedImage(latched('no-such:1', broken, image)), image);
 });
 
@@ -62,14 +62,18 @@ function withStatus(observed: Observed, status: RaftClusterStatus): Observed {
   return { ...observed, cluster: { ...observed.cluster, status: { ...observed.cluster.status, ...status } } };
 }
 
-/** Adds all that holds a new image back: another cluster that is not well, and a window that is closed. */
+/** Adds everything that delays a new image: another unhealthy cluster and a closed window. */
 function heldBack(observed: Observed): Observed {
   const maintenance = { windows: [{ start: '0 2 * * 6', durationMinutes: 60 }], timeZone: 'UTC' };
   const cluster = { ...observed.cluster, spec: { ...observed.cluster.spec, maintenance } };
   return { ...observed, cluster, rollingElsewhere: 'apps/other' };
 }
 
-/** Members of which none answers, with the latched image `wrong:1`. @param pod null where Kubernetes refuses to make it */
+/**
+ * Unresponsive members with `status.image` set to `wrong:1`.
+ *
+ * @param pod null if Kubernetes refuses to create it
+ */
 function allDown(pod: Partial<PodView> | null): Observed {
   const observed = latched('wrong:1', broken, image);
   const slots = observed.slots.map(({ ordinal }) =>
@@ -78,7 +82,7 @@ function allDown(pod: Partial<PodView> | null): Observed {
   return { ...observed, slots, configuration: null };
 }
 
-test('a rollout that is taken back waits for no other cluster, no window, and no member', () => {
+test('a rollback does not wait for other clusters, a window or members', () => {
   const halfWay = latched('wrong:1', broken, image);
   const away = slotOf(1, { pod: podOf(1, { isReady: false, phase: 'Unknown' }), report: null });
   const states = {
@@ -93,7 +97,7 @@ test('a rollout that is taken back waits for no other cluster, no window, and no
     assert.equal(latchedImage(withStatus(heldBack(observed), { lastGoodImage: image })), image, state);
 });
 
-test('a cluster whose image does not let it form waits no more than a new one; one that is forming waits its turn', () => {
+test('a cluster whose image prevents bootstrap upgrades immediately, but one that is bootstrapping waits its turn', () => {
   const next = (pod: Partial<PodView>) => {
     const observed = withStatus(heldBack(allDown(pod)), { hasFormed: false });
     return latchedImage({ ...observed, slots: observed.slots.map((slot) => ({ ...slot, volume: null })) });
@@ -102,7 +106,7 @@ test('a cluster whose image does not let it form waits no more than a new one; o
   assert.equal(next({ isReady: false }), null);
 });
 
-test('a cluster that is down waits its turn for an image that it was never well with, and says what heals it', () => {
+test('a cluster that is down waits its turn for an untested image, and suggests a rollback', () => {
   const observed = withStatus(heldBack(allDown(broken)), {
     lastGoodImage: 'quorate:built-before',
     currentVersion: '1.0.0',
@@ -117,21 +121,21 @@ test('a cluster that is down waits its turn for an image that it was never well 
   );
 });
 
-test('an image of the operator that does not start gives way to that of the next operator', () => {
+test("a broken operator image is replaced by the next operator's image", () => {
   assert.equal(latchedImage(latched('quorate:bad', broken, 'quorate:mended')), 'quorate:mended');
 });
 
-test('a cluster with a member that is lost does not try a new image', () => {
+test('a cluster with a lost member does not upgrade', () => {
   assert.equal(latchedImage(latched(image, { isReady: false, phase: 'Unknown' }, 'quorate:new')), null);
 });
 
-test('a cluster that is well takes it, unless another is taking it', () => {
+test('a healthy cluster upgrades unless another one is upgrading', () => {
   assert.equal(latchedImage(latched(image, {}, 'quorate:new')), 'quorate:new');
   assert.equal(latchedImage({ ...latched(image, {}, 'quorate:new'), rollingElsewhere: 'apps/other' }), null);
 });
 
-test("a maintenance window holds back the operator's image alone: no image of your own, and none that heals", () => {
-  // The observation is of a Friday, at 03:04.
+test("a maintenance window delays only the operator's image, not spec.image or a repair", () => {
+  // The observation is from a Friday at 03:04.
   const windows = {
     none: undefined,
     open: '0 3 * * *',
@@ -160,7 +164,7 @@ test("a maintenance window holds back the operator's image alone: no image of yo
   }
 });
 
-test('who waits for a window says until when, and heals and rolls meanwhile', () => {
+test('a cluster waiting for a window reports when it opens, and still heals and restarts pods', () => {
   const maintenance = { windows: [{ start: '0 2 * * 6', durationMinutes: 60 }], timeZone: 'Europe/Berlin' };
   const waiting = latched(image, {}, 'quorate:new', { maintenance });
   const { plan, requeueAfterMs } = decide(viewOf({ ...waiting, sets: { Voters: votersSet, Readers: null } }));

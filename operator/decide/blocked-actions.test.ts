@@ -94,7 +94,7 @@ test('an error degrades the cluster only when it persists, and a deferral never 
   assert.equal(degradedBy({ cause: 'Deferred', attempts: 9 }), 'AsExpected');
 });
 
-test('an expansion that only some volumes got can be set back, in storage.size and in storage.growTo', () => {
+test('a partial expansion can be reverted through storage.size or storage.growTo', () => {
   const grown: [number, Partial<Slot>] = [
     0,
     { volume: volumeOf(0, { requestedBytes: 3 * GIB, capacityBytes: 3 * GIB }) },
@@ -132,7 +132,7 @@ test('no other rule runs while the members cannot be stopped for hibernation', (
   assert.equal(conditionFor(stopping, 'Degraded').reason, 'WriteRefused');
 });
 
-test('a volume is not deleted on the strength of an annotation that could not be updated', () => {
+test('a volume is not deleted based on an annotation that could not be updated', () => {
   const {
     cluster_id: _,
     member_id: __,

@@ -1,4 +1,4 @@
-/** Tests founders that begin with a snapshot. decide.test.ts tests forming without one. */
+/** Tests bootstrap from a snapshot. decide.test.ts covers bootstrap without one. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiBootstrap, ApiStatus } from '../../client/types.ts';
@@ -65,12 +65,12 @@ const acceptedSlot = (ordinal: number): Slot =>
 
 const unreachable: Partial<Slot> = { report: { kind: 'Unreachable', error: 'no answer' } };
 
-test('the first founder is asked first what the snapshot is', () => {
+test('the first initial member reads the snapshot before the others', () => {
   const { action } = decide(viewOf(forming([emptySlot(2), emptySlot(0), emptySlot(1)], before)));
   assert.deepEqual(action, { kind: 'Bootstrap', record: founding, slots: ['db-0', 'db-1', 'db-2'] });
 });
 
-test('while it is away nobody else is: it may have read something else already', () => {
+test('no other member reads the snapshot while the first is unavailable', () => {
   const { action, plan } = decide(
     viewOf(forming([{ ...emptySlot(0), ...unreachable }, emptySlot(1), emptySlot(2)], before)),
   );
@@ -78,13 +78,13 @@ test('while it is away nobody else is: it may have read something else already',
   assert.deepEqual(plan.blockers, ['db-0 is not responding']);
 });
 
-test('founders that come late are held to what the others have read, and keep their pods until then', () => {
+test('late initial members must read the same snapshot, and keep their pods until they do', () => {
   const status = { hasFormed: true, clusterID: clusterId };
   const { action } = decide(viewOf(forming([acceptedSlot(0), acceptedSlot(1), emptySlot(2, 'before')], status)));
   assert.deepEqual(action, { kind: 'Bootstrap', record: read, slots: ['db-2'] });
 });
 
-test('a founder that was restarted without the snapshot before it had accepted is replaced', () => {
+test('an initial member that restarted without the snapshot before accepting the record is replaced', () => {
   const status = { hasFormed: true, clusterID: clusterId };
   const silent = { ...peerOf(3), match: 0, state: 'Probe' as const, last_contact_ms: null };
   const leader = answerOf(0, { founding: read, peers: [peerOf(2), silent], last_index: 9 });
@@ -98,7 +98,7 @@ test('a founder that was restarted without the snapshot before it had accepted i
   assert.equal(action.status.replacing?.name, 'db-2');
 });
 
-test('before the record is written down, each founder’s pod must have the snapshot, and none holds a volume that goes', () => {
+test('the bootstrap record is saved only when every pod has the snapshot and no volume is terminating', () => {
   const unwritten = { ...before, founding: undefined, restored: { from: source } };
   const withSnapshot = (ordinal: number): Slot => ({
     ...emptySlot(ordinal),
@@ -124,7 +124,7 @@ test('before the record is written down, each founder’s pod must have the snap
   assert.equal(held.pod.name, 'db-1');
 });
 
-test('a founder that has not heard of the record is told by a RaftCluster that was made anew, too', () => {
+test('a recreated RaftCluster sends the bootstrap record to an initial member that missed it', () => {
   const { snapshot_path: _, ...record } = founding;
   const told = slotOf(0, { report: { kind: 'Answered', status: answerOf(0, { founding: record }) } });
   const slots = [told, slotOf(1), { ...emptySlot(2), volume: volumeOf(2) }];

@@ -1,4 +1,4 @@
-/** Tests the view that the rules and the status both go by. */
+/** Tests the view that the rules and the status share. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../api/types.ts';
@@ -23,7 +23,7 @@ const told = (ordinal: number, change: Parameters<typeof answerOf>[1]): Slot['re
   status: answerOf(ordinal, change),
 });
 
-/** Three voters whose leader, db-2, was told to stop and still leads. */
+/** Three voters whose leader, db-2, is terminating but still leads. */
 function withStoppingLeader(spec: RaftClusterSpecInput = {}, change: Partial<Observed> = {}): Observed {
   const target = { replicas: spec.replicas ?? 3, readReplicas: 0, generation: 1 };
   const slots = ledSlots(
@@ -40,7 +40,7 @@ function withStoppingLeader(spec: RaftClusterSpecInput = {}, change: Partial<Obs
   return settledOf(spec, { target }, { slots, configuration: configurationOf(3), ...change });
 }
 
-test('a leader whose pod is stopping leads, for rules and users alike, and its Service leads to nobody', () => {
+test('a terminating leader is still the leader for the rules and the status, but its Service has no endpoint', () => {
   const observed = withStoppingLeader();
   assert.equal(viewOf(observed).leader?.name, 'db-2');
   const decision = decide(viewOf(observed));
@@ -50,12 +50,12 @@ test('a leader whose pod is stopping leads, for rules and users alike, and its S
   assert.equal(decision.desired.leaderPod, null);
 });
 
-test('a leader whose pod is stopping hands over before it is scaled away, as any leader does', () => {
+test('a terminating leader transfers leadership before a scale-down removes it', () => {
   const { action } = decide(viewOf(withStoppingLeader({ replicas: 1 })));
   assert.equal(action?.kind, 'TransferLeader');
 });
 
-test('a leader whose pod is stopping still tells who keeps up, and who does not', () => {
+test('a terminating leader still reports the progress of its followers', () => {
   const { slots, configuration } = withStoppingLeader();
   assert.ok(configuration !== null);
   const behind = { ...peerOf(2), state: 'Probe' as const, match: 0 };
@@ -65,7 +65,7 @@ test('a leader whose pod is stopping still tells who keeps up, and who does not'
   assert.deepEqual(health, [true, false, false]);
 });
 
-test('a leader that does not answer the operator is the one that the others name', () => {
+test('an unreachable leader is identified from the reports of the other members', () => {
   const silent = withStoppingLeader().slots.map(
     (slot): Slot => (slot.name === 'db-2' ? { ...slot, report: { kind: 'Unreachable', error: 'no answer' } } : slot),
   );
@@ -75,7 +75,7 @@ test('a leader that does not answer the operator is the one that the others name
     view.instances.map(({ isHealthy }) => isHealthy),
     [true, true, false],
   );
-  // Nobody tells how far this learner is, so it gets no vote yet.
+  // The learner's progress is unknown, so it is not promoted yet.
   const learner = memberOf(1, { role: 'Learner' });
   const members = configurationOf(3).members.map((member) => (member.name === learner.name ? learner : member));
   const configuration = { ...configurationOf(3), members };

@@ -1,4 +1,4 @@
-/** Tests members that hold different keys. decide.test.ts tests that no promise is broken meanwhile. */
+/** Tests members whose data differs. decide.test.ts checks the invariants in that state. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterStatus } from '../api/types.ts';
@@ -12,7 +12,7 @@ const noted = (...members: string[]): RaftClusterStatus => ({ dataMismatch: { me
 
 const observed = (status: RaftClusterStatus, change: Partial<Observed>): Observed => settledOf({}, status, change);
 
-test('what is found is written down, with an event that says it; and so is its end', () => {
+test('a data mismatch and its resolution are recorded, each with an event', () => {
   const found = decide(viewOf(observed({}, { comparison: differs(['db-1']) }))).action;
   assert.ok(found?.kind === 'Record');
   assert.deepEqual(found.event, {
@@ -27,7 +27,7 @@ test('what is found is written down, with an event that says it; and so is its e
   assert.ok('dataMismatch' in over.status);
 });
 
-test('a follower that differs is left as it is, and the plan says what its user does', () => {
+test('a divergent follower is left alone, and the plan tells the user what to do', () => {
   const { action, plan } = decide(viewOf(observed(noted('db-1'), { comparison: differs(['db-1']) })));
   assert.equal(action, null);
   assert.deepEqual(plan.blockers, [
@@ -35,12 +35,12 @@ test('a follower that differs is left as it is, and the plan says what its user 
   ]);
 });
 
-test('a leader that differs gives up the lead, since whoever joins or falls behind gets its keys', () => {
+test('a divergent leader transfers leadership, because other members would copy its data', () => {
   const { action } = decide(viewOf(observed(noted('db-0'), { comparison: differs(['db-0']) })));
   assert.ok(action?.kind === 'TransferLeader' && action.toName !== 'db-0');
 });
 
-test('no healthy member restarts meanwhile', () => {
+test('no healthy member restarts during a data mismatch', () => {
   const outdated = ledSlots(
     ...[0, 1, 2].map((n): [number, Partial<Slot>] => [n, { pod: podOf(n, { templateHash: 'old' }) }]),
   );
@@ -49,7 +49,7 @@ test('no healthy member restarts meanwhile', () => {
   assert.ok(plan.blockers.includes("the rollout is waiting until the data of db-1 matches the majority's"));
 });
 
-test('nor is another that is lost replaced, when those that agree would be no quorum', () => {
+test('a lost member is not replaced if the consistent members would lack quorum', () => {
   const parked = answerOf(2, { state: 'Parked', reason: 'Damaged', leader: 0 });
   const lost: Partial<Slot> = { report: { kind: 'Answered', status: parked } };
   const { action, plan } = decide(
@@ -59,7 +59,7 @@ test('nor is another that is lost replaced, when those that agree would be no qu
   assert.match(plan.blockers.join(), /db-2 is not replaced: without db-2, only 1 of the remaining 2 voters/);
 });
 
-test('once its user has deleted the volume it is replaced like any other whose data is gone', () => {
+test('a divergent member is replaced after the user deletes its volume', () => {
   const empty = answerOf(1, { state: 'Parked', reason: 'NoData', incarnation: 'new', leader: 0 });
   const { cluster_id: _, member_id: __, ...status } = empty;
   const emptied: Partial<Slot> = {
@@ -73,7 +73,7 @@ test('once its user has deleted the volume it is replaced like any other whose d
   assert.equal(action.status.replacing?.memberID, '2');
 });
 
-test('while nobody knows whose keys are right nobody joins, leaves or restarts', () => {
+test('no member joins, leaves or restarts while no majority agrees', () => {
   const status = { dataMismatch: { members: [], isDecided: false, since: 's' } };
   const configuration = configurationOf(2);
   const { action, plan } = decide(viewOf(observed(status, { comparison: differs([], false), configuration })));
@@ -81,7 +81,7 @@ test('while nobody knows whose keys are right nobody joins, leaves or restarts',
   assert.equal(plan.reason, "the members' data differs, and no majority agrees");
 });
 
-test('a survivor that differs is not gone on from before its user has named it', () => {
+test('recovery uses a divergent survivor only if the user names it', () => {
   const away: Partial<Slot> = { pod: null, report: null, volume: null };
   const left = ledSlots([1, away], [2, away]).map((slot): Slot => {
     if (slot.report?.kind !== 'Answered') return slot;

@@ -25,7 +25,7 @@ const none = (): Move[] => [];
 
 const three = formed({ replicas: 3 });
 
-/** Start states of which every state that follows is tried, with every fault at every point where one is allowed. */
+/** Initial states for exhaustive exploration, with every fault injected at every allowed point. */
 const spaces: readonly { readonly name: string; readonly start: World; readonly faults: (world: World) => Move[] }[] = [
   { name: 'one forms, with a fault anywhere', start: newWorld(specOf({ replicas: 1 }), 1), faults: allFaults },
   { name: 'three form', start: newWorld(specOf({ replicas: 3 }), 0), faults: none },
@@ -56,21 +56,21 @@ function withSpec(world: World, change: Partial<RaftClusterSpec>): World {
 const MOST_STATES = 2_000;
 
 for (const { name, start, faults } of spaces) {
-  test(`no act breaks a promise in any state: ${name}`, () => {
+  test(`no action violates an invariant in any state: ${name}`, () => {
     const { states } = explore(start, decide, faults, MOST_STATES);
     assert.ok(states > 10, `${states} states`);
   });
 }
 
-/** Reasons for which a cluster may be at rest without being whole. */
+/** The acceptable reasons for a cluster to settle without all its members. */
 const legitimate = [
   /^spec\.replicas is 0/,
   /^quorum is lost$/,
-  // After the status was lost nobody knows who voted.
+  // The voters are unknown after the status was lost.
   /^a linearizable read failed/,
-  // The policy is Retain, by the user's wish.
+  // The user chose the Retain policy.
   /^volume \S+ (was retained after a scale-down|holds the data of a former member and is retained)/,
-  // Founders were lost before they accepted the record: no second cluster is formed.
+  // Initial members were lost before accepting the record, and a second cluster is never bootstrapped.
   /^too few initial members respond/,
 ];
 
@@ -97,7 +97,7 @@ function mustBeWhole(world: World): void {
 }
 
 for (let seed = 1; seed <= 40; seed++) {
-  test(`faults and changes of mind at random, then a whole cluster: seed ${seed}`, () => {
+  test(`the cluster converges after random faults and spec changes: seed ${seed}`, () => {
     const random = seeded(seed);
     const trace: string[] = [];
     const spec = specOf({ replicas: [1, 2, 3, 3, 5][Math.floor(random() * 5)]! });
@@ -110,7 +110,7 @@ for (let seed = 1; seed <= 40; seed++) {
   });
 }
 
-test('a consent that is taken back before anything was given up stops nobody: the quorum returns with the nodes', () => {
+test('withdrawing the acknowledgment before data is discarded lets the quorum return with the nodes', () => {
   const world = structuredClone(three);
   for (const name of ['c-0', 'c-1']) world.deadNodes[name] = 'Silent';
   untilQuiet(world, decide, []);
@@ -129,7 +129,7 @@ test('a consent that is taken back before anything was given up stops nobody: th
   assert.equal(world.status.quorumRecovery, undefined);
 });
 
-test('with the mode Never a lost quorum offers nothing, and takes back what it had offered', () => {
+test('mode Never offers no quorum recovery and withdraws an existing offer', () => {
   const never = { mode: 'Never' } as const;
   for (const quorumRecovery of [never, undefined]) {
     const world = withSpec(three, quorumRecovery === undefined ? {} : { quorumRecovery });
@@ -152,7 +152,7 @@ test('with the mode Never a lost quorum offers nothing, and takes back what it h
   }
 });
 
-test('a survivor that sleeps before the others are back wakes as itself, whatever its ordinal', () => {
+test('a survivor with any ordinal resumes if it hibernates before the others are back', () => {
   const world = structuredClone(three);
   for (const name of ['c-0', 'c-1']) {
     delete world.volumes[`data-${name}`];
@@ -176,7 +176,7 @@ test('a survivor that sleeps before the others are back wakes as itself, whateve
   assert.ok(isWhole(world));
 });
 
-test('the survivor with the newest term in its log comes first, though the log of another is longer', () => {
+test('the survivor with the latest term is preferred over one with a longer log', () => {
   const world = formed({ replicas: 5 });
   for (const name of ['c-0', 'c-1', 'c-2']) world.deadNodes[name] = 'Silent';
   untilQuiet(world, decide, []);
@@ -196,7 +196,7 @@ test('the survivor with the newest term in its log comes first, though the log o
   assert.deepEqual(action.status.quorumRecovery?.survivors, ['c-4', 'c-3']);
 });
 
-test('five become three only once the one that stays and is down is back; one that goes and is down goes first', () => {
+test('scaling from five to three waits for a remaining member that is down, and removes a surplus one that is down first', () => {
   const world = withSpec(formed({ replicas: 5 }), { replicas: 3 });
   world.deadNodes['c-1'] = 'Silent';
   const { plan } = untilQuiet(world, decide, []);
@@ -214,7 +214,7 @@ test('five become three only once the one that stays and is down is back; one th
   assert.deepEqual(left, ['c-0', 'c-1', 'c-2']);
 });
 
-test('a healthy member leaves the Services before the cluster, and one that cannot is waited for no longer than 15 s', () => {
+test('a healthy member leaves the Services before its removal, with a timeout of 15 s', () => {
   const world = withSpec(three, { replicas: 1 });
   const kinds: string[] = [];
   const spy: Decide = (view) => {
@@ -237,7 +237,7 @@ test('a healthy member leaves the Services before the cluster, and one that cann
   assert.equal(action?.kind, 'RemoveMember');
 });
 
-test('a StatefulSet that someone has scaled down is put back, though there is no quorum to ask', () => {
+test('external scale-down of a StatefulSet is reverted even without quorum', () => {
   const world = structuredClone(three);
   world.sets.Voters = { start: 0, replicas: 0 };
   world.pods = {};
@@ -245,7 +245,7 @@ test('a StatefulSet that someone has scaled down is put back, though there is no
   assert.ok(isWhole(world));
 });
 
-test('what is whole and quiet stays as it is', () => {
+test('a healthy, idle cluster is not changed', () => {
   const world = structuredClone(three);
   const before = JSON.stringify(world);
   assert.equal(decide(viewOf(observeWorld(world))).action, null);
@@ -255,7 +255,7 @@ test('what is whole and quiet stays as it is', () => {
 });
 
 for (const bug of bugs) {
-  test(`a bug is caught: ${bug.name}`, () => {
+  test(`an injected bug is caught: ${bug.name}`, () => {
     assert.match(firstViolation(bug.make), bug.caught);
   });
 }

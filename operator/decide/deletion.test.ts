@@ -16,13 +16,13 @@ function deleted(change: Partial<Observed>): Observed {
   return { ...observed, cluster: { ...cluster, metadata, status: { ...cluster.status, image: 'quorate:1', target } } };
 }
 
-test('in a namespace that is being deleted the finalizer goes, and nothing is created', () => {
+test('in a terminating namespace the finalizer is removed and nothing is created', () => {
   const { action, desired } = decide(viewOf(deleted({ isNamespaceTerminating: true })));
   assert.equal(action?.kind, 'RemoveFinalizer');
   assert.equal(desired.mayApply, false);
 });
 
-test('in such a namespace pods go before the RaftCluster: their members are told not to wait for each other', () => {
+test('in a terminating namespace the members are told not to wait for each other', () => {
   const going = observedCluster({ isNamespaceTerminating: true });
   const slots = going.slots.map((slot) => ({ ...slot, pod: { ...podOf(slot.ordinal), deletionDueMs: 60_000 } }));
   const { action, desired } = decide(viewOf({ ...going, slots }));
@@ -33,7 +33,7 @@ test('in such a namespace pods go before the RaftCluster: their members are told
   assert.equal(decide(viewOf(going)).action, null);
 });
 
-test('elsewhere a RaftCluster that keeps its volumes goes at once, also without a quorum', () => {
+test('a RaftCluster that retains its volumes is finalized immediately, even without quorum', () => {
   const { action, desired } = decide(viewOf(deleted({ configuration: null, configurationError: 'no member answers' })));
   assert.equal(action?.kind, 'RemoveFinalizer');
   assert.equal(desired.mayApply, false, 'a child object that is refused would hold it up for ever');
@@ -45,13 +45,13 @@ function heldBack(change: Partial<Observed>, finalizers: readonly string[] = [fi
   return { ...observed, cluster: { ...cluster, metadata: { ...cluster.metadata, finalizers }, spec } };
 }
 
-test('one that is protected is looked after as before', () => {
+test('a deleted RaftCluster with deletion protection is still managed', () => {
   const { action, desired } = decide(viewOf(heldBack({})));
   assert.equal(action, null);
   assert.equal(desired.mayApply, true);
 });
 
-test('the time of a member runs that a protected one has lost, so that it is replaced', () => {
+test('a lost member of a protected RaftCluster is still timed for replacement', () => {
   const lost = (observed: Observed): boolean => {
     const view = viewOf({ ...observed, slots: observed.slots.map((slot) => ({ ...slot, pod: null, report: null })) });
     return isLost(view, view.instances[0]!);
@@ -60,7 +60,7 @@ test('the time of a member runs that a protected one has lost, so that it is rep
   assert.equal(lost(deleted({ configuration: configurationOf(3) })), false);
 });
 
-test('one that lets its pods go on leaves them their volumes, whatever its policy', () => {
+test('orphaned pods keep their volumes, regardless of the reclaim policy', () => {
   const { cluster, ...observed } = deleted({ slots: [slotOf(0)] });
   const storage = { ...cluster.spec.storage, reclaimPolicy: 'Delete' as const };
   const spec = { ...cluster.spec, storage };
@@ -75,12 +75,12 @@ test('one that lets its pods go on leaves them their volumes, whatever its polic
   }
 });
 
-test('Kubernetes does not go on deleting the pods of a protected one that was deleted in the foreground', () => {
+test('a foreground deletion of a protected RaftCluster stops deleting its pods', () => {
   const { action } = decide(viewOf(heldBack({}, [finalizer, 'foregroundDeletion'])));
   assert.equal(action?.kind, 'StopCascade');
 });
 
-test('volumes that stay are shielded from Argo CD as the StatefulSet goes, whatever the policy', () => {
+test('remaining volumes are protected from Argo CD before the StatefulSet is deleted, under any policy', () => {
   const volumes = [
     volumeOf(0, { hasArgoCdProtection: false }),
     volumeOf(1),

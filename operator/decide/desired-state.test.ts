@@ -14,7 +14,7 @@ function rolesOf(change: Partial<Observed>): ReturnType<typeof decide>['desired'
   return decide(viewOf(observedOf({ cluster, ...change }))).desired.roleLabels;
 }
 
-test('every member has its role on its pod, a learner that of a learner', () => {
+test('every pod is labeled with the role of its member', () => {
   const configuration = configurationOf(3);
   const members = configuration.members.map((member) =>
     member.name === 'db-2' ? { ...member, role: 'Learner' as const } : member,
@@ -26,20 +26,20 @@ test('every member has its role on its pod, a learner that of a learner', () => 
   });
 });
 
-test('a pod whose member was removed loses its role, as does one that holds other data than the member of its name', () => {
+test('a pod loses its role label if its member was removed or it holds another incarnation', () => {
   assert.equal(rolesOf({ configuration: configurationOf(2) })['db-2'], null);
   const status = answerOf(2, { incarnation: 'another' });
   const slots = [slotOf(0), slotOf(1), slotOf(2, { report: { kind: 'Answered', status } })];
   assert.equal(rolesOf({ slots })['db-2'], null);
 });
 
-test('what nobody knows stays: without a configuration, and of a pod whose data is not known', () => {
+test("role labels stay unchanged if the configuration or the pod's data is unknown", () => {
   assert.deepEqual(rolesOf({ configuration: null }), {});
   const slots = [slotOf(0), slotOf(1), slotOf(2, { pod: podOf(2), volume: null, report: null })];
   assert.ok(!('db-2' in rolesOf({ slots })));
 });
 
-test('the budget is a quorum of what there is or shall be, whichever is more, and none of one or two', () => {
+test('the budget is a quorum of the current or target voters, whichever is larger, and absent below three', () => {
   const budgetOf = (live: number, wanted: number): number | null => {
     const target = { replicas: wanted, readReplicas: 0, generation: 1 };
     const { metadata, status } = clusterOf({ replicas: wanted }, { image, target, hasFormed: true });

@@ -1,4 +1,4 @@
-/** Tests which size volumes are given and when, when that is taken back, and when a pod restarts for it. */
+/** Tests volume sizing: when volumes expand, when an expansion is reverted, and when it requires a pod restart. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../api/types.ts';
@@ -18,7 +18,7 @@ function decideOf(size: string, volume: Partial<VolumeView>, pod: Partial<PodVie
   return decide(viewOf(settledOf({ storage: { size } }, {}, { slots: others })));
 }
 
-test('a growth that failed is taken back to what is asked for now, and nothing shrinks below what it has', () => {
+test('a failed expansion is lowered to the desired size, but never below the capacity', () => {
   const failed = { requestedBytes: gibibytes(10_240), capacityBytes: gibibytes(5), hasGrowthFailed: true };
   const { action } = decideOf('10Gi', failed);
   assert.ok(action?.kind === 'GrowVolume');
@@ -26,7 +26,7 @@ test('a growth that failed is taken back to what is asked for now, and nothing s
   assert.equal(decideOf('10Gi', { requestedBytes: gibibytes(20), capacityBytes: gibibytes(20) }).action, null);
 });
 
-test('a pod restarts for its file system only when that has not grown by itself for minutes', () => {
+test('a pod restarts only if its file system has not resized online for minutes', () => {
   const grown = { requestedBytes: gibibytes(10), capacityBytes: gibibytes(5) };
   assert.equal(decideOf('10Gi', { ...grown, resizePendingSinceMs: startMs - 240_000 }).action, null);
   const { action, plan } = decideOf('10Gi', { ...grown, resizePendingSinceMs: startMs - 360_000 });
@@ -47,11 +47,11 @@ const hoursAgo = (hours: number): string => new Date(startMs - hours * 3_600_000
 type Filling = {
   readonly spec?: RaftClusterSpecInput;
   readonly status?: RaftClusterStatus;
-  /** What is the same of all volumes. */
+  /** The fields common to all volumes. */
   readonly volumes?: Partial<VolumeView>;
 };
 
-/** Three volumes of 4 GiB, of which the second has this much free space; `null` where its member does not tell it. */
+/** Three 4 GiB volumes. The second has this much free space, or null if its member does not report it. */
 function filling(
   freeGibibytes: number | null,
   { spec = growing, status = {}, volumes = {} }: Filling = {},
@@ -72,27 +72,27 @@ function chosenSize(view: ClusterView): string | undefined {
   return action?.kind === 'Record' ? action.status.volumeGrowth?.size : undefined;
 }
 
-test('all volumes get a quarter more when one has less than a fifth free, up to storage.growTo', () => {
+test('all volumes expand by a quarter when one has less than a fifth free, up to storage.growTo', () => {
   assert.equal(chosenSize(filling(0.81)), undefined);
   assert.equal(chosenSize(filling(0.79)), '5Gi');
   assert.equal(chosenSize(filling(0.79, { spec: { storage: { size: '4Gi', growTo: '4500Mi' } } })), '4500Mi');
   assert.equal(chosenSize(filling(0.79, { spec: { storage: { size: '4Gi' } } })), undefined);
 });
 
-test('what refuses writes earlier lets volumes grow earlier', () => {
+test('a higher free space threshold makes volumes expand earlier', () => {
   const early = { spec: { ...growing, config: { minFreeSpace: '1Gi' } } };
   assert.equal(chosenSize(filling(1.6, early)), undefined);
   assert.equal(chosenSize(filling(1.4, early)), '5Gi');
 });
 
-test('volumes grow again after six hours, and not before the storage has given what it was asked for', () => {
+test('volumes expand again only after six hours and after the previous expansion has finished', () => {
   const after = (hours: number) => ({ status: { volumeGrowth: { size: '4Gi', at: hoursAgo(hours) } } });
   assert.equal(chosenSize(filling(0.5, after(5.9))), undefined);
   assert.equal(chosenSize(filling(0.5, after(6))), '5Gi');
   assert.equal(chosenSize(filling(0.5, { volumes: { requestedBytes: gibibytes(6) } })), undefined);
 });
 
-test('the size that was chosen holds for all volumes, and a larger one of the spec counts more', () => {
+test('the chosen size applies to all volumes, unless the size in the spec is larger', () => {
   const status = { volumeGrowth: { size: '5Gi', at: hoursAgo(0) } };
   const sizeFor = (size: string) => {
     const { action } = decide(filling(2, { spec: { storage: { size, growTo: '100Gi' } }, status }));
@@ -104,12 +104,12 @@ test('the size that was chosen holds for all volumes, and a larger one of the sp
   assert.equal(decide(filling(2, { status, volumes: larger })).action, null, 'what somebody else has enlarged stays');
 });
 
-test('after the status was lost, volumes grow from the size that they have', () => {
+test('after the status is lost, volumes expand from their actual size', () => {
   const larger = { requestedBytes: gibibytes(9), capacityBytes: gibibytes(9) };
   assert.equal(chosenSize(filling(0.5, { volumes: larger })), '12Gi');
 });
 
-test('a growth that the storage cannot give is taken back by a lower storage.growTo', () => {
+test('lowering storage.growTo reverts a failed expansion', () => {
   const failed = { requestedBytes: gibibytes(8), capacityBytes: gibibytes(4), hasGrowthFailed: true };
   const spec = { storage: { size: '4Gi', growTo: '6Gi' } };
   const chosen = (size: string) => ({ volumeGrowth: { size, at: hoursAgo(1) } });
@@ -120,7 +120,7 @@ test('a growth that the storage cannot give is taken back by a lower storage.gro
   assert.equal(decide(filling(2, { spec, volumes: given, status: chosen('8Gi') })).action, null, 'none shrinks');
 });
 
-test('why no volume grows by itself is told by plan and status, and makes no cluster not ready, however long', () => {
+test('blocked automatic expansion is explained in the plan and status, and never makes the cluster unready', () => {
   const status = { volumeGrowth: { size: '4Gi', at: hoursAgo(0) } };
   const reached = { storage: { size: '4Gi', growTo: '4Gi' } };
   for (const [view, why] of [
@@ -140,7 +140,7 @@ test('why no volume grows by itself is told by plan and status, and makes no clu
   }
 });
 
-test('a cluster is ready while its volumes grow by themselves, and not before they have what the spec says', () => {
+test('a cluster is ready during automatic expansion, but not while volumes are below the size in the spec', () => {
   const status = { volumeGrowth: { size: '5Gi', at: hoursAgo(0) } };
   const readyWith = (size: string) => {
     const view = filling(0.5, { spec: { storage: { size, growTo: '100Gi' } }, status });
@@ -151,7 +151,7 @@ test('a cluster is ready while its volumes grow by themselves, and not before th
   assert.deepEqual(readyWith('8Gi'), ['False', 'False']);
 });
 
-/** Two members with volumes of 9 GiB, and a newcomer whose volume is as the StatefulSet's template says. */
+/** Two members with 9 GiB volumes, and a new member whose volume has the size of the claim template. */
 function joining(volume: Partial<VolumeView>) {
   const incarnation = 'new';
   const empty = volumeOf(2, { incarnation, clusterId: null, memberId: null, ...volume });
@@ -164,7 +164,7 @@ function joining(volume: Partial<VolumeView>) {
   return decide(viewOf(settledOf({ storage: { size: '4Gi' } }, {}, { slots, configuration: configurationOf(2) })));
 }
 
-test('a newcomer gets a volume like those of the members, and joins when it has that', () => {
+test('a new member joins after its volume has expanded to the size of the others', () => {
   const template = { requestedBytes: gibibytes(4), capacityBytes: gibibytes(4) };
   const { action } = joining(template);
   assert.deepEqual(action?.kind === 'GrowVolume' && [action.volume.name, action.size], ['data-db-2', '9Gi']);
@@ -180,7 +180,7 @@ test('a newcomer gets a volume like those of the members, and joins when it has 
   );
 });
 
-test('volumes grow also while a full disk has stopped the quorum', () => {
+test('volumes expand even while full disks have broken the quorum', () => {
   const spec = { storage: { size: '8Gi' } };
   const { observed } = filling(2, { spec });
   const stopped = { ...observed, configuration: null, configurationError: 'nobody answers' };

@@ -1,4 +1,4 @@
-/** Tests a cluster that follows another one, until it has taken over. */
+/** Tests a standby cluster up to its switchover. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ApiReplication, ApiStatus } from '../../client/types.ts';
@@ -51,12 +51,12 @@ test('the follower pod runs until the cluster is promoted, and never again', () 
   const follow = { clusterID: SOURCE, state: 'TakenOver' } as const;
   assert.deepEqual(ended.action?.kind === 'Record' && ended.action.status, { follow });
 
-  // A new leader may have it to apply yet that the cluster follows.
+  // A new leader may not have applied the entry that makes the cluster a standby.
   assert.equal(look({ revision: 1 }, { follow: following }, { mode: 'Switch' }).action, null);
 
   const after = look({ revision: 10 }, { follow }, { mode: 'Switch' });
   assert.deepEqual([after.plan.action, after.pods], ['Steady', []]);
-  // Somebody has made it a standby once more, by hand.
+  // A user has manually made the cluster a standby again.
   const again = look({ revision: 10, following: SOURCE }, { follow }, { mode: 'Switch' });
   assert.deepEqual([again.action, again.pods], [null, []]);
 });

@@ -1,4 +1,4 @@
-/** Tests when a lost member is replaced, and when it is left; decide.test.ts, that this breaks no promise. */
+/** Tests when a lost member is replaced. decide.test.ts checks that replacement preserves the invariants. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../api/types.ts';
@@ -9,7 +9,7 @@ import { decide } from './decide.ts';
 
 const minutesAgo = (minutes: number): string => new Date(startMs - minutes * 60_000).toISOString();
 
-/** Three members, of which db-2 has been lost for this many minutes, with its place changed as given. */
+/** Three members, of which db-2 has been lost for this many minutes and has the given slot changes. */
 function losing(
   instance: Partial<Slot>,
   sinceMinutes: number,
@@ -40,13 +40,13 @@ const crashing: Partial<Slot> = {
   pod: podOf(2, { isReady: false, createdMs: 0, waitingReason: 'CrashLoopBackOff' }),
 };
 
-test('a member that crashes while others of the same template work is replaced, but not before its time', () => {
+test('a crashing member is replaced after the timeout if others with the same template are healthy', () => {
   assert.match(whyNot(losing(crashing, 4)), /^pod db-2 cannot start: CrashLoopBackOff; it has 300 s to recover/);
   assert.equal(replaced(losing(crashing, 6)), 'db-2');
   assert.equal(replaced(losing(crashing, 4, {}, { healing: { notReadyAfterSeconds: 60 } })), 'db-2');
 });
 
-test('a member that is running and still opening its data is left, but not for ever, nor when it crashes meanwhile', () => {
+test('a member that is opening its data gets a longer timeout, unless it crashes', () => {
   const opening: Partial<Slot> = {
     pod: podOf(2, { isReady: false, createdMs: 0 }),
     report: { kind: 'Unreachable', error: 'it is still opening its data', isOpening: true },
@@ -57,12 +57,12 @@ test('a member that is running and still opening its data is left, but not for e
   assert.equal(replaced(losing(crashing, 6)), 'db-2');
 });
 
-test('a new pod gets the whole time anew', () => {
+test('a new pod restarts the replacement timer', () => {
   const young = { pod: podOf(2, { isReady: false, createdMs: startMs - 60_000, waitingReason: 'CrashLoopBackOff' }) };
   assert.match(whyNot(losing(young, 60)), /has 300 s to recover/);
 });
 
-test('no more are replaced in an hour than may be, and older replacements do not count', () => {
+test('replacements are limited per hour, and older ones do not count', () => {
   const before = (...minutes: number[]): RaftClusterStatus => ({
     replacements: minutes.map((ago) => ({ name: 'db-1', at: minutesAgo(ago) })),
   });
@@ -80,7 +80,7 @@ test('no more are replaced in an hour than may be, and older replacements do not
   );
 });
 
-test('what a new volume would not cure is left, with the reason', () => {
+test('a member is not replaced if a new volume would not help, and the plan says why', () => {
   const instances: readonly (readonly [Partial<Slot>, RegExp])[] = [
     [{ pod: null }, /because it has no pod \(if this persists, check the events of StatefulSet db\)/],
     [
@@ -105,7 +105,7 @@ test('what a new volume would not cure is left, with the reason', () => {
   for (const [instance, why] of instances) assert.match(whyNot(losing(instance, 60)), why);
 });
 
-test('nor is one that only its new template may have broken: no other member runs with it yet', () => {
+test('a member is not replaced while no other member runs its new template', () => {
   const observed = losing(crashing, 60);
   const slots = observed.slots.map((slot): Slot => {
     const { pod, name } = slot;
@@ -114,7 +114,7 @@ test('nor is one that only its new template may have broken: no other member run
   assert.match(whyNot({ ...observed, slots }), /no other member is healthy with the same pod template/);
 });
 
-test('a volume that is lost or gone for certain is replaced, with healing switched off it is said', () => {
+test('a member with a lost volume is replaced, or only reported if healing is disabled', () => {
   const pending = podOf(2, { isReady: false, createdMs: 0, node: null, phase: 'Pending' });
   assert.equal(replaced(losing({ pod: pending, volume: volumeOf(2, { phase: 'Lost' }) }, 6)), 'db-2');
   const why = whyNot(losing(crashing, 6, {}, { healing: { mode: 'Disabled' } }));
@@ -133,7 +133,7 @@ const withDisk = (disk: VolumeView['disk'], diskLostSince?: string): Observed =>
   return losing({ pod: homeless, volume: volumeOf(2, { disk }) }, 60, { members });
 };
 
-test('a disk on the network is kept however long its zone has no room, and so is one of which nothing is known', () => {
+test('a network disk or an unknown disk is kept, however long its pod is unschedulable', () => {
   assert.match(
     whyNot(withDisk({ kind: 'OnNetwork' })),
     /^pod db-2 cannot be scheduled: 0\/3 nodes: volume node affinity$/,
@@ -144,7 +144,7 @@ test('a disk on the network is kept however long its zone has no room, and so is
   );
 });
 
-test('a local disk is given up once its node has been gone as long as a member may be away', () => {
+test('a local disk is abandoned once its node has been gone for the unavailability threshold', () => {
   const inNode = (isNodeGone: boolean) => ({ kind: 'InNode', node: 'n2', isNodeGone }) as const;
   assert.match(whyNot(withDisk(inNode(false))), /its disk is local to node n2$/);
   assert.match(whyNot(withDisk(inNode(true))), /node n2, which has its disk, may still return/);

@@ -1,4 +1,4 @@
-/** Tests which members wake: all that may have data, since nobody knows yet which of them make a quorum. */
+/** Tests which members resume from hibernation: all that may have data, because the membership is not known yet. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { VolumeView } from '../observe/types.ts';
@@ -10,7 +10,7 @@ const unknown = { configuration: null, configurationError: 'nobody answers' };
 const asleep = (ordinal: number, change: Partial<VolumeView> = {}) =>
   slotOf(ordinal, { pod: null, report: null, volume: volumeOf(ordinal, change) });
 
-test('volumes that a user brings back while the first members wake have theirs woken, too', () => {
+test('members also resume for volumes that the user restores during the resume', () => {
   const status = { hibernation: { replicas: 1, readReplicas: 0 } };
   const slots = [slotOf(0, { report: null }), asleep(1), asleep(2)];
   const sizeAfter = (replicas: number): number => {
@@ -21,7 +21,7 @@ test('volumes that a user brings back while the first members wake have theirs w
   assert.deepEqual([sizeAfter(1), sizeAfter(3)], [3, 3]);
 });
 
-test('a founder wakes whose volume did not learn of its cluster before the RaftCluster was deleted', () => {
+test('an initial member resumes even if its volume was never marked with the cluster ID', () => {
   const unmarked = { clusterId: null, memberId: null };
   const slots = [asleep(0), asleep(1, unmarked), asleep(2, { ...unmarked, incarnation: null })];
   const status = { hasFormed: false, clusterID: undefined };

@@ -1,4 +1,4 @@
-/** Tests when maintenance windows are open: over midnight, in all time zones, and when clocks change. */
+/** Tests maintenance windows across midnight, time zones and daylight saving changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpec } from '../api/types.ts';
@@ -13,7 +13,7 @@ function at(time: string, timeZone: string, ...windows: readonly Window[]): Main
   return maintenanceWindow({ maintenance: { windows: [...windows], timeZone } }, Date.parse(time));
 }
 
-/** The minutes of some days whose local time is that of the start, found by asking each one. */
+/** Finds the window starts in a period by checking the local time of every minute. */
 function startsOf(time: string, weekday: string | null, timeZone: string, fromMs: number, toMs: number): number[] {
   const local = new Intl.DateTimeFormat('en-GB', {
     timeZone,
@@ -30,7 +30,7 @@ function startsOf(time: string, weekday: string | null, timeZone: string, fromMs
   return starts;
 }
 
-test('a window is open for as long as it says from each of its starts on, whatever the clocks do', () => {
+test('a window stays open for its full duration from each start, regardless of clock changes', () => {
   const changes = ['2026-03-29T01:00:00Z', '2026-10-25T01:00:00Z', '2026-11-01T06:00:00Z', '2026-12-31T12:00:00Z'];
   const windows = [
     { start: '0 22 * * 6', time: '22:00', weekday: 'Sat', durationMinutes: 480 },
@@ -54,7 +54,7 @@ test('a window is open for as long as it says from each of its starts on, whatev
   }
 });
 
-test('a start that summer time skips is when it begins, and one that comes twice in autumn counts once', () => {
+test('a start skipped by daylight saving time moves to the changeover, and a repeated one counts once', () => {
   const window = { start: '30 2 * * *', durationMinutes: 30 };
   const opensAt = (time: string): MaintenanceWindow => ({ kind: 'OpensLater', atMs: Date.parse(time) });
   assert.deepEqual(at('2026-03-29T00:59:00Z', 'Europe/Berlin', window), opensAt('2026-03-29T01:00:00Z'));
@@ -63,7 +63,7 @@ test('a start that summer time skips is when it begins, and one that comes twice
   assert.deepEqual(at('2026-10-25T01:45:00Z', 'Europe/Berlin', window), opensAt('2026-10-26T01:30:00Z'));
 });
 
-test('the first of several windows counts, and one that names no time keeps no other closed', () => {
+test('the earliest window applies, and one that never opens does not block the others', () => {
   const [never, nightly] = [
     { start: '0 0 31 2 *', durationMinutes: 60 },
     { start: '0 2 * * *', durationMinutes: 60 },

@@ -17,7 +17,7 @@ import { decide } from './decide.ts';
 const unformed = { hasFormed: false, clusterID: undefined };
 const silent = { configuration: null, configurationError: 'no member has a leader' };
 
-/** A RaftCluster that finds as many volumes, and nothing else. */
+/** A RaftCluster that finds only this number of volumes. */
 function finding(count: number, volume: Partial<VolumeView>): Observed {
   const slots = Array.from({ length: count }, (_, ordinal) =>
     slotOf(ordinal, { pod: null, report: null, volume: volumeOf(ordinal, { ownerUid: 'former', ...volume }) }),
@@ -25,7 +25,7 @@ function finding(count: number, volume: Partial<VolumeView>): Observed {
   return settledOf({}, unformed, { slots, ...silent });
 }
 
-test('volumes from another namespace or of another name are refused before pods start on them, with the way', () => {
+test('volumes from another namespace or name are rejected with advice before pods start on them', () => {
   const observed = finding(3, { home: 'shop/db' });
   const decision = decide(viewOf(observed));
   assert.deepEqual([decision.action, decision.desired.mayApply], [null, false]);
@@ -34,14 +34,14 @@ test('volumes from another namespace or of another name are refused before pods 
   assert.equal(conditions.find(({ type }) => type === 'Stalled')?.reason, 'MembersMoved');
 });
 
-test('those of before are adopted at home, and a member that is alone anywhere', () => {
+test('volumes are adopted in their original location, and a single member is adopted anywhere', () => {
   for (const observed of [finding(3, {}), finding(3, { home: null }), finding(1, { home: 'shop/db' })]) {
     const { action } = decide(viewOf(observed));
     assert.ok(action?.kind === 'Record' && action.status.hasFormed === true);
   }
 });
 
-test('volumes that an earlier release has marked are known by what their members say', () => {
+test('the origin of volumes marked by an earlier release comes from their members', () => {
   const members = configurationOf(3).members.map((member) => ({
     ...member,
     peer_address: memberOf(member.id - 1).peer_address.replace('.apps.', '.shop.'),

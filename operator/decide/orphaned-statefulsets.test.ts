@@ -15,7 +15,7 @@ import {
 import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
 
-/** A RaftCluster that was made anew under the name of a deleted one, whose last pod is still ending. */
+/** A recreated RaftCluster whose predecessor's last pod is still terminating. */
 function beside(former: Partial<PodView>): Observed {
   const target = { replicas: 3, readReplicas: 0, generation: 1 };
   const cluster = clusterOf({}, { image, target });
@@ -27,7 +27,7 @@ function beside(former: Partial<PodView>): Observed {
   });
 }
 
-test('no StatefulSet is made while a pod of a former one still has its name', () => {
+test('no StatefulSet is created while a pod of its predecessor still exists', () => {
   for (const deletionDueMs of [null, startMs + 60_000, startMs - 1000]) {
     const { desired, plan, requeueAfterMs } = decide(viewOf(beside({ deletionDueMs })));
     assert.equal(desired.mayApply, false);
@@ -36,12 +36,12 @@ test('no StatefulSet is made while a pod of a former one still has its name', ()
   }
 });
 
-test('one that hangs on a dead node does not hold up the others, nor does one that nobody owns', () => {
+test('a pod on a dead node or without an owner does not block the new StatefulSet', () => {
   assert.equal(decide(viewOf(beside({ deletionDueMs: startMs - 60_000 }))).desired.mayApply, true);
   assert.equal(decide(viewOf(beside({ setUid: null }))).desired.mayApply, true);
 });
 
-test('a StatefulSet that was let go by its RaftCluster is taken over as it runs, once it is written down whose it was', () => {
+test('an orphaned StatefulSet is adopted without a restart after its previous owner is recorded', () => {
   const sets = { Voters: { ...votersSet, ownerUid: null, madeForUid: 'former' }, Readers: null };
   const { action } = decide(viewOf(settledOf({}, {}, { sets })));
   assert.deepEqual(action?.kind === 'Record' && action.status, { adoptedUID: 'former' });
@@ -49,7 +49,7 @@ test('a StatefulSet that was let go by its RaftCluster is taken over as it runs,
   assert.deepEqual([next, plan.action, desired.mayApply], [null, 'Steady', true]);
 });
 
-test('a RaftCluster that lets its StatefulSet go does not take it back', () => {
+test('a RaftCluster does not readopt a StatefulSet that it is orphaning', () => {
   const observed = settledOf(
     { deletionProtection: true },
     {},

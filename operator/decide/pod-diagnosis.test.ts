@@ -1,4 +1,4 @@
-/** Tests what a user reads of a pod that does not start, and where the rest of it is said. */
+/** Tests the diagnosis of a pod that does not start. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { clusterOf, observedOf, podOf, slotOf, votersSet } from '../status/testing/healthy.ts';
@@ -6,7 +6,7 @@ import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
 import { lacksObject, whyUnresponsive } from './pod-diagnosis.ts';
 
-test('of a pod that is not made, or does not start, the plan says whose events tell why', () => {
+test('the plan points to the relevant events for a pod that is not created or does not start', () => {
   const cluster = clusterOf({}, { hasFormed: false, target: { replicas: 3, readReplicas: 0, generation: 1 } });
   delete (cluster.status as { clusterID?: string }).clusterID;
   const { plan } = decide(
@@ -30,7 +30,7 @@ test('of a pod that is not made, or does not start, the plan says whose events t
   ]);
 });
 
-test('what Kubernetes warns of is told at once, instead of where to look', () => {
+test('a Kubernetes warning is quoted directly instead of pointing to events', () => {
   const warnings = ['pods "db-0" is forbidden: exceeded quota', 'secret "nope" not found'];
   const { instances } = viewOf(
     observedOf({

@@ -1,4 +1,4 @@
-/** Tests for how long a lost quorum is waited for. decide.test.ts tests what comes after the offer. */
+/** Tests how long the operator waits after a quorum loss. decide.test.ts covers the steps after the offer. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ParkedReason } from '../../client/types.ts';
@@ -20,7 +20,7 @@ import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
 import type { Decision } from './types.ts';
 
-/** The decision when db-1 and db-2 of three members have been away for this many minutes. */
+/** The decision when db-1 and db-2 of three members have been unavailable for this many minutes. */
 function afterMinutes(minutes: number, change: Partial<Slot>): Decision {
   const lostSince = new Date(startMs - minutes * 60_000).toISOString();
   const status = answerOf(0, { role: 'Follower', members: [...configurationOf(3).members], config_index: 9 });
@@ -35,12 +35,12 @@ function afterMinutes(minutes: number, change: Partial<Slot>): Decision {
 const isOffered = ({ action }: Decision): boolean =>
   action?.kind === 'Record' && action.status.quorumRecovery !== undefined;
 
-test('members that are silent for longer than the threshold are given up for lost', () => {
+test('members that are unresponsive beyond the threshold are declared lost', () => {
   assert.equal(isOffered(afterMinutes(4, { report: null })), false);
   assert.equal(isOffered(afterMinutes(6, { report: null })), true);
 });
 
-test('where pods that do not start have cost the quorum, the plan and the conditions say why they do not', () => {
+test('if failing pods broke the quorum, the plan and conditions explain why they fail', () => {
   const pod = podOf(0, { isReady: false, phase: 'Pending', waitingReason: 'ImagePullBackOff' });
   const members = [{ name: 'db-0', role: 'Leader' as const, ready: false, incarnation: 'i0' }];
   const change = { slots: [slotOf(0, { pod, report: null })], configuration: null, configurationError: 'no answer' };
@@ -58,7 +58,7 @@ test('where pods that do not start have cost the quorum, the plan and the condit
   );
 });
 
-test('members that still open their data get as much longer as before a replacement, and are named', () => {
+test('members that are opening their data get the same extended timeout as for replacement, and are named', () => {
   const opening: Partial<Slot> = {
     report: { kind: 'Unreachable', error: 'it is still opening its data', isOpening: true },
   };
@@ -71,7 +71,7 @@ test('members that still open their data get as much longer as before a replacem
   assert.equal(isOffered(afterMinutes(61, opening)), true);
 });
 
-test('during a joint change a quorum is lost when either half has lost its own', () => {
+test('during joint consensus, quorum is lost if either voter set loses its majority', () => {
   const { members } = configurationOf(4);
   const ids = (ordinals: readonly number[]): number[] => ordinals.map((ordinal) => members[ordinal]!.id);
   const change = {
@@ -103,7 +103,7 @@ test('during a joint change a quorum is lost when either half has lost its own',
   assert.equal(isOfferedWithout([1, 3]), true, 'the new half keeps one of three');
 });
 
-test('the last voter is known to be lost when its volume is, though others that were removed founded the cluster', () => {
+test('losing the volume of the last voter is detected, even if the initial members were removed', () => {
   const founders = configurationOf(3).members.map(({ role: _, ...founder }) => founder);
   let status: RaftClusterStatus = {
     target: { replicas: 1, readReplicas: 0, generation: 1 },
@@ -136,7 +136,7 @@ test('the last voter is known to be lost when its volume is, though others that 
   assert.equal(blockers[0], '1 of 1 voters are unavailable: db-0');
 });
 
-test('where no member can serve data and the status has forgotten who had it, the quorum is lost, and what to do is said', () => {
+test('if no member has data and the voters are unknown, quorum loss is reported with advice', () => {
   const reasonWith = (reason: ParkedReason, ...others: readonly Slot[]): string => {
     const { cluster_id: _, member_id: __, role: ___, leader: ____, ...checkClusterId } = answerOf(0);
     const status = { ...checkClusterId, state: 'Parked', reason } as const;

@@ -25,7 +25,7 @@ function noted(restore: Restore | null, said: FetchedSnapshot | null, status: Ra
 
 const archive = { destination: { s3: { bucket: 'backups', prefix: 'quorate' } }, time: '2026-12-25T00:00:00Z' };
 
-test('what was restored, from where and as of when is in the status and an event, once', () => {
+test('the restored data, its source and its time are reported once in the status and an event', () => {
   const action = noted({ archive }, fetched);
   const { restored } = action!.status;
   assert.deepEqual(restored, {
@@ -37,28 +37,28 @@ test('what was restored, from where and as of when is in the status and an event
   });
   const what = 'revision 4711 of cluster aa, as of 2026-12-24T06:47:43Z, from backup b in s3://backups/quorate';
   assert.deepEqual(action!.event, { type: 'Normal', reason: 'Restored', message: `The cluster starts with ${what}` });
-  // The API server hands fields out in order of their names.
+  // The API server returns fields sorted by name.
   const stored = Object.fromEntries(Object.entries(restored!).sort(([a], [b]) => (a < b ? -1 : 1))) as typeof restored;
   assert.equal(noted({ archive }, fetched, { restored: stored }), null);
 });
 
-test('nothing is said to be restored once that was taken out before the cluster has formed', () => {
+test('status.restored is cleared if the restore is removed before bootstrap', () => {
   assert.deepEqual(noted(null, null, { restored: { from: 'backups' } })?.status, { restored: undefined });
   assert.equal(noted(null, null), null);
 });
 
-test('a time after the end of the archive says so', () => {
+test('a target time after the end of the archive is reported', () => {
   const { type, message } = noted({ archive }, { ...fetched, is_target: false })!.event;
   assert.equal(type, 'Warning');
   assert.match(message, /This is the closest restorable point to 2026-12-25T00:00:00Z$/);
 });
 
-test('a URL is told without its secrets, and what an earlier release does not say is left out', () => {
+test('a URL is reported without credentials, and fields that an earlier release omits are left out', () => {
   const { restored } = noted({ url: 'https://me:secret@backups/1?signature=abc' }, null)!.status;
   assert.deepEqual(restored, { from: 'https://backups/1' });
 });
 
-test('each place of backups is named', () => {
+test('every kind of backup destination is reported', () => {
   for (const [destination, from] of [
     [{ s3: { bucket: 'backups' } }, 's3://backups/'],
     [{ azure: { account: 'mine', container: 'backups', prefix: 'a/b' } }, 'azure://backups/a/b'],

@@ -1,4 +1,4 @@
-/** Tests which decisions wait while the API server refuses an object, and which do not. */
+/** Tests which decisions wait while the API server refuses an object. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -35,7 +35,7 @@ function withPods(pods: readonly Partial<PodView>[], refused: readonly RefusedWr
   return decide(viewOf(settledOf({}, {}, { slots, refused })));
 }
 
-test('at rest the plan waits, and names the object and the words of the API server', () => {
+test("an otherwise idle plan waits and reports the object and the API server's message", () => {
   const settled = { readyChangedMs: 0 };
   const { action, plan } = withPods([settled, settled, settled], [refusal('PodMonitor', 'create')]);
   assert.equal(action, null);
@@ -43,7 +43,7 @@ test('at rest the plan waits, and names the object and the words of the API serv
   assert.deepEqual(plan.blockers, ['could not create PodMonitor db: the quota is used up']);
 });
 
-test('a rollout goes on without a PodMonitor, and waits for the disruption budget and the labels that it counts', () => {
+test('a rollout proceeds without a PodMonitor, but waits for the disruption budget and its pod labels', () => {
   const pods = [outdated, outdated, outdated];
   assert.equal(withPods(pods, [refusal('PodMonitor')]).action?.kind, 'EvictPod');
   for (const refused of [refusal('PodDisruptionBudget'), refusal('Pod', 'label', 'db-1')]) {
@@ -54,7 +54,7 @@ test('a rollout goes on without a PodMonitor, and waits for the disruption budge
   assert.equal(withPods(pods, [refusal('PodDisruptionBudget', 'delete')]).action?.kind, 'EvictPod');
 });
 
-test('the label of a read replica holds up no rollout, unless the budget counts it as a voter', () => {
+test('a refused read replica label blocks a rollout only if the budget counts the pod as a voter', () => {
   const withReader = (roleLabel: string | null) => {
     const pods = [0, 1, 2].map((n): [number, Partial<Slot>] => [n, { pod: podOf(n, outdated) }]);
     const name = 'db-read-0';
@@ -67,7 +67,7 @@ test('the label of a read replica holds up no rollout, unless the budget counts 
   assert.equal(withReader('voter'), undefined);
 });
 
-test('a member that is lost is replaced whatever is refused', () => {
+test('a lost member is replaced regardless of refused writes', () => {
   const kinds = ['PodDisruptionBudget', 'Pod', 'Service', 'EndpointSlice', 'StatefulSet', 'Secret', 'PodMonitor'];
   const volume = volumeOf(2, { incarnation: 'another', memberId: null, clusterId: null });
   const slots = ledSlots([2, { volume, report: null }]);
@@ -76,7 +76,7 @@ test('a member that is lost is replaced whatever is refused', () => {
   assert.equal(action.status.replacing?.name, 'db-2');
 });
 
-test('a vote waits only where the budget that is there would let a drain take the quorum', () => {
+test('a promotion waits only if the existing budget would let a drain break quorum', () => {
   const learner = memberOf(3, { role: 'Learner' });
   const { cluster_id, config_index, members } = configurationOf(3);
   const leader = answerOf(0, { peers: [peerOf(2), peerOf(3), peerOf(4)], last_index: 9 });
@@ -105,7 +105,7 @@ test('a vote waits only where the budget that is there would let a drain take th
   assert.match(plan.blockers.join(), /db-3 cannot be promoted yet: the PodDisruptionBudget would allow a drain/);
 });
 
-test('nothing forms where members do not find each other', () => {
+test('bootstrap waits if the members cannot reach each other', () => {
   const refused = [refusal('Service', 'create', 'db-peers')];
   const target = { replicas: 3, readReplicas: 0, generation: 1 };
   const cluster = clusterOf({}, { target, hasFormed: false });

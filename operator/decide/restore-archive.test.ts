@@ -1,4 +1,4 @@
-/** Tests a cluster that begins with an archive, from the first pass until its founders are written down. */
+/** Tests a restore from an archive, from the first reconciliation until the initial members are recorded. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Observed, RestorerView, Slot } from '../observe/types.ts';
@@ -26,7 +26,7 @@ const kindsOf = (observed: Observed): string[] => {
   return childObjects(observed.cluster, desired, nothingLive).map(({ kind }) => kind.kind);
 };
 
-test('there are no founders before the archive is restored, and no Deployment once the cluster has formed', () => {
+test('initial members start only after the archive is restored, and the Deployment is removed after bootstrap', () => {
   for (const restorer of [null, { kind: 'Starting' }, { kind: 'Restoring' }] as const) {
     const { action, plan } = decide(viewOf(beginning(restorer)));
     assert.deepEqual([action, plan.reason], [null, 'the archive must be restored before the initial members start']);
@@ -41,7 +41,7 @@ test('there are no founders before the archive is restored, and no Deployment on
   assert.ok(!kindsOf(formed).includes('Deployment'));
 });
 
-test('why it cannot be restored is what the user reads', () => {
+test('the cause of a failed restore is shown to the user', () => {
   const observed = beginning({ kind: 'Failed', problem: 'there are no backups in /data/backups' });
   const view = viewOf(observed);
   const { conditions } = statusOf(view, decide(view), observed.cluster.status);
@@ -53,7 +53,7 @@ test('why it cannot be restored is what the user reads', () => {
   for (const { message } of told) assert.match(message, /retrying: There are no backups in \/data\/backups\.$/);
 });
 
-test('however long a restore takes, it is no failure', () => {
+test('a long restore does not count as a failure', () => {
   const observed = beginning({ kind: 'Restoring' });
   const plan = { ...decide(viewOf(observed)).plan, blockers: [], since: '2026-01-01T00:00:00Z' };
   const status = { ...observed.cluster.status, plan, observedGeneration: 1 };
@@ -62,7 +62,7 @@ test('however long a restore takes, it is no failure', () => {
   assert.equal(progressing?.status, 'True');
 });
 
-test('all founders have fetched from the same pod: one that has the bytes of another begins anew', () => {
+test('an initial member that fetched the snapshot from another restorer pod starts over', () => {
   const { url } = serving;
   const founderWith = (ordinal: number, snapshot: string): Slot => {
     const { member_id: _, cluster_id: __, role: ___, leader: ____, ...checkClusterId } = answerOf(ordinal);

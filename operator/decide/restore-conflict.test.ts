@@ -24,7 +24,7 @@ function made(spec: RaftClusterSpecInput, volume: Partial<VolumeView>) {
 
 const restored: RaftClusterSpecInput = { bootstrap: { restore: { url: 'http://backup/' } } };
 
-test('a cluster that shall begin with a snapshot adopts no volumes of a deleted one, and starts nothing on them', () => {
+test('a cluster that restores a snapshot neither adopts nor starts on the volumes of a deleted one', () => {
   const { action, plan, desired } = made(restored, { ownerUid: 'former' });
   assert.equal(action, null);
   assert.equal(desired.mayApply, false);
@@ -35,13 +35,13 @@ test('a cluster that shall begin with a snapshot adopts no volumes of a deleted 
   );
 });
 
-test('without a snapshot they are adopted, and so is its own data after its status was lost', () => {
+test("volumes are adopted if no snapshot is requested, or if they are the cluster's own after a status loss", () => {
   for (const { action } of [made({}, { ownerUid: 'former' }), made(restored, { ownerUid: 'cluster-uid' })]) {
     assert.ok(action?.kind === 'Record' && action.status.hasFormed === true);
   }
 });
 
-test('the manifest of a cluster that began with a snapshot adopts its volumes, when it is applied again', () => {
+test('reapplying the manifest of a restored cluster adopts its volumes', () => {
   const restoredFrom = digest({ url: 'http://backup/' });
   const { action } = made(restored, { ownerUid: 'former', restoredFrom });
   assert.ok(action?.kind === 'Record' && action.status.hasFormed === true);
@@ -51,7 +51,7 @@ test('the manifest of a cluster that began with a snapshot adopts its volumes, w
   );
 });
 
-test('volumes are marked with what their cluster began with, also when the spec has lost that', () => {
+test('volumes are marked with the restore source, even after it is removed from the spec', () => {
   const restoredFrom = digest({ url: 'http://backup/' });
   const marked = (spec: RaftClusterSpecInput, others: string | null): string | null => {
     const slots = ledSlots(

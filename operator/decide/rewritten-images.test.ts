@@ -10,7 +10,7 @@ import { clusterOf, ledSlots, podOf, settledOf, startMs } from '../status/testin
 import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
 
-/** What the operator observes of the image in a pod that it has requested with `image`. */
+/** The observed image fields of a pod that was requested with `image`. */
 function mirrored(image: string): Partial<PodView> {
   const { metadata, spec } = podTemplate(clusterOf(), { image, snapshotUrl: null }, 'Voters');
   const containers = spec!.containers.map((container) => ({ ...container, image: `mirror/${image}` }));

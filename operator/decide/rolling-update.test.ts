@@ -1,4 +1,4 @@
-/** Tests in what order pods restart, and what they wait for. decide.test.ts tests that no quorum is lost by it. */
+/** Tests the order and pacing of pod restarts. decide.test.ts checks that they never break quorum. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput } from '../api/types.ts';
@@ -15,7 +15,7 @@ function rolling(pods: readonly Partial<PodView>[], spec: RaftClusterSpecInput =
   return decide(viewOf(settledOf(spec, {}, { slots, ...change })));
 }
 
-test('followers from the highest ordinal down, by eviction; the leader last, when another leads', () => {
+test('followers are evicted from the highest ordinal down, and the leader last after a transfer', () => {
   const first = rolling([before, before, before]).action;
   assert.ok(first?.kind === 'EvictPod' && first.pod.name === 'db-2');
   const second = rolling([before, before, done]).action;
@@ -24,7 +24,7 @@ test('followers from the highest ordinal down, by eviction; the leader last, whe
   assert.ok(third?.kind === 'TransferLeader' && third.toName !== 'db-0');
 });
 
-test('the next one waits until the last has been ready for long enough', () => {
+test('the next restart waits until the previous pod has been ready long enough', () => {
   const young: Partial<PodView> = { readyChangedMs: startMs - 2000 };
   const { action, plan, requeueAfterMs } = rolling([before, before, young]);
   assert.equal(action, null);
@@ -33,7 +33,7 @@ test('the next one waits until the last has been ready for long enough', () => {
   assert.equal(rolling([before, before, young], { updateStrategy: { minReadySeconds: 1 } }).action?.kind, 'EvictPod');
 });
 
-test('the budget has the last word, and with Manual the user has', () => {
+test('the disruption budget can block a restart, and the Manual strategy leaves it to the user', () => {
   const spent = rolling([before, before, before], {}, { pdb: { minAvailable: 2, disruptionsAllowed: 0 } });
   assert.equal(spent.action, null);
   assert.deepEqual(spent.plan.blockers, ['the PodDisruptionBudget does not currently allow evicting db-2']);

@@ -1,11 +1,11 @@
-/** Tests that a volume without a mark is deleted only where no member can have its data in it. */
+/** Tests that an unmarked volume is deleted only if it cannot hold member data. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configurationOf, ledSlots, settledOf, volumeOf, votersSet } from '../status/testing/healthy.ts';
 import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
 
-test('a member keeps its volume when somebody has taken the mark and the ordinal away', () => {
+test('a member keeps its volume after the mark and the ordinal were removed externally', () => {
   const volume = volumeOf(2, { incarnation: null, clusterId: null, memberId: null });
   const slots = ledSlots([2, { pod: null, report: null, volume }]);
   const sets = { Voters: { ...votersSet, replicas: 2 }, Readers: null };

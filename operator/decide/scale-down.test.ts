@@ -1,4 +1,4 @@
-/** Tests when a healthy member is scaled away to make room. decide.test.ts tests that no quorum is lost by it. */
+/** Tests when a healthy member is removed to free capacity. decide.test.ts checks that this never breaks quorum. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PodView, Slot } from '../observe/types.ts';
@@ -17,7 +17,7 @@ import { decide } from './decide.ts';
 
 const NO_ROOM = '0/4 nodes are available: 4 Insufficient cpu';
 
-/** Five that become three, of which db-1 stays and is away. */
+/** A scale-down from five to three, in which the remaining member db-1 is unavailable. */
 function shrinking(pod: Partial<PodView>, voters = 5, awayMinutes = 10) {
   const leader = answerOf(0, { peers: [2, 3, 4, 5].map(peerOf), last_index: 9 });
   const changes: Readonly<Record<number, Partial<Slot>>> = {
@@ -31,7 +31,7 @@ function shrinking(pod: Partial<PodView>, voters = 5, awayMinutes = 10) {
   return decide(viewOf(settledOf({}, { members }, { slots, sets, configuration: configurationOf(voters) })));
 }
 
-test('a healthy member goes before one that stays is back, if that one finds no node', () => {
+test('a healthy member is removed early if a remaining member is unschedulable', () => {
   const { action, plan } = shrinking({ unschedulable: null });
   assert.equal(action, null);
   assert.match(plan.blockers.join(), /db-4 is not removed yet: the remaining voter db-1 must be healthy first/);
@@ -39,14 +39,14 @@ test('a healthy member goes before one that stays is back, if that one finds no 
   assert.ok(next?.kind === 'Record' && next.status.leaving?.name === 'db-4');
 });
 
-test('nobody goes for a pod that more room would not help, or that waits for a short time', () => {
+test('no member is removed for a pod that capacity would not help or that has waited only briefly', () => {
   const isWaited = (unschedulable: string, minutes: number) => shrinking({ unschedulable }, 5, minutes).action === null;
   assert.ok(isWaited('1 node(s) were unschedulable, 3 node(s) had volume node affinity conflict', 10));
   assert.ok(isWaited(NO_ROOM, 1), 'a new node may come');
   assert.equal(isWaited(NO_ROOM, 10), false);
 });
 
-test('the next one stays until the pod of the last has made room', () => {
+test('the next removal waits until the previous pod has freed its capacity', () => {
   const { action, plan } = shrinking({ unschedulable: NO_ROOM }, 4);
   assert.equal(action, null);
   assert.match(plan.blockers.join(), /db-3 is not removed yet: the remaining voter db-1/);

@@ -1,4 +1,4 @@
-/** Tests when a voter moves off a node with which the quorum would go. */
+/** Tests when a voter moves off a node whose failure would lose quorum. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RaftClusterSpecInput, RaftClusterStatus } from '../api/types.ts';
@@ -15,7 +15,7 @@ function sharing(status: RaftClusterStatus = {}, criticalNode = shared, pod = ca
   return decide(viewOf(settledOf(spec, status, { slots, criticalNode }))).action;
 }
 
-test('a follower moves, by eviction, once it is written down where it could go', () => {
+test('a follower is evicted after its candidate nodes are recorded', () => {
   const action = sharing();
   assert.ok(action?.kind === 'Record');
   const { lastMove } = action.status;
@@ -24,14 +24,14 @@ test('a follower moves, by eviction, once it is written down where it could go',
   assert.ok(next?.kind === 'EvictPod' && next.pod.name === 'db-1');
 });
 
-test('leadership goes first when only the leader can move', () => {
+test('leadership is transferred first if only the leader can move', () => {
   const ways = { 'db-0': ['c'], 'db-1': [] };
   const action = sharing({}, { ...shared, ways });
   assert.ok(action?.kind === 'Record' && action.status.lastMove?.name === 'db-0');
   assert.equal(sharing({ lastMove: action.status.lastMove }, { ...shared, ways })?.kind, 'TransferLeader');
 });
 
-test('nobody moves where no other node can take one, nor again after the scheduler chose the same node', () => {
+test('no voter moves without a candidate node, or again after the scheduler chose the same node', () => {
   assert.equal(sharing({}, { ...shared, ways: {} }), null);
   const lastMove = { name: 'db-1', podUID: 'before', nodes: ['c'], at: new Date(startMs - 3_600_000).toISOString() };
   assert.equal(sharing({ lastMove }), null);
@@ -41,18 +41,18 @@ test('nobody moves where no other node can take one, nor again after the schedul
   assert.equal(sharing({ lastMove: old })?.kind, 'Record');
 });
 
-test('nobody moves while pods have only just come back, nor where the user restarts them', () => {
+test('no voter moves right after pods became ready, or if the user restarts pods manually', () => {
   assert.equal(sharing({}, shared, { readyChangedMs: startMs - 30_000 }), null);
   assert.equal(sharing({}, shared, calm, { updateStrategy: { type: 'Manual' } }), null);
 });
 
-test('a move that was written down and not made is not made up for when no other node can take the voter', () => {
+test('a recorded move is not performed once no other node can run the voter', () => {
   const lastMove = { name: 'db-1', podUID: 'pod-1', nodes: ['c'], at: new Date(0).toISOString() };
   assert.equal(sharing({ lastMove })?.kind, 'EvictPod');
   assert.equal(sharing({ lastMove }, { ...shared, ways: { 'db-0': [], 'db-1': [] } }), null);
 });
 
-test('a voter moves though the volume of one that was scaled away is kept', () => {
+test('a volume retained after a scale-down does not prevent a move', () => {
   const slots = ledSlots(...[0, 1, 2].map((n): [number, { pod: PodView }] => [n, { pod: podOf(n, calm) }]));
   const kept = slotOf(3, { pod: null, report: null, volume: volumeOf(3, { isReleased: true }) });
   const observed = settledOf(

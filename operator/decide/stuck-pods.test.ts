@@ -18,12 +18,12 @@ const actionFor = (pod: Partial<PodView>, volume = null as ReturnType<typeof vol
     ),
   ).action;
 
-test('a pod that has lost its claim before it had a node is made anew, with a new claim', () => {
+test('an unscheduled pod that lost its claim is recreated with a new claim', () => {
   const action = actionFor({ createdMs: startMs - 10_000 });
   assert.ok(action?.kind === 'DeletePod' && action.pod.name === 'db-2');
 });
 
-test('one that was made a moment ago, has its claim, or runs is left alone', () => {
+test('a pod that is new, has its claim or is running is left alone', () => {
   assert.equal(actionFor({ createdMs: startMs - 1000 }), null);
   assert.equal(actionFor({ createdMs: startMs - 10_000 }, volumeOf(2)), null);
   const { node } = podOf(2);

@@ -1,4 +1,4 @@
-/** Tests what a growth makes of a volume that an earlier RaftCluster of the same name has left. */
+/** Tests a scale-up that meets a volume left by an earlier RaftCluster of the same name. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { configurationOf, ledSlots, settledOf, slotOf, volumeOf } from '../status/testing/healthy.ts';
@@ -6,7 +6,7 @@ import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
 import type { Decision } from './types.ts';
 
-/** Three members are to become five. */
+/** A scale-up from three to five members. */
 function growthBeside(ordinal: number): Decision {
   const volume = volumeOf(ordinal, { ownerUid: 'earlier-uid' });
   const slots = [...ledSlots(), slotOf(ordinal, { pod: null, report: null, volume })];
@@ -14,7 +14,7 @@ function growthBeside(ordinal: number): Decision {
   return decide(viewOf(settledOf({ replicas: 5 }, { target }, { slots, configuration: configurationOf(3) })));
 }
 
-test('a volume that is in the way of a growth is named, and one beyond the new size is not waited for', () => {
+test('a volume that blocks a scale-up is reported, and one beyond the new size is ignored', () => {
   const hindered = growthBeside(4);
   assert.equal(hindered.action, null);
   assert.match(hindered.plan?.reason ?? '', /waiting for you to delete volume data-db-4, left by an earlier/);

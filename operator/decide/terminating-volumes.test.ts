@@ -4,14 +4,14 @@ import { configurationOf, ledSlots, podOf, settledOf, volumeOf } from '../status
 import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
 
-/** The decision of three places, the last of which has a deleted volume, with this many members. */
+/** The decision for three slots with this many members, where the last slot has a terminating volume. */
 function deciding(members: number, isReleased: boolean) {
   const volume = volumeOf(2, { isTerminating: true, isReleased });
   const slots = ledSlots([2, { pod: podOf(2, { isReady: false }), volume, report: null }]);
   return decide(viewOf(settledOf({}, {}, { slots, configuration: configurationOf(members) })));
 }
 
-test('a pod that holds the deleted volume of a former member is ended, so that a new one can join', () => {
+test("a pod that holds a former member's terminating volume is deleted so that a new member can join", () => {
   for (const isReleased of [false, true]) {
     const { action } = deciding(2, isReleased);
     assert.ok(action?.kind === 'DeletePod');
@@ -19,6 +19,6 @@ test('a pod that holds the deleted volume of a former member is ended, so that a
   }
 });
 
-test('a member keeps its pod, though somebody has deleted its volume', () => {
+test('a current member keeps its pod after its volume is deleted', () => {
   assert.equal(deciding(3, false).action, null);
 });

@@ -7,7 +7,7 @@ import { viewOf } from './cluster-view.ts';
 import { decide } from './decide.ts';
 import { objectionToUpgrade } from './upgrade-path.ts';
 
-test('one minor version at a time, and into the next major one by its first', () => {
+test('upgrades move one minor version at a time, and enter a major version at its first minor', () => {
   for (const [from, to] of [
     ['1.2.3', '1.2.3'],
     ['1.2.3', '1.2.9'],
@@ -16,7 +16,7 @@ test('one minor version at a time, and into the next major one by its first', ()
     ['1.2.3', '1.1.9'],
     ['1.9.0', '2.0.0'],
     ['1.2.0-rc.1', '1.2.0'],
-    // A tag that is no version passes: an image of one's own may be called anything.
+    // A tag that is not a version is allowed, because custom images can have any tag.
     ['nightly', '1.2.0'],
   ] as const) {
     assert.equal(objectionToUpgrade(from, to), null, `${from} to ${to}`);
@@ -31,7 +31,7 @@ test('one minor version at a time, and into the next major one by its first', ()
   for (const [from, to, why] of refused) assert.match(objectionToUpgrade(from, to) ?? '', why, `${from} to ${to}`);
 });
 
-/** Three members, each with the version that it runs, and whether its pod is of the template that is wanted. */
+/** Three members, each with its version and whether its pod has the desired template. */
 function running(spec: object, members: readonly { readonly version: string; readonly isNew: boolean }[]): Observed {
   const slots = ledSlots().map((slot, ordinal): Slot => {
     const { version, isNew } = members[ordinal]!;
@@ -44,7 +44,7 @@ function running(spec: object, members: readonly { readonly version: string; rea
 
 const old = { version: '1.0.0', isNew: false };
 
-test('a version that the running one cannot become keeps the image as it is, and says so', () => {
+test('an unsupported version change keeps the current image and is reported', () => {
   const spec = { image: 'quorate:1.2.0', version: '1.2.0' };
   const { action, plan } = decide(
     viewOf(
@@ -60,7 +60,7 @@ test('a version that the running one cannot become keeps the image as it is, and
   ]);
 });
 
-test('an image that is another version than it was said to be stops the rollout at its first pod', () => {
+test('an image whose version contradicts the spec stops the rollout at the first pod', () => {
   const spec = { image, version: '1.1.0' };
   const { action, plan } = decide(viewOf(running(spec, [old, old, { version: '1.0.7', isNew: true }])));
   assert.equal(action, null);
@@ -71,7 +71,7 @@ test('an image that is another version than it was said to be stops the rollout 
   assert.ok(right.action?.kind === 'EvictPod' && right.action.pod.name === 'db-1');
 });
 
-test("a cluster that must have another version than the operator's keeps its image, and is well", () => {
+test("a cluster pinned to another version than the operator's keeps its image and stays healthy", () => {
   const members = [old, old, old].map((one) => ({ ...one, isNew: true }));
   const after = (version: string) =>
     viewOf({ ...running({ version }, members), operatorImage: 'quorate:1.1.0', operatorVersion: '1.1.0' });
@@ -81,7 +81,7 @@ test("a cluster that must have another version than the operator's keeps its ima
   assert.equal(conditions?.find(({ type }) => type === 'MembersUpToDate')?.status, 'True');
   const { action } = decide(after('1.1.0'));
   assert.equal(action?.kind === 'Record' ? action.status.image : null, 'quorate:1.1.0');
-  // No image is known that has this version.
+  // No known image has this version.
   const { blockers } = decide(after('1.0.5')).plan;
   assert.deepEqual(blockers, ['the image of db-0 is version 1.0.0, but spec.version is 1.0.5']);
 });

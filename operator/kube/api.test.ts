@@ -44,7 +44,7 @@ test('a get is a fresh read of one object', async () => {
   assert.deepEqual(await got, stored);
 });
 
-test('what is not there is null, but a kind that is not served is an error', async () => {
+test('a missing object is null, but a kind that is not served is an error', async () => {
   const absent = api.get(podKind, name);
   (await server.next()).answer(404, status(404, 'NotFound', 'pods "db" not found', { name: 'db', kind: 'pods' }));
   assert.equal(await absent, null);
@@ -54,7 +54,7 @@ test('what is not there is null, but a kind that is not served is an error', asy
   await unserved;
 });
 
-test('objects without namespace have their own paths, and a mix-up is refused before anything is sent', async () => {
+test('cluster-scoped objects have their own paths, and a wrong scope is rejected before sending', async () => {
   const got = api.get(nodeKind, { namespace: '', name: 'node-1' });
   (await server.expect('GET /api/v1/nodes/node-1')).answer(200, stored);
   await got;
@@ -62,7 +62,7 @@ test('objects without namespace have their own paths, and a mix-up is refused be
   await assert.rejects(api.get(podKind, { namespace: '', name: 'db' }), TypeError);
 });
 
-test('a list is of all pages, and its items say their kind', async () => {
+test('a list reads all pages and sets the kind of its items', async () => {
   const listed = api.list(podKind, { namespace: 'ns', labelSelector: 'app=db' }, { pageSize: 1 });
   const first = await server.expect('GET /api/v1/namespaces/ns/pods');
   assert.deepEqual(Object.fromEntries(first.query), { labelSelector: 'app=db', limit: '1' });
@@ -74,7 +74,7 @@ test('a list is of all pages, and its items say their kind', async () => {
   assert.deepEqual(await listed, { items: [stored, stored], resourceVersion: '9' });
 });
 
-test('pages whose moment is compacted away are read again in one', async () => {
+test('a list whose snapshot is compacted is retried as a single page', async () => {
   const listed = api.list(podKind, {});
   (await server.expect('GET /api/v1/pods')).answer(200, {
     metadata: { resourceVersion: '9', continue: 'x' },
@@ -87,7 +87,7 @@ test('pages whose moment is compacted away are read again in one', async () => {
   assert.equal((await listed).resourceVersion, '12');
 });
 
-test('slow pages have their time each', async () => {
+test('each page of a list gets its own deadline', async () => {
   const listed = api.list(podKind, {});
   for (const next of ['a', 'b', undefined]) {
     const page = await server.next();
@@ -97,7 +97,7 @@ test('slow pages have their time each', async () => {
   assert.equal((await listed).resourceVersion, '9');
 });
 
-test('apply names its manager, forces, and carries no managed fields and no precondition unasked', async () => {
+test('apply sets the field manager and force, and omits managedFields and implicit preconditions', async () => {
   const object = { metadata: { ...name, resourceVersion: '5', uid: 'old', managedFields: [] }, spec: { replicas: 3 } };
   const applied = api.apply(statefulSetKind, object as never);
   const request = await server.expect('PATCH /apis/apps/v1/namespaces/ns/statefulsets/db');
@@ -109,7 +109,7 @@ test('apply names its manager, forces, and carries no managed fields and no prec
   await applied;
 });
 
-test('apply and patch carry the preconditions that were asked for', async () => {
+test('apply and patch send the requested preconditions', async () => {
   const preconditions = { uid: 'u1', resourceVersion: '7' };
   const applied = api.apply(configMapKind, { metadata: name }, preconditions);
   const apply = await server.next();
@@ -126,11 +126,11 @@ test('apply and patch carry the preconditions that were asked for', async () => 
   await fails(patched, 'Conflict', /^patch Pod ns\/db: the object has been modified$/);
 });
 
-test('an apply that must not create says of which object it is', async () => {
+test('an apply that must not create the object requires its UID', async () => {
   await assert.rejects(api.apply(configMapKind, { metadata: name }, { resourceVersion: '7' }), TypeError);
 });
 
-test('delete has preconditions, and what is gone already is no error', async () => {
+test('delete sends preconditions and tolerates a missing object', async () => {
   const deleted = api.delete(podKind, name, { uid: 'u1', resourceVersion: '7' });
   const request = await server.expect('DELETE /api/v1/namespaces/ns/pods/db');
   assert.deepEqual(request.json, {
@@ -146,14 +146,14 @@ test('delete has preconditions, and what is gone already is no error', async () 
   assert.equal(await again, 'Absent');
 });
 
-test('another object under the same name is a conflict, though the API server calls it invalid', async () => {
+test('a UID mismatch is a conflict, although the API server reports it as invalid', async () => {
   const patched = api.patch(podKind, name, {}, { uid: 'u1' });
   const causes = [{ reason: 'FieldValueInvalid', message: 'field is immutable', field: 'metadata.uid' }];
   (await server.next()).answer(422, status(422, 'Invalid', 'Pod "db" is invalid', { name: 'db', causes }));
   await fails(patched, 'Conflict');
 });
 
-test("a budget's refusal is the answer to an eviction, with the budget's words", async () => {
+test("an eviction refused by a budget returns the budget's message", async () => {
   const evicted = api.evict(name, { uid: 'u1' });
   const request = await server.expect('POST /api/v1/namespaces/ns/pods/db/eviction');
   assert.deepEqual(request.json['deleteOptions'], { preconditions: { uid: 'u1' } });
@@ -163,7 +163,7 @@ test("a budget's refusal is the answer to an eviction, with the budget's words",
   assert.deepEqual(await evicted, { outcome: 'Refused', message, retryAfterMs: 10_000 });
 });
 
-test('throttling of an eviction is waited for as that of any request', async () => {
+test('a throttled eviction is retried like any other request', async () => {
   const evicted = api.evict(name);
   (await server.next()).answer(429, status(429, 'TooManyRequests', 'slow down'), { 'retry-after': '2' });
   await until('it waits', () => clock.delaysMs.includes(2000));
@@ -172,7 +172,7 @@ test('throttling of an eviction is waited for as that of any request', async () 
   assert.deepEqual(await evicted, { outcome: 'Evicted' });
 });
 
-test('throttling holds back every other request, too, and ends as an error at the deadline', async () => {
+test('server throttling delays all requests and becomes an error at the deadline', async () => {
   const first = api.get(podKind, name);
   (await server.next()).answer(429, 'too many', { 'retry-after': '3' });
   await until('it waits', () => clock.delaysMs.includes(3000));
@@ -188,7 +188,7 @@ test('throttling holds back every other request, too, and ends as an error at th
   await storm;
 });
 
-test('our own rate is kept', async () => {
+test('the client-side rate limit is enforced', async () => {
   await api.close();
   api = new HttpKubeApi({ server: server.apiServer, clock, userAgent: 'test', rate: { perSecond: 2, burst: 1 } });
   const both = Promise.all([api.get(podKind, name), api.get(podKind, name)]);
@@ -200,7 +200,7 @@ test('our own rate is kept', async () => {
   await both;
 });
 
-test('nothing is sent after its time, also when it was held back until then', async () => {
+test('no request is sent after notAfterMs, even if throttling delayed it', async () => {
   await fails(api.delete(podKind, name, { notAfterMs: clock.nowMs() }), 'TooLate');
   const first = api.get(podKind, name);
   (await server.next()).answer(429, 'too many', { 'retry-after': '3' });
@@ -215,7 +215,7 @@ test('nothing is sent after its time, also when it was held back until then', as
   );
 });
 
-test('a process that was stopped while a write was held back does not send it when it goes on', async () => {
+test('a suspended process does not send a delayed write when it resumes', async () => {
   const first = api.get(podKind, name);
   (await server.next()).answer(429, 'too many', { 'retry-after': '3' });
   await until('it waits', () => clock.delaysMs.includes(3000));
@@ -230,7 +230,7 @@ test('a process that was stopped while a write was held back does not send it wh
   );
 });
 
-test('a connection that is never made, and one that is made too late, are noticed in time, and nothing is sent', async () => {
+test('a connection that opens late or never times out, and nothing is sent', async () => {
   await api.close();
   const connecting = Promise.withResolvers<object>();
   let connections = 0;
@@ -249,7 +249,7 @@ test('a connection that is never made, and one that is made too late, are notice
   await next;
 });
 
-test('an API server that accepts and says nothing is noticed, and its connection is not used again', async () => {
+test('a request to an unresponsive API server times out, and its connection is not reused', async () => {
   const got = fails(api.get(podKind, name), 'Timeout', /^get Pod ns\/db: no response within 10 s$/);
   const silent = await server.next();
   clock.advance(10_000);
@@ -257,7 +257,7 @@ test('an API server that accepts and says nothing is noticed, and its connection
   await until('the connection ended', () => silent.closed);
 });
 
-test('an answer that stops half way is noticed', async () => {
+test('a response that stalls halfway times out', async () => {
   const got = fails(api.get(podKind, name), 'Timeout');
   const half = await server.next();
   half.write('{"metadata":');
@@ -266,7 +266,7 @@ test('an answer that stops half way is noticed', async () => {
   await got;
 });
 
-test('a connection that is cut, half an answer, no JSON and a strange object are errors with names', async () => {
+test('a dropped connection, a partial response, invalid JSON and an unexpected object map to error codes', async () => {
   const cut = fails(api.get(podKind, name), 'Unreachable', /^get Pod ns\/db: no response from the API server: /);
   (await server.next()).cut();
   await cut;
@@ -283,7 +283,7 @@ test('a connection that is cut, half an answer, no JSON and a strange object are
   await strange;
 });
 
-test('every refusal has its code, and says whether a write may have happened', async () => {
+test('every error status has a code and reports whether a write may have taken effect', async () => {
   const cases: [number, string, KubeErrorCode, boolean][] = [
     [400, 'BadRequest', 'BadRequest', false],
     [401, 'Unauthorized', 'Unauthorized', false],
@@ -311,7 +311,7 @@ test('every refusal has its code, and says whether a write may have happened', a
   }
 });
 
-test('a refused token is read again once', async () => {
+test('a rejected token is reread once', async () => {
   const asked: boolean[] = [];
   await api.close();
   const credentials = (refresh: boolean) => {
@@ -348,7 +348,7 @@ test('a watch delivers events and bookmarks, fails with the code of an ERROR eve
   await until('the connection ended', () => request.closed);
 });
 
-test('a reader that stops frees the connection of its watch', async () => {
+test('a watch frees its connection when the reader stops', async () => {
   const signal = new AbortController().signal;
   const reading = (async () => {
     for await (const event of api.watch(podKind, {}, { resourceVersion: '7', timeoutSeconds: 30, signal }))

@@ -69,13 +69,13 @@ async function heard(expected: readonly string[]): Promise<void> {
   assert.deepEqual(changes, expected);
 }
 
-/** Waits until the cache has failed `count` times in all, and lets its backoff pass. */
+/** Waits until the cache has failed `count` times in total, then advances past its backoff. */
 async function throughBackoff(count: number): Promise<void> {
   await until(`${count} failures`, () => failures.length === count);
   clock.advance(failures.at(-1)!.retryInMs);
 }
 
-test('it is in sync after the first list, and follows the watch from there', async () => {
+test('the cache syncs after the first list and then follows the watch', async () => {
   assert.equal(cache.hasSynced, false);
   await answerList(10, objectOf('a', 3), objectOf('b', 7));
   await cache.synced;
@@ -95,7 +95,7 @@ test('it is in sync after the first list, and follows the watch from there', asy
   assert.deepEqual(cache.list('other'), []);
 });
 
-test('a watch that dies without a word is given up, and what it missed is told', async () => {
+test('a silent watch is abandoned, and missed changes are reported', async () => {
   await answerList(10, objectOf('kept', 3), objectOf('deleted', 7));
   const silent = await takeWatch(10);
   silent.begin();
@@ -112,7 +112,7 @@ test('a watch that dies without a word is given up, and what it missed is told',
   await takeWatch(20);
 });
 
-test('a peer that never answers a watch at all is given up, too', async () => {
+test('a watch that never gets a response is abandoned', async () => {
   await answerList(10);
   await takeWatch(10);
   clock.advance(defaultCacheTimes.idleMs);
@@ -120,7 +120,7 @@ test('a peer that never answers a watch at all is given up, too', async () => {
   await answerList(10);
 });
 
-test('bookmarks alone keep a watch alive, and carry it on without a list', async () => {
+test('bookmarks keep a watch alive and let it resume without a list', async () => {
   await answerList(10, objectOf('a', 3));
   const watch = await takeWatch(10);
   for (let times = 1; times <= 5; times += 1) {
@@ -133,7 +133,7 @@ test('bookmarks alone keep a watch alive, and carry it on without a list', async
   assert.deepEqual(failures, []);
 });
 
-test('a watch that the API server ends in time goes on where it was', async () => {
+test('a watch that ends at its timeout resumes from its last version', async () => {
   await answerList(10);
   const watch = await takeWatch(10);
   assert.equal(watch.query.get('timeoutSeconds'), '30');
@@ -145,7 +145,7 @@ test('a watch that the API server ends in time goes on where it was', async () =
   assert.deepEqual(failures, []);
 });
 
-test('410 as the answer leads to a new list', async () => {
+test('a 410 response triggers a new list', async () => {
   await answerList(10, objectOf('a', 3));
   (await takeWatch(10)).answer(410, status(410, 'Expired', 'too old resource version'));
   await throughBackoff(1);
@@ -153,7 +153,7 @@ test('410 as the answer leads to a new list', async () => {
   await heard(['a: - -> 3', 'a: 3 -> 45']);
 });
 
-test('410 in the middle of a watch leads to a new list, which tells what was deleted in the gap', async () => {
+test('a 410 during a watch triggers a new list, which reports missed deletions', async () => {
   await answerList(10, objectOf('a', 3));
   const watch = await takeWatch(10);
   watch.event('ADDED', objectOf('b', 11));
@@ -164,7 +164,7 @@ test('410 in the middle of a watch leads to a new list, which tells what was del
   await heard(['a: - -> 3', 'b: - -> 11', 'a: 3 -> -']);
 });
 
-test('an object that was created again during the gap is told as gone and as new', async () => {
+test('an object recreated during a gap is reported as deleted and added', async () => {
   await answerList(10, objectOf('a', 3, 'first'));
   (await takeWatch(10)).answer(410, status(410, 'Expired', 'too old'));
   await throughBackoff(1);
@@ -172,7 +172,7 @@ test('an object that was created again during the gap is told as gone and as new
   await heard(['a: - -> 3', 'a: 3 -> -', 'a: - -> 45']);
 });
 
-test('a storm of errors is waited out for ever, ever longer up to a limit', async () => {
+test('repeated errors are retried forever with a capped backoff', async () => {
   for (let count = 1; count <= 12; count += 1) {
     (await server.next()).answer(500, status(500, 'InternalError', 'etcdserver: no leader'));
     await throughBackoff(count);
@@ -185,14 +185,14 @@ test('a storm of errors is waited out for ever, ever longer up to a limit', asyn
   assert.deepEqual(changes, ['a: - -> 3']);
 });
 
-test('an API server that asks for patience gets it', async () => {
+test('the cache honors Retry-After', async () => {
   (await server.next()).answer(429, 'too many requests', { 'retry-after': '30' });
   await throughBackoff(1);
   assert.equal(failures[0]?.retryInMs, 30_000);
   await answerList(10);
 });
 
-test('an API server that restarts on its port is found again, and the watch goes on', async () => {
+test('the cache reconnects to a restarted API server and resumes watching', async () => {
   await answerList(10, objectOf('a', 3));
   const watch = await takeWatch(10);
   watch.event('MODIFIED', objectOf('a', 11));
@@ -210,7 +210,7 @@ test('an API server that restarts on its port is found again, and the watch goes
   assert.deepEqual(new Set(failures.map(({ code }) => code)), new Set(['Unreachable']));
 });
 
-test('a watch that was cut after it brought something goes on without a list', async () => {
+test('a watch that is dropped after delivering events resumes without a list', async () => {
   await answerList(10);
   const watch = await takeWatch(10);
   watch.event('ADDED', objectOf('a', 11));
@@ -221,7 +221,7 @@ test('a watch that was cut after it brought something goes on without a list', a
   await takeWatch(11);
 });
 
-test('an API server that ends every watch at once is not stormed', async () => {
+test('the cache backs off if the API server ends every watch immediately', async () => {
   await answerList(10);
   for (let count = 1; count <= 3; count += 1) {
     const watch = await takeWatch(9 + count);
@@ -232,7 +232,7 @@ test('an API server that ends every watch at once is not stormed', async () => {
   assert.equal(server.log.length, 4);
 });
 
-test('events that come twice change nothing', async () => {
+test('duplicate events have no effect', async () => {
   await answerList(10, objectOf('a', 3));
   const watch = await takeWatch(10);
   watch.event('MODIFIED', objectOf('a', 11));
@@ -247,7 +247,7 @@ test('events that come twice change nothing', async () => {
   assert.deepEqual(failures, []);
 });
 
-test('an event out of order brings nothing back from the dead: it lists instead', async () => {
+test('an out-of-order event triggers a list instead of resurrecting an object', async () => {
   await answerList(10, objectOf('a', 3));
   const watch = await takeWatch(10);
   watch.event('DELETED', objectOf('a', 15));
@@ -258,7 +258,7 @@ test('an event out of order brings nothing back from the dead: it lists instead'
   assert.deepEqual(changes, ['a: - -> 3', 'a: 3 -> -']);
 });
 
-test('an API server that is back from a backup, with old versions, is believed', async () => {
+test('the cache accepts lower versions from an API server restored from a backup', async () => {
   await answerList(1000, objectOf('a', 900), objectOf('lost', 950));
   const watch = await takeWatch(1000);
   watch.answer(504, status(504, 'Timeout', 'Too large resource version: 1000, current: 40'));
@@ -270,7 +270,7 @@ test('an API server that is back from a backup, with old versions, is believed',
   await until('it follows', () => changes.length === 5);
 });
 
-test('a watch that brought nothing in its whole time is not gone on with', async () => {
+test('a watch that delivered nothing is not resumed', async () => {
   await answerList(1000, objectOf('a', 900));
   const watch = await takeWatch(1000);
   watch.begin();
@@ -281,7 +281,7 @@ test('a watch that brought nothing in its whole time is not gone on with', async
   assert.deepEqual(failures, []);
 });
 
-test('everything is listed again after a time, whatever the watch says', async () => {
+test('the cache relists periodically, regardless of the watch', async () => {
   await answerList(10, objectOf('a', 3));
   let version = 10;
   for (let heardMs = 0; heardMs < defaultCacheTimes.relistMs; heardMs += 30_000) {
@@ -295,7 +295,7 @@ test('everything is listed again after a time, whatever the watch says', async (
   await heard(['a: - -> 3', 'a: 3 -> -']);
 });
 
-test('nonsense in a watch is an error like others', async () => {
+test('invalid data in a watch is handled like any other error', async () => {
   await answerList(10);
   (await takeWatch(10)).write('<html>\n');
   await throughBackoff(1);
@@ -305,7 +305,7 @@ test('nonsense in a watch is an error like others', async () => {
   await answerList(10);
 });
 
-test('it stops in the middle of anything', async () => {
+test('the cache can be stopped in any state', async () => {
   const request = await server.next();
   await cache.stop();
   await until('the list was given up', () => request.closed);

@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { clusterDomain } from './cluster-domain.ts';
 
-test("the cluster's domain is the one that its pods search", async (t) => {
+test('the cluster domain is read from the resolver search list', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-resolver-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const domainOf = (settings: string): Promise<string> => {

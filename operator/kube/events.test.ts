@@ -54,7 +54,7 @@ function settled(): Promise<unknown> {
   return until('no request is under way', () => clock.delaysMs.length === 0);
 }
 
-test('an event says who did what to whom, and why', async () => {
+test('an event has the reporter, action, subject and reason', async () => {
   events.record(subject, note());
   const request = await server.expect(`POST ${path}`);
   const { metadata, eventTime, ...rest } = request.json as { metadata: { name: string }; eventTime: string };
@@ -75,7 +75,7 @@ test('an event says who did what to whom, and why', async () => {
   await events.stop(1000);
 });
 
-test('the same event again is counted in one object, and not written more than every 30 s', async () => {
+test('repeated events are aggregated in one object and written at most every 30 s', async () => {
   events.record(subject, note());
   const created = await server.expect(`POST ${path}`);
   const { name } = created.json['metadata'] as { name: string };
@@ -100,7 +100,7 @@ test('the same event again is counted in one object, and not written more than e
   assert.equal(server.log.length, 3);
 });
 
-test('another sentence is another event, and one after a long time, too', async () => {
+test('a different message or a much later repeat creates a new event', async () => {
   const answer = async () => {
     (await server.expect(`POST ${path}`)).answer(201, stored);
     await settled();
@@ -115,7 +115,7 @@ test('another sentence is another event, and one after a long time, too', async 
   await events.stop(1000);
 });
 
-test('a reason that goes wild is cut off, other reasons and other subjects are not', async () => {
+test('a flooding reason is rate limited without affecting other reasons or subjects', async () => {
   for (let times = 0; times < 100; times += 1) events.record(subject, note(`try ${times}`));
   events.record({ ...subject, metadata: { ...subject.metadata, uid: 'other' } }, note());
   events.record(subject, { ...note(), reason: 'PodEvicted' });
@@ -125,7 +125,7 @@ test('a reason that goes wild is cut off, other reasons and other subjects are n
   assert.equal(server.log.length, 27);
 });
 
-test('an event that Kubernetes forgot is written anew', async () => {
+test('an event that Kubernetes has expired is created again', async () => {
   events.record(subject, note());
   (await server.expect(`POST ${path}`)).answer(201, stored);
   await settled();
@@ -137,7 +137,7 @@ test('an event that Kubernetes forgot is written anew', async () => {
   assert.deepEqual(dropped, []);
 });
 
-test('a lost answer is tried again, and what is there already is enough', async () => {
+test('a write is retried after a lost response, and an existing event counts as success', async () => {
   events.record(subject, note());
   (await server.expect(`POST ${path}`)).cut();
   await until('it waits', () => clock.delaysMs.some((delayMs) => delayMs <= 500));
@@ -147,7 +147,7 @@ test('a lost answer is tried again, and what is there already is enough', async 
   assert.deepEqual(dropped, []);
 });
 
-test('no refusal reaches the one who records', async () => {
+test('API errors never propagate to the caller', async () => {
   events.record(subject, note());
   (await server.next()).answer(403, status(403, 'Forbidden', 'namespace is being terminated'));
   await until('it was dropped', () => dropped.length === 1);
@@ -155,7 +155,7 @@ test('no refusal reaches the one who records', async () => {
   await events.stop(1000);
 });
 
-test('the end waits for an API server that says nothing only so long', async () => {
+test('shutdown waits only a bounded time for an unresponsive API server', async () => {
   events.record(subject, note());
   await server.next();
   const stopped = events.stop(1000);
@@ -164,7 +164,7 @@ test('the end waits for an API server that says nothing only so long', async () 
   assert.deepEqual(dropped, ['MemberRemoved Aborted']);
 });
 
-test('a sentence that is too long for the API is cut between characters', async () => {
+test('an overlong message is truncated at a character boundary', async () => {
   events.record(subject, note('ö'.repeat(2000)));
   const request = await server.next();
   const { note: sent } = request.json as { note: string };

@@ -6,7 +6,7 @@ import { test } from 'node:test';
 import { ManualClock } from '../../test/harness/manual-clock.ts';
 import { inClusterApiServer } from './in-cluster.ts';
 
-test('a pod reads where its API server is, and its token again when it is old or was refused', async (t) => {
+test('a pod finds its API server and rereads a token that is old or rejected', async (t) => {
   const directory = await mkdtemp(path.join(tmpdir(), 'quorate-in-cluster-'));
   t.after(() => rm(directory, { recursive: true }));
   const write = (name: string, content: string) => writeFile(path.join(directory, name), content);
@@ -28,6 +28,6 @@ test('a pod reads where its API server is, and its token again when it is old or
   assert.equal(String((await server.tls()).ca), 'second');
 });
 
-test('outside of a pod there is none', async () => {
+test('there is no in-cluster API server outside a pod', async () => {
   assert.equal(await inClusterApiServer({ clock: new ManualClock(1_000_000), env: {} }), null);
 });

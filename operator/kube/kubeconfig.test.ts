@@ -33,7 +33,7 @@ async function fileWith({ cluster = {}, user = {}, current = 'dev', name = 'dev'
   return file;
 }
 
-test('certificates come from the file or from beside it', async () => {
+test('certificates can be inline or in separate files', async () => {
   await writeFile(path.join(directory, 'ca.crt'), 'the CA');
   const base64 = (text: string) => Buffer.from(text).toString('base64');
   const file = await fileWith({
@@ -49,14 +49,14 @@ test('certificates come from the file or from beside it', async () => {
   assert.deepEqual(await server.credentials(false), {});
 });
 
-test('a token, an identity to take on, and a cluster that is not verified', async () => {
+test('tokens, impersonation and insecure-skip-tls-verify are supported', async () => {
   const file = await fileWith({ cluster: { 'insecure-skip-tls-verify': true }, user: { token: 't', as: 'other' } });
   const server = await kubeconfigApiServer({ files: [file] });
   assert.deepEqual(await server.credentials(false), { authorization: 'Bearer t', 'impersonate-user': 'other' });
   assert.deepEqual(await server.tls(), { rejectUnauthorized: false });
 });
 
-test('an identity is taken on with its groups and all else that client-go sends', async () => {
+test('impersonation sends groups and all other headers that client-go sends', async () => {
   const other = {
     as: 'other',
     'as-uid': 'u1',
@@ -74,7 +74,7 @@ test('an identity is taken on with its groups and all else that client-go sends'
   await assert.rejects(kubeconfigApiServer({ files: [nameless] }), /user u: .* require as, the user to impersonate/);
 });
 
-test('a token is read from its file each time, and a context may have no user', async () => {
+test('a token file is read every time, and a context may have no user', async () => {
   const token = path.join(directory, 'token');
   await writeFile(token, 'first\n');
   const server = await kubeconfigApiServer({ files: [await fileWith({ user: { tokenFile: 'token', token: 'old' } })] });
@@ -88,7 +88,7 @@ test('a token is read from its file each time, and a context may have no user', 
   assert.deepEqual(await (await kubeconfigApiServer({ files: [anonymous] })).credentials(false), {});
 });
 
-/** A program that says how often it has run, and what it was told. */
+/** A plugin that reports its number of runs and its input. */
 const plugin = `
   const file = process.env.COUNT_FILE;
   const { existsSync, readFileSync, writeFileSync } = require('node:fs');
@@ -109,7 +109,7 @@ function execWith(countFile: string, change: object = {}, ends = '2999-01-01T00:
   };
 }
 
-test('an exec plugin is told what client-go tells it, and run again only for another token', async () => {
+test('an exec plugin gets the same input as from client-go, and reruns only for a new token', async () => {
   const file = await fileWith({ user: execWith('count', { provideClusterInfo: true }) });
   const server = await kubeconfigApiServer({ files: [file] });
   const said = 'client.authentication.k8s.io/v1beta1 false https://127.0.0.1:6443';
@@ -121,7 +121,7 @@ test('an exec plugin is told what client-go tells it, and run again only for ano
   assert.match(String((await expired.credentials(false))['authorization']), /^Bearer 2 /);
 });
 
-test('an exec plugin that is missing or fails is named, with its hint', async () => {
+test('the error for a missing or failing exec plugin has its name and hint', async () => {
   const failure = async (change: object) => {
     const server = await kubeconfigApiServer({ files: [await fileWith({ user: execWith('failed', change) })] });
     return server.credentials(false);
@@ -133,7 +133,7 @@ test('an exec plugin that is missing or fails is named, with its hint', async ()
   await assert.rejects(failure({ args: ['-e', 'console.log("secret")'] }), /printed no credential$/);
 });
 
-test('of several files the first that has a name wins, and the context can be chosen', async () => {
+test('the first file that defines a name wins, and the context can be selected', async () => {
   const one = await fileWith({ name: 'one', current: '', cluster: { server: 'https://one:1' } });
   const two = await fileWith({ name: 'two', current: 'two', cluster: { server: 'https://two:2' } });
   assert.deepEqual(kubeconfigFiles({ KUBECONFIG: `${one}${path.delimiter}${two}` }), [one, two]);
@@ -143,7 +143,7 @@ test('of several files the first that has a name wins, and the context can be ch
   assert.equal((await kubeconfigApiServer({ files: [path.join(directory, 'absent'), two] })).url, 'https://two:2');
 });
 
-test('what is missing or not supported is said', async () => {
+test('missing entries and unsupported features are reported', async () => {
   const refused = async (parts: Parts, message: RegExp) =>
     assert.rejects(kubeconfigApiServer({ files: [await fileWith(parts)] }), message);
   await refused({ current: 'none' }, /context "none" not found; set one with kubectl config/);

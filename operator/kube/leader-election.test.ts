@@ -28,7 +28,7 @@ function startProcess(server: LeaseServer, identity: string): Process {
   return { clock, election, log };
 }
 
-/** Carries out the calls of all processes, except one, until no more calls come. */
+/** Completes the calls of all processes except one, until no more calls arrive. */
 async function settle(server: LeaseServer, except?: string): Promise<void> {
   for (let quiet = 0; quiet < 3; ) {
     await setImmediate();
@@ -44,7 +44,7 @@ async function advance(server: LeaseServer, ms: number, ...processes: readonly P
   }
 }
 
-test('the first one leads, the second waits, and leadership is certain for the renew deadline from before it was asked for', async () => {
+test('the first candidate leads and the second waits, with the renew deadline counted from before the request', async () => {
   const server = new LeaseServer();
   const one = startProcess(server, 'one');
   await until('it reads', () => server.calls.length === 1);
@@ -65,7 +65,7 @@ test('the first one leads, the second waits, and leadership is certain for the r
   assert.equal(server.lease?.spec?.leaseTransitions, 0);
 });
 
-test('a leader that dies is followed after the lease duration, and not before', async () => {
+test('a dead leader is replaced after the lease duration, and not before', async () => {
   const server = new LeaseServer();
   const one = startProcess(server, 'one');
   await settle(server);
@@ -81,7 +81,7 @@ test('a leader that dies is followed after the lease duration, and not before', 
   assert.equal(one.election.isLeader, false, 'revived, it is none before any timer was called');
 });
 
-test('a leader that was stopped and goes on finds another one and is over', async () => {
+test('a suspended leader loses leadership when it resumes and finds a successor', async () => {
   const server = new LeaseServer();
   const one = startProcess(server, 'one');
   await settle(server);
@@ -96,7 +96,7 @@ test('a leader that was stopped and goes on finds another one and is over', asyn
   assert.equal(server.holder, 'two');
 });
 
-test('a leader that reaches nobody is over at the very time it said, though a request hangs', async () => {
+test('a partitioned leader steps down exactly at its deadline, even if a request hangs', async () => {
   const server = new LeaseServer();
   const one = startProcess(server, 'one');
   await settle(server);
@@ -111,7 +111,7 @@ test('a leader that reaches nobody is over at the very time it said, though a re
   assert.deepEqual(one.log, ['started', 'lost: the lease could not be renewed for 10 s']);
 });
 
-test('a renewal that happened though its answer was lost costs nothing', async () => {
+test('a lost response to a successful renewal does not end leadership', async () => {
   const server = new LeaseServer();
   const one = startProcess(server, 'one');
   await settle(server);
@@ -125,7 +125,7 @@ test('a renewal that happened though its answer was lost costs nothing', async (
   assert.deepEqual(one.log, ['started']);
 });
 
-test('a lease that is handed back is taken at the next try', async () => {
+test('a released lease is acquired at the next attempt', async () => {
   const server = new LeaseServer();
   const one = startProcess(server, 'one');
   await settle(server);
@@ -144,7 +144,7 @@ test('a lease that is handed back is taken at the next try', async () => {
   assert.deepEqual(two.log, ['started']);
 });
 
-test('one that never led, and one that lost, change nothing when they end', async () => {
+test('release writes nothing for a candidate that never led or has lost the lease', async () => {
   const server = new LeaseServer();
   const one = startProcess(server, 'one');
   await settle(server);
@@ -156,7 +156,7 @@ test('one that never led, and one that lost, change nothing when they end', asyn
   assert.ok(one.election.isLeader);
 });
 
-test('times in the lease, and jumps of the wall clock, mean nothing', async () => {
+test('timestamps in the lease and wall clock jumps are ignored', async () => {
   const server = new LeaseServer();
   const one = startProcess(server, 'one');
   one.clock.jumpWall(-3_600_000);
@@ -168,7 +168,7 @@ test('times in the lease, and jumps of the wall clock, mean nothing', async () =
   assert.deepEqual(two.log, []);
 });
 
-test('a lease that is deleted is made again by its holder', async () => {
+test('a deleted lease is recreated by its holder', async () => {
   const server = new LeaseServer();
   const one = startProcess(server, 'one');
   await settle(server);
@@ -178,7 +178,7 @@ test('a lease that is deleted is made again by its holder', async () => {
   assert.deepEqual(one.log, ['started']);
 });
 
-test('times that cannot work are refused', () => {
+test('inconsistent durations are rejected', () => {
   const server = new LeaseServer();
   const clock = new ManualClock(1_000_000);
   for (const wrong of [{ renewDeadlineMs: 15_000 }, { retryPeriodMs: 5000 }, { leaseDurationMs: 15_500 }]) {
@@ -196,7 +196,7 @@ test('times that cannot work are refused', () => {
   }
 });
 
-test('there are never two leaders, whatever the network does, with clocks that run 20% apart', async () => {
+test('there are never two leaders under network faults and 20% clock drift', async () => {
   const step = fc.oneof(
     { weight: 4, arbitrary: fc.record({ advance: fc.integer({ min: 1, max: 3000 }) }) },
     { weight: 1, arbitrary: fc.record({ freeze: fc.nat(2), ms: fc.integer({ min: 1, max: 30_000 }) }) },
@@ -217,9 +217,7 @@ test('there are never two leaders, whatever the network does, with clocks that r
         const leaders = processes.filter(({ election }) => election.isLeader);
         assert.ok(leaders.length <= 1, `${leaders.length} leaders`);
       };
-      /**
-       * Advances all clocks in small steps, to check in between; calls of processes that are not cut off are answered.
-       */
+      /** Advances all clocks in small steps with checks in between, and answers the calls of connected processes. */
       const pass = async (ms: number, out: { frozen?: number; cut?: number } | null) => {
         for (let passed = 0; passed < ms; passed += 250) {
           for (const [index, { clock }] of processes.entries()) {

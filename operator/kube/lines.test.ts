@@ -13,7 +13,7 @@ async function collected(all: AsyncIterable<string>): Promise<string[]> {
   return found;
 }
 
-test('lines are the same however the bytes were cut, also inside of a character', async () => {
+test('lines do not depend on chunk boundaries, even inside a character', async () => {
   const line = fc.string({ unit: 'grapheme' }).filter((text) => !text.includes('\n'));
   await fc.assert(
     fc.asyncProperty(fc.array(line), fc.integer({ min: 1, max: 7 }), async (all, size) => {
@@ -24,6 +24,6 @@ test('lines are the same however the bytes were cut, also inside of a character'
   );
 });
 
-test('a line that was cut off is dropped', async () => {
+test('an incomplete last line is dropped', async () => {
   assert.deepEqual(await collected(lines(piecesOf(Buffer.from('{"a":1}\n{"b"'), 2))), ['{"a":1}']);
 });

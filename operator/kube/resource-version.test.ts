@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import fc from '../../test/fast-check.ts';
 import { isOlder } from './resource-version.ts';
 
-test('resource versions are in the order of their numbers, however long', () => {
+test('resource versions of any length compare numerically', () => {
   const version = fc.bigInt({ min: 1n, max: 2n ** 80n });
   fc.assert(
     fc.property(version, version, (one, other) => {

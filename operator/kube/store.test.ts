@@ -18,7 +18,7 @@ function told(changes: readonly Change<KubeObject>[]): string[] {
   );
 }
 
-test('nothing that a cache hands out can be changed', () => {
+test('cached objects are immutable', () => {
   const store = new Store();
   store.put(objectOf({ name: 'a', uid: 'u1', version: 1, owners: ['o'] }));
   const stored = store.get('ns', 'a') as unknown as { metadata: { ownerReferences: { name: string }[] } };
@@ -28,20 +28,20 @@ test('nothing that a cache hands out can be changed', () => {
   assert.throws(() => stored.metadata.ownerReferences.push({ name: 'more' }), TypeError);
 });
 
-test('managed fields are not kept', () => {
+test('managedFields are dropped', () => {
   const store = new Store();
   const object = objectOf({ name: 'a', uid: 'u1', version: 1 });
   store.put({ ...object, metadata: { ...object.metadata, managedFields: [{ manager: 'kubectl' }] } });
   assert.equal(store.get('ns', 'a')?.metadata.managedFields, undefined);
 });
 
-test('an object that was created again under its name is told as gone and as new', () => {
+test('an object recreated under the same name is reported as deleted and added', () => {
   const store = new Store();
   store.put(objectOf({ name: 'a', uid: 'u1', version: 1 }));
   assert.deepEqual(told(store.put(objectOf({ name: 'a', uid: 'u2', version: 5 }))), ['a: u1 -> -', 'a: - -> u2']);
 });
 
-test('a list tells what was deleted, changed and created since, and nothing of what is the same', () => {
+test('a list reports only deleted, changed and added objects', () => {
   const store = new Store();
   for (const name of ['gone', 'same', 'changed']) store.put(objectOf({ name, uid: name, version: 1 }));
   const changes = store.replace([
@@ -52,7 +52,7 @@ test('a list tells what was deleted, changed and created since, and nothing of w
   assert.deepEqual(told(changes), ['gone: gone -> -', 'changed: changed -> changed', 'new: - -> new']);
 });
 
-test('the index of owners is that of a search through all, after any changes', () => {
+test('the owner index matches a full scan after any sequence of changes', () => {
   const facts = fc.record({
     name: fc.constantFrom('a', 'b', 'c'),
     uid: fc.constantFrom('u1', 'u2'),

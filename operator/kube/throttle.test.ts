@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Throttle } from './throttle.ts';
 
-test('a burst goes at once, and then one in its time', () => {
+test('a burst is sent immediately, and later requests at the configured rate', () => {
   const throttle = new Throttle({ perSecond: 10, burst: 3 });
   assert.deepEqual(
     [1, 2, 3, 4, 5].map(() => throttle.reserve(0)),
@@ -10,7 +10,7 @@ test('a burst goes at once, and then one in its time', () => {
   );
 });
 
-test('credit comes back with time, but never more than the burst', () => {
+test('credit refills over time, up to the burst size', () => {
   const throttle = new Throttle({ perSecond: 10, burst: 2 });
   for (let used = 0; used < 2; used += 1) throttle.reserve(0);
   assert.ok(throttle.isEmpty(0));
@@ -21,7 +21,7 @@ test('credit comes back with time, but never more than the burst', () => {
   );
 });
 
-test('what the API server asked for holds everything back', () => {
+test('a hold from the API server delays all requests', () => {
   const throttle = new Throttle({ perSecond: 10, burst: 2 });
   throttle.hold(5000);
   assert.equal(throttle.reserve(1000), 4000);

@@ -29,7 +29,7 @@ function setUp(workers = 4) {
   return { clock, queue, runs, log, next };
 }
 
-test('a key that is added many times waits once, and is not worked on by two', async () => {
+test('a key added many times is queued once and never processed concurrently', async () => {
   const { queue, log, next } = setUp();
   for (let times = 0; times < 5; times += 1) queue.add('a');
   const first = await next();
@@ -42,7 +42,7 @@ test('a key that is added many times waits once, and is not worked on by two', a
   assert.deepEqual(log, ['a', 'b', 'a']);
 });
 
-test('no more than so many workers, first come first', async () => {
+test('keys are processed in order by a bounded number of workers', async () => {
   const { queue, log, next } = setUp(2);
   for (const key of ['a', 'b', 'c', 'd']) queue.add(key);
   assert.deepEqual(log, ['a', 'b']);
@@ -52,7 +52,7 @@ test('no more than so many workers, first come first', async () => {
   assert.deepEqual(log, ['a', 'b', 'c']);
 });
 
-test('a pass that adds keys while it begins does not get more workers', () => {
+test('adding keys synchronously from a worker does not exceed the worker limit', () => {
   const clock = new ManualClock(1_000_000);
   const log: string[] = [];
   const queue: WorkQueue = new WorkQueue({
@@ -85,7 +85,7 @@ test('failures back off up to a limit, and success resets', async () => {
   assert.deepEqual(clock.delaysMs, [100]);
 });
 
-test('a failing pass that causes its own event still backs off', async () => {
+test('a failing worker that adds its own key still backs off', async () => {
   const { clock, queue, log, next } = setUp();
   queue.add('a');
   const run = await next();
@@ -95,7 +95,7 @@ test('a failing pass that causes its own event still backs off', async () => {
   assert.deepEqual(log, ['a']);
 });
 
-test('an event during the wait is worked on at once, and the wait is over', async () => {
+test('adding a key during its delay processes it immediately and cancels the delay', async () => {
   const { clock, queue, log, next } = setUp();
   queue.add('a');
   (await next()).fail();
@@ -105,7 +105,7 @@ test('an event during the wait is worked on at once, and the wait is over', asyn
   assert.deepEqual(clock.delaysMs, []);
 });
 
-test('of several times to come back the earliest counts', async () => {
+test('the earliest of several requeue times wins', async () => {
   const { clock, queue, log, next } = setUp();
   queue.addAfter('a', 500);
   queue.addAfter('a', 200);
@@ -120,7 +120,7 @@ test('of several times to come back the earliest counts', async () => {
   assert.equal(log.length, 2);
 });
 
-test('shutdown aborts what runs, waits for it, and starts nothing more', async () => {
+test('shutdown aborts running workers, waits for them and starts no more', async () => {
   const { clock, queue, log, next } = setUp(1);
   queue.add('a');
   queue.add('b');

@@ -32,7 +32,7 @@ function membersAt(ports: Readonly<Record<string, number>>) {
 
 const noLeader = { status: 503, body: { error: { code: 'no_leader', message: 'nobody leads' } } };
 
-test('each member is tried once, and no longer than that', async (t) => {
+test('each member is tried only once', async (t) => {
   let calls = 0;
   const port = await serve(t, () => {
     calls++;
@@ -42,7 +42,7 @@ test('each member is tried once, and no longer than that', async (t) => {
   assert.equal(calls, 2);
 });
 
-test('the next member is asked when one cannot, with the token', async (t) => {
+test('a failed call moves on to the next member, with the admin token', async (t) => {
   const port = await serve(t, (_path, authorization) =>
     authorization === 'Bearer secret'
       ? { status: 200, body: { id: 4, config_index: 5 } }
@@ -54,7 +54,7 @@ test('the next member is asked when one cannot, with the token', async (t) => {
   assert.deepEqual(await members.addMember(['db-0', 'db-1'], member), { id: 4, config_index: 5 });
 });
 
-test('a member that still opens its data says so on its health port, one that serves or is away does not', async (t) => {
+test('the health port distinguishes a member that is opening its data from one that is serving or down', async (t) => {
   const saying = (body: object) =>
     serve(t, (path) => (path === '/readyz' ? { status: 503, body } : { status: 404, body: {} }));
   const members = membersAt({
@@ -66,7 +66,7 @@ test('a member that still opens its data says so on its health port, one that se
   assert.deepEqual(await Promise.all(names.map((name) => members.isOpening(name))), [true, false, false]);
 });
 
-test('a member leaves the Services by its preStop hook, and one that is away holds nobody up', async (t) => {
+test('a member leaves the Services through its preStop hook, and an unavailable one does not block', async (t) => {
   const asked: string[] = [];
   const port = await serve(t, (path) => {
     asked.push(path);
@@ -89,7 +89,7 @@ test('a change whose outcome is unknown is not sent to another member', async (t
   assert.equal(calls, 1);
 });
 
-test('a member is reached at the address of its pod, whatever DNS says of its name', async (t) => {
+test('a member is reached at its pod IP, regardless of DNS', async (t) => {
   let host = '';
   const server = createServer((request, response) => {
     host = request.headers.host ?? '';

@@ -7,7 +7,7 @@ const answering = (body: string) => async (url: string) => {
   return new Response(body, { status: 503 });
 };
 
-test('why the log is not archived is told in the words of whoever archives it', async () => {
+test("the archiver's own message explains why the log is not being archived", async () => {
   const checks = [
     { name: 'log', ok: true },
     { name: 'backup', ok: false, message: 'connect ECONNREFUSED' },
@@ -16,7 +16,7 @@ test('why the log is not archived is told in the words of whoever archives it', 
   assert.equal(await archiverProblem('fd00::7', 8080, answering(answer)), 'connect ECONNREFUSED');
 });
 
-test('one that does not say why, or does not answer, is no failure', async () => {
+test('an archiver that gives no reason or no response causes no error', async () => {
   assert.equal(await archiverProblem('fd00::7', 8080, answering('')), null);
   assert.equal(await archiverProblem('10.0.0.7', 8080, () => Promise.reject(new Error('no route'))), null);
 });

@@ -40,7 +40,7 @@ function jobWith(pods: readonly Pod[], conditions: readonly object[] = []): Back
 
 const proxy = { 'a-proxy': { running: {} } };
 
-test('a backup is over when its program is, though the proxy of a service mesh goes on in its pod', () => {
+test('a backup ends when its command exits, even if a service mesh proxy keeps running', () => {
   const taken = jobWith([podOf('Running', { terminated: { exitCode: 0, message: report } }, proxy)]);
   assert.deepEqual([taken.outcome, taken.report?.backup.revision, taken.isActive], ['Complete', 7, true]);
   const message = 'quorate: no such bucket\n';
@@ -48,20 +48,20 @@ test('a backup is over when its program is, though the proxy of a service mesh g
   assert.deepEqual([failed.outcome, failed.terminationMessage, failed.isActive], ['Failed', 'no such bucket', true]);
 });
 
-test('without a sidecar a failure is tried again, and the report of a success is none', () => {
+test('without a sidecar a failed attempt is retried, and a later success completes the Job', () => {
   const failed = podOf('Failed', { terminated: { exitCode: 1, message: 'quorate: no such bucket' } });
   assert.equal(jobWith([failed]).outcome, null);
   const taken = podOf('Succeeded', { terminated: { exitCode: 0, message: report } }, {}, 1);
   assert.deepEqual([jobWith([failed, taken]).outcome, jobWith([failed, taken]).isActive], ['Complete', false]);
 });
 
-test('a pod that replaces one on a dead node has not started because the other had', () => {
+test('a replacement for a pod on a dead node does not inherit its started state', () => {
   const lost = podOf('Running', { running: {} });
   const job = jobWith([lost, podOf('Pending', { waiting: { reason: 'ContainerCreating' } }, {}, 6)]);
   assert.deepEqual([job.hasStarted, job.startingSinceMs], [false, Date.parse(at(6))]);
 });
 
-test('why Kubernetes gave a Job up is told in words', () => {
+test('the reason for a failed Job is reported as readable text', () => {
   const failedAs = (reason: string) => jobWith([], [{ type: 'Failed', status: 'True', reason }]).givenUpFor;
   assert.match(failedAs('DeadlineExceeded') ?? '', /did not finish within a day/);
   assert.match(failedAs('BackoffLimitExceeded') ?? '', /every attempt failed/);

@@ -17,7 +17,7 @@ const placed = (...nodes: string[]) => {
   );
 };
 
-test('a node is critical when the voters elsewhere are no quorum', () => {
+test('a node is critical if the voters on other nodes are not a quorum', () => {
   assert.deepEqual(placed('a', 'b', 'b'), { name: 'b', voters: ['db-1', 'db-2'] });
   assert.equal(placed('a', 'b', 'c'), null);
   assert.equal(placed('a', 'a', 'b', 'b', 'c'), null);
@@ -48,7 +48,7 @@ const inNode = (name: string): PersistentVolume => {
 const found = (scheduling: RaftClusterSpecInput['scheduling'], disk: PersistentVolume | null = onNetwork) =>
   nodesFor(raftClusterSpec.parse({ scheduling }), nodes, new Set(['taken']), disk);
 
-test('a voter can move to a node that is well, free of others, and allowed by taints, labels and its disk', () => {
+test('a voter can move to a healthy node without voters that its taints, labels and disk allow', () => {
   assert.deepEqual(found({}), ['free']);
   assert.deepEqual(found({ tolerations: [{ key: 'dedicated', operator: 'Exists' }] }), ['free', 'tainted']);
   assert.deepEqual(found({ nodeSelector: { disk: 'slow' } }), []);
@@ -56,7 +56,7 @@ test('a voter can move to a node that is well, free of others, and allowed by ta
   assert.deepEqual(found({}, null), []);
 });
 
-test('whoever does not ask for members on different nodes has none moved', () => {
+test('no voter moves if the spec does not ask to spread the members', () => {
   assert.deepEqual(found({ defaults: 'None' }), []);
   assert.deepEqual(found({ affinity: { podAffinity: {} } }), []);
 });

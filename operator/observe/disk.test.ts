@@ -12,13 +12,13 @@ const boundBy = (...terms: Expressions[]) =>
   });
 const within = (key: string, ...values: string[]) => ({ key, operator: 'In', values });
 
-test('a local disk names its node, whoever has made it', () => {
+test('the node of a local disk is detected for any provisioner', () => {
   for (const key of ['kubernetes.io/hostname', 'topology.topolvm.io/node', 'openebs.io/nodename']) {
     assert.deepEqual(boundBy([within(key, 'n1')]), { key, value: 'n1' });
   }
 });
 
-test('a disk of a zone, of a region or of no place is on the network, and so is one of several nodes', () => {
+test('a zonal, regional, unconstrained or multi-node disk counts as a network disk', () => {
   assert.equal(boundBy([within('topology.ebs.csi.aws.com/zone', 'eu-1a')]), null);
   assert.equal(boundBy([within('topology.kubernetes.io/region', 'eu')]), null);
   assert.equal(boundBy([within('cloud.google.com/gke-nodepool', 'a')]), null);

@@ -12,7 +12,7 @@ function comparisonIn(...changes: readonly Partial<ApiStatus>[]): Comparison {
   return comparisonOf(slots, clusterId, configurationOf(3));
 }
 
-test('the word of the member counts that has applied the most: the others may not have the entry yet', () => {
+test('the member with the highest applied index determines the result', () => {
   const behind = { applied: 8, corrupt_members: [] };
   assert.deepEqual(comparisonIn(behind, { applied: 9, corrupt_members: [2] }, behind), {
     kind: 'Differs',
@@ -24,7 +24,7 @@ test('the word of the member counts that has applied the most: the others may no
   });
 });
 
-test('0 is nobody: it is not known whose keys are wrong, though some may be', () => {
+test('an alarm for member 0 means that it is unknown which data is corrupt', () => {
   assert.deepEqual(comparisonIn({ corrupt_members: [0, 3] }), {
     kind: 'Differs',
     members: ['db-2'],
@@ -32,7 +32,7 @@ test('0 is nobody: it is not known whose keys are wrong, though some may be', ()
   });
 });
 
-test('a parked member, one of another cluster and one of an older version say nothing', () => {
+test('parked members, members of other clusters and older versions are ignored', () => {
   const silent: readonly Partial<ApiStatus>[] = [
     { state: 'Parked', corrupt_members: [2] },
     { cluster_id: 'another', corrupt_members: [2] },
@@ -43,7 +43,7 @@ test('a parked member, one of another cluster and one of an older version say no
   }
 });
 
-test('a member without a name, which an etcd client has added, goes by its id', () => {
+test('an unnamed member added by an etcd client is reported by ID', () => {
   const { members } = configurationOf(3);
   const unnamed = [...members, { ...members[0]!, id: 4, name: '' }];
   assert.deepEqual(comparisonIn({ corrupt_members: [4], members: unnamed }), {

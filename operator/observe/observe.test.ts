@@ -111,7 +111,7 @@ test('there is a slot for each pod, each volume, and each ordinal that the State
   );
 });
 
-test('pods, nodes and volumes are read as they are, and all is frozen', async () => {
+test('pods, nodes and volumes are observed accurately, and the result is frozen', async () => {
   const observed = await observe(name, source(), parts(wellMembers));
   const [slot] = observed!.slots;
   assert.equal(slot?.pod?.image, 'quorate:1');
@@ -125,14 +125,14 @@ test('pods, nodes and volumes are read as they are, and all is frozen', async ()
   assert.equal(observed?.cluster.spec.replicas, 3);
 });
 
-test('a node that may not be read is taken to be there and well; one that is absent is gone', async () => {
+test('an unreadable node is assumed healthy, and an absent node is gone', async () => {
   const unknown = await observe(name, source({ node: 'NotKnown' }), parts(wellMembers));
   assert.equal(unknown?.slots[0]?.pod?.node?.exists, true);
   const absent = await observe(name, source({ node: 'Absent' }), parts(wellMembers));
   assert.equal(absent?.slots[0]?.pod?.node?.exists, false);
 });
 
-test('whether the node of a local disk is gone is asked for a pod that finds none', async () => {
+test('the node of a local disk is checked for an unschedulable pod', async () => {
   const expression = { key: 'kubernetes.io/hostname', operator: 'In', values: ['n1'] };
   const nodeSelectorTerms = [{ matchExpressions: [expression] }];
   const bound = { ...claim('db-0'), spec: { ...claim('db-0').spec, volumeName: 'pv' } };
@@ -150,13 +150,13 @@ test('whether the node of a local disk is gone is asked for a pod that finds non
   assert.deepEqual(await diskOf({ persistentVolume: 'Absent' }), { kind: 'NotKnown' });
 });
 
-/** Has Kubernetes warn of the objects with these uids, or of `ReplicaSets`. */
+/** Fakes Kubernetes warnings for the objects with these UIDs, or for `ReplicaSets`. */
 function warningOf(warnings: Readonly<Record<string, readonly string[]>>): ObserverParts {
   const warningsOf: WarningsOf = async ({ by }) => warnings[by === 'ReplicaSets' ? by : by.uid] ?? [];
   return { ...parts(wellMembers), clock: { wallMs: () => Date.parse('2026-01-01T00:01:00Z') }, warningsOf };
 }
 
-test('a member that does not come has the warning of Kubernetes: of its pod, or of the set that may not make it', async () => {
+test('a missing member gets the warning of its pod or its StatefulSet', async () => {
   const quota = 'create Pod db-1 in StatefulSet db failed error: pods "db-1" is forbidden: exceeded quota';
   const secret = 'MountVolume.SetUp failed for volume "encryption": secret "typo" not found';
   const warned = warningOf({
@@ -171,7 +171,7 @@ test('a member that does not come has the warning of Kubernetes: of its pod, or 
   assert.deepEqual(await warningsWith(pod(0)), [undefined, quota], 'a pod that runs is past its warnings');
 });
 
-test('an archive that is not restored has the warning of Kubernetes: of the pod, or of the set that may not make it', async () => {
+test('a restorer that does not start gets the warning of its pod or its ReplicaSet', async () => {
   const archive = { destination: { volume: { claimName: 'backups' } } };
   const cluster = { metadata: meta('db'), spec: { bootstrap: { restore: { archive } } } };
   const restorer = {
@@ -196,7 +196,7 @@ test('an archive that is not restored has the warning of Kubernetes: of the pod,
   assert.deepEqual(await restorerWith([restorer], warningOf({})), { kind: 'Starting' });
 });
 
-test('kubectl rollout restart is seen on the StatefulSet, and on the pods that were made since', async () => {
+test('kubectl rollout restart is observed on the StatefulSet and on pods created afterward', async () => {
   const restarted = { 'kubectl.kubernetes.io/restartedAt': '2026-01-02T03:00:00Z' };
   const set = { metadata: meta('db', ours), spec: { replicas: 2, template: { metadata: { annotations: restarted } } } };
   const made = { ...pod(1), metadata: { ...pod(1).metadata, annotations: restarted } };
@@ -206,13 +206,13 @@ test('kubectl rollout restart is seen on the StatefulSet, and on the pods that w
   assert.deepEqual(restartedPods, [null, '2026-01-02T03:00:00Z']);
 });
 
-test('another member at the address of a pod is not that member', async () => {
+test("a different member that responds at a pod's address is not mistaken for it", async () => {
   const observed = await observe(name, source(), parts({ ...wellMembers, status: async () => status('other-0') }));
   assert.equal(observed?.slots[0]?.report?.kind, 'Unreachable');
   assert.equal(observed?.configuration, null);
 });
 
-test('the claim of a member that has lost its labels is found by its name', async () => {
+test("a member's claim without labels is found by name", async () => {
   const bare = { ...claim('db-1'), metadata: { ...claim('db-1').metadata, labels: {} } };
   const members = [{ name: 'db-1', role: 'Follower', ready: false }];
   const cluster = { metadata: meta('db'), spec: {}, status: { clusterID: 'c1', members } };
@@ -230,7 +230,7 @@ test('the claim of a member that has lost its labels is found by its name', asyn
   assert.deepEqual(labelled, [true, false, true, true]);
 });
 
-test('a member that does not answer is asked whether it is still opening its data', async () => {
+test('an unresponsive member is checked for whether it is still opening its data', async () => {
   const silent = async (member: string) =>
     member === 'db-0' ? Promise.reject(new Error('connection refused')) : status(member);
   const asked = (isOpening: boolean) =>
@@ -240,7 +240,7 @@ test('a member that does not answer is asked whether it is still opening its dat
   assert.deepEqual((await asked(false))?.slots[0]?.report, { kind: 'Unreachable', error: 'connection refused' });
 });
 
-test('the configuration is read from members of the cluster in status only, the leader first', async () => {
+test('the configuration is read only from members of the cluster in the status, leader first', async () => {
   const asked: unknown[] = [];
   const members: Partial<Members> = {
     status: async (member) => status(member, member === 'db-1' ? { role: 'Leader' } : {}),
@@ -258,7 +258,7 @@ test('the configuration is read from members of the cluster in status only, the 
   assert.equal(other?.configurationError, 'no member of the cluster responds');
 });
 
-test('nobody is asked for the configuration where no member has a leader, or two clusters answer', async () => {
+test('the configuration is not read if there is no leader or two clusters respond', async () => {
   const cluster = () => assert.fail('must not be asked');
   const leaderless = await observe(name, source(), parts({ status: async (m) => status(m, { leader: 0 }), cluster }));
   assert.equal(leaderless?.configurationError, 'no member has a leader');
@@ -270,7 +270,7 @@ test('nobody is asked for the configuration where no member has a leader, or two
   assert.equal(two?.configurationError, 'the members report different cluster IDs');
 });
 
-test('a cluster that follows the operator waits for another that has its image and is not well', async () => {
+test("a cluster on the operator's image waits for another that is unhealthy with that image", async () => {
   const other = (conditions: object[]) => ({
     metadata: meta('other'),
     spec: {},

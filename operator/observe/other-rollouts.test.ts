@@ -60,7 +60,7 @@ test('a cluster that has completed its rollout holds up no other with unrelated 
   assert.ok(!mustWait({ isDone: true, reason: 'CrashLoopBackOff', conditions }));
 });
 
-test('a rollout that is stuck for another reason than the image gives up its turn', () => {
+test('a rollout that is stuck for a reason other than the image gives up its turn', () => {
   assert.ok(!mustWait({ unchangedMinutes: 5 }));
   for (const reason of ['PodMissing', 'Unschedulable', 'NodeGone', 'CreateContainerConfigError'])
     assert.ok(!mustWait({ reason, unchangedMinutes: 5 }), reason);

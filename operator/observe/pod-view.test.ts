@@ -11,7 +11,7 @@ function waitingReasonOf(reason: string): string | null {
   return podView({ apiVersion: 'v1', kind: 'Pod', metadata, status }, 'NotKnown').waitingReason;
 }
 
-test('an image that cannot be pulled is one reason, whether it is being tried again or waited for', () => {
+test('ErrImagePull and ImagePullBackOff are reported as one reason', () => {
   assert.equal(waitingReasonOf('ErrImagePull'), waitingReasonOf('ImagePullBackOff'));
   assert.notEqual(waitingReasonOf('ImagePullBackOff'), waitingReasonOf('CrashLoopBackOff'));
   assert.equal(waitingReasonOf('ContainerCreating'), null);
@@ -27,14 +27,14 @@ function taintedNode(key: string, ready = 'True'): NodeView {
   });
 }
 
-test('a node that is about to be taken away counts as cordoned, whoever takes it', () => {
+test('a node tainted for removal by any autoscaler counts as cordoned', () => {
   for (const key of ['ToBeDeletedByClusterAutoscaler', 'karpenter.sh/disrupted', 'karpenter.sh/disruption']) {
     assert.equal(taintedNode(key).isCordoned, true, key);
   }
   assert.equal(taintedNode('dedicated').isCordoned, false);
 });
 
-test('the taint says that a node is out of service only while it is not ready: one that is ready runs its pods', () => {
+test('the out-of-service taint counts only while the node is not ready', () => {
   const isOut = (ready: string): boolean => taintedNode('node.kubernetes.io/out-of-service', ready).isOutOfService;
   assert.equal(isOut('True'), false);
   assert.equal(isOut('Unknown'), true);

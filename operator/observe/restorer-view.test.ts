@@ -33,7 +33,7 @@ function withContainer(container: Partial<Container>): Stored<Pod> {
   return podWith({ containerStatuses: [status] });
 }
 
-test('a pod that is ready serves, each at a URL of its own', () => {
+test('each ready restorer pod serves at its own URL', () => {
   const conditions = [{ type: 'Ready', status: 'True' }];
   assert.deepEqual(restorerView([podWith({ podIP: '10.0.0.7', conditions })]), {
     kind: 'Serving',
@@ -43,17 +43,17 @@ test('a pod that is ready serves, each at a URL of its own', () => {
   assert.deepEqual(restorerView([other]), { kind: 'Serving', url: 'http://[fd00::7]:2380/db-restore-5d9-y' });
 });
 
-test('pods of members, and one that is being deleted, are not looked at', () => {
+test('member pods and terminating pods are ignored', () => {
   const member = podWith({}, { labels: { 'quorate.dev/cluster': 'db' } });
   assert.equal(restorerView([member, podWith({}, { deletionTimestamp: '2026-01-01T00:00:00Z' })]), null);
 });
 
-test('one that restores what the spec asked for before does not count', () => {
+test('a restorer for an outdated spec is ignored', () => {
   const annotations = { 'quorate.dev/snapshot': asked.replace('"a"', '"typo"') };
   assert.equal(restorerView([podWith({ podIP: '10.0.0.7' }, { annotations })]), null);
 });
 
-test('what failed twice is told in the words of the command', () => {
+test("a repeated failure is reported with the command's message", () => {
   const message = 'quorate: warming up\nquorate: there are no backups in s3://mine/\n';
   const ended = { terminated: { exitCode: 1, message } };
   const running = { running: { startedAt: '2026-01-01T00:00:00Z' } };
@@ -70,7 +70,7 @@ test('what failed twice is told in the words of the command', () => {
   assert.match(view?.kind === 'Failed' ? view.problem : '', /memory/);
 });
 
-test('what keeps it from starting is told in the words of Kubernetes', () => {
+test('a startup problem is reported with the Kubernetes message', () => {
   const waiting = { reason: 'CreateContainerConfigError', message: 'secret "keys" not found' };
   assert.deepEqual(restorerView([withContainer({ state: { waiting } })]), {
     kind: 'Failed',

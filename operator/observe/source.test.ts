@@ -7,7 +7,7 @@ import { type Caches, freshSource } from './source.ts';
 const cluster = { namespace: 'ns', name: 'db' };
 const ownerOf = (kind: string, name: string) => [{ apiVersion: 'v1', kind, name, uid: 'u', controller: true }];
 
-test('the StatefulSets of a RaftCluster are found without their label, and those of others are not', async () => {
+test('a RaftCluster finds its own unlabeled StatefulSets, but not those of others', async () => {
   const api = new MemoryApi();
   const source = freshSource(api, {} as Caches);
   const found = async (metadata: object) => {

@@ -25,7 +25,7 @@ const event = (note: string, first: number, last: number) => ({
 });
 const pod = { namespace: 'apps', by: { uid: 'u' } } as const;
 
-test('the first warning that is still given comes first, so that a status that tells it stays the same', async () => {
+test('the oldest current warning comes first, which keeps the status stable', async () => {
   const { warnings, asked, clock } = reading(() => [
     event('secret "b" not found', 5, 0),
     event('secret "a" not found', 6, 1),
@@ -40,7 +40,7 @@ test('the first warning that is still given comes first, so that a status that t
   assert.equal(asked.length, 2);
 });
 
-test('an operator that may not read events goes on without', async () => {
+test('an operator that may not read events continues without warnings', async () => {
   const { warnings } = reading(() => {
     throw new KubeError('Forbidden', 'events are forbidden');
   });

@@ -1,6 +1,5 @@
 /**
- * Tests one pass over what it cannot read, or has no time left for. Everything else of a pass is simulated in
- * test/operator.
+ * Tests reconciliations with unreadable input or an expired deadline. The simulation in test/operator covers the rest.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -15,7 +14,7 @@ import { Reconciler, type ReconcilerParts } from './reconciler.ts';
 
 const inCharge = { name: 'quorate-system/quorate-operator' };
 
-test('a spec that this operator does not understand is said in an event, and nothing is written', async () => {
+test('an unparsable spec is reported in an event, and nothing is written', async () => {
   const events: unknown[] = [];
   const metadata = { namespace: 'apps', name: 'db', uid: 'u', resourceVersion: '1' };
   const object = { metadata, spec: { healing: { mode: 'ByMagic' } }, status: { operator: inCharge } };
@@ -46,7 +45,7 @@ test('a spec that this operator does not understand is said in an event, and not
 
 type Status = { readonly plan: { readonly blockers: readonly string[] } };
 
-/** The parts of a Reconciler for one cluster of which nothing but the status is to be written. */
+/** The parts of a Reconciler for one cluster that needs only status writes. */
 function partsOf(
   told: string[],
   writeStatus: (status: Status) => void,
@@ -94,10 +93,10 @@ function partsOf(
   } as unknown as ReconcilerParts;
 }
 
-test('a view that stays old is shown and told like any other failure', async () => {
+test('a persistently stale view is reported like any other failure', async () => {
   const told: string[] = [];
   const shown: unknown[] = [];
-  // Refuses writes for ever, as an admission webhook may, but not those that tell of it.
+  // Rejects writes forever, like an admission webhook, except those that report the problem.
   const refuse = ({ plan }: Status): void => {
     if (plan.blockers.length === 0) throw new KubeError('Conflict', 'patch RaftCluster apps/db: not now');
     shown.push(plan.blockers);
@@ -111,7 +110,7 @@ test('a view that stays old is shown and told like any other failure', async () 
   assert.deepEqual([told, shown], [['WriteFailed'], [['patch RaftCluster apps/db: not now']]]);
 });
 
-test('what an older CustomResourceDefinition does not keep is said, and tried less and less often', async () => {
+test('fields pruned by an older CRD are reported and retried with backoff', async () => {
   const told: string[] = [];
   const shown: unknown[] = [];
   const planAlone = (_: unknown, { plan }: Decision) => ({ plan }) as unknown as RaftClusterStatus;
@@ -122,19 +121,19 @@ test('what an older CustomResourceDefinition does not keep is said, and tried le
     const event = { type: 'Normal', reason: 'LeavingServices', message: 'db-2 leaves the Services' } as const;
     return { ...decisionOf({}, { mayApply: false }), action: { kind: 'Record', status: { leaving }, event } };
   };
-  // The API server answers with a status that has no `leaving`.
+  // The API server returns a status without `leaving`.
   const parts = { ...partsOf(told, ({ plan }) => shown.push(plan.blockers), planAlone), decide };
   const reconciler = new Reconciler(parts);
   const problem =
     'the CustomResourceDefinition is older than this operator and lacks status.leaving: apply the CRDs of this version';
-  // The work queue waits longer after each pass that fails.
+  // The work queue backs off after each failed reconciliation.
   for (let times = 0; times < 2; times++) await assert.rejects(reconciler.reconcile('apps/db'), { message: problem });
   assert.deepEqual(told, ['ActFailed', 'ActFailed']);
-  // If a pass took the problem back, each write would wake the next pass.
+  // If a reconciliation cleared the problem, each write would trigger another one.
   assert.deepEqual(shown.slice(1), [[problem], [problem], [problem]]);
 });
 
-test('an event tells when a cluster begins to wait for its user, and why', async () => {
+test('an event reports when and why a cluster starts to need user intervention', async () => {
   const told: string[] = [];
   const stalled = { type: 'Stalled', status: 'True', reason: 'VersionRefused', message: 'Go to 1.1 first.' };
   const status = { conditions: [stalled] } as unknown as RaftClusterStatus;
@@ -149,7 +148,7 @@ test('an event tells when a cluster begins to wait for its user, and why', async
   assert.deepEqual(told, ['VersionRefused']);
 });
 
-test('a pass that was too slow to send its write is made again, while this operator leads', async () => {
+test('a reconciliation that missed its write deadline is requeued while this operator leads', async () => {
   const leadership = { isLeader: true, validUntilMs: Number.POSITIVE_INFINITY };
   const parts: Partial<ReconcilerParts> = {
     memories: new ClusterMemories(() => 0),
@@ -173,7 +172,7 @@ test('a pass that was too slow to send its write is made again, while this opera
   assert.deepEqual(await reconciler.reconcile('apps/db'), {});
 });
 
-test('StatefulSets are read after the RaftCluster: one that was deleted lets them go before it says so no more', async () => {
+test('StatefulSets are read after the RaftCluster, which orphans them before its finalizer is removed', async () => {
   const asked: string[] = [];
   const planAlone = (_: unknown, { plan }: Decision) => ({ plan }) as unknown as RaftClusterStatus;
   const parts = partsOf([], () => undefined, planAlone);
@@ -186,7 +185,7 @@ test('StatefulSets are read after the RaftCluster: one that was deleted lets the
   assert.ok(asked.indexOf('RaftCluster') < asked.indexOf('StatefulSet'));
 });
 
-test('a RaftCluster that another operator looks after is left alone, but for the question whether that one is there', async () => {
+test('a RaftCluster managed by another operator gets only a liveness challenge', async () => {
   const written: unknown[] = [];
   const parts = partsOf(
     [],

@@ -18,7 +18,7 @@ function refuse(refusals: Refusals, resourceWrite: ResourceWrite, nowMs: number,
   return refusals.note(resourceWrite, refusalOf(resourceWrite, new KubeError('Forbidden', words))!, nowMs);
 }
 
-test('what is refused is tried again less and less often, at most after a minute', () => {
+test('refused writes are retried with a backoff of at most one minute', () => {
   const refusals = new Refusals(() => 1);
   let nowMs = 0;
   const waits = [1, 2, 3, 4, 5, 6].map(() => {
@@ -32,7 +32,7 @@ test('what is refused is tried again less and less often, at most after a minute
   assert.deepEqual(waits, [5000, 10_000, 20_000, 40_000, 60_000, 60_000]);
 });
 
-test('only other words are something new to decide on', () => {
+test('only a changed refusal message requires a new decision', () => {
   const refusals = new Refusals(() => 1);
   assert.equal(refuse(refusals, creation(), 0), true);
   assert.equal(refuse(refusals, creation(), 5000), false);
@@ -43,7 +43,7 @@ test('only other words are something new to decide on', () => {
   );
 });
 
-test('a refusal is forgotten once the object is written, wanted no more, or wanted otherwise', () => {
+test('a refusal is forgotten once the object is written, obsolete or changed', () => {
   const refusals = new Refusals(() => 1);
   refuse(refusals, creation(), 0);
   assert.equal(refusals.keepOnly([creation()]), false);
@@ -56,7 +56,7 @@ test('a refusal is forgotten once the object is written, wanted no more, or want
   assert.equal(refusals.written(creation()), false);
 });
 
-test('what says nothing of this one object ends the pass', () => {
+test('an error that is not specific to the object ends the reconciliation', () => {
   const isRefusal = (code: KubeErrorCode) => refusalOf(creation(), new KubeError(code, 'x')) !== null;
   const ofOne: KubeErrorCode[] = [
     'Forbidden',
@@ -77,7 +77,7 @@ test('what says nothing of this one object ends the pass', () => {
   assert.equal(refusalOf(creation(), new TypeError('a mistake')), null);
 });
 
-test('an API server that fails itself, as while it is upgraded, is not blamed on a webhook', () => {
+test('an internal API server error is not blamed on a webhook', () => {
   const adviceOn = (words: string): string | undefined =>
     refusalOf(creation(), new KubeError('ServerError', `create Service apps/db: ${words}`))?.advice;
   assert.match(adviceOn('Internal error occurred: failed calling webhook "policy.example": EOF')!, /webhook/);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RequeueBackoff } from './requeue-backoff.ts';
 
-test('an act that is made again and again waits longer each time, up to ten seconds; another one does not', () => {
+test('a repeated action backs off up to ten seconds, and a different action does not', () => {
   const requeueBackoff = new RequeueBackoff();
   const action = { kind: 'RemoveFinalizer', toShield: [], podsStay: false } as const;
   const delays = Array.from({ length: 9 }, () => requeueBackoff.afterAction(action));
@@ -10,7 +10,7 @@ test('an act that is made again and again waits longer each time, up to ten seco
   assert.equal(requeueBackoff.afterAction({ kind: 'AddFinalizer' }), 0);
 });
 
-test('a view that stays old is no old view but a failure, until a pass gets through', () => {
+test('a persistently stale view counts as a failure until a reconciliation completes', () => {
   const requeueBackoff = new RequeueBackoff();
   const tenTimes = () => Array.from({ length: 10 }, () => requeueBackoff.afterStaleView());
   assert.equal(requeueBackoff.isViewAlwaysStale, false);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { OperatorInCharge } from '../api/types.ts';
 import { ANSWERS_WITHIN_MS, ASKS_AGAIN_MS, SoleOperator, type Turn } from './sole-operator.ts';
 
-/** Two operators that look at one status in turn, each with a memory and a clock of its own. */
+/** Two operators that take turns reading one status, each with its own state and clock. */
 function twoOperators() {
   const status: { operator?: OperatorInCharge | undefined } = {};
   const clocks = { a: 0, b: 5_000_000 };
@@ -28,7 +28,7 @@ function twoOperators() {
   };
 }
 
-test('the first operator names itself, and at rest nobody writes anything', () => {
+test('the first operator records its name and then makes no more writes', () => {
   const { status, reconcile, later } = twoOperators();
   assert.equal(reconcile('a').kind, 'Ours');
   assert.deepEqual(status.operator, { name: 'a' });
@@ -36,7 +36,7 @@ test('the first operator names itself, and at rest nobody writes anything', () =
   assert.deepEqual(reconcile('a'), { kind: 'Ours', write: null });
 });
 
-test('a second operator asks, is answered, and goes on asking for as long as it is there', () => {
+test('a second operator keeps challenging, and the first keeps answering', () => {
   const { status, reconcile, later } = twoOperators();
   reconcile('a');
   for (let times = 0; times < 10; times++) {
@@ -54,7 +54,7 @@ test('a second operator asks, is answered, and goes on asking for as long as it 
   assert.deepEqual(status.operator, { name: 'a' }, 'the second one is gone');
 });
 
-test('an operator that does not answer is replaced, and one that comes back stands by', () => {
+test('an operator that does not answer is replaced, and stands by when it returns', () => {
   const { status, reconcile, later } = twoOperators();
   reconcile('a');
   reconcile('b');
@@ -66,7 +66,7 @@ test('an operator that does not answer is replaced, and one that comes back stan
   assert.deepEqual(status.operator, { name: 'b', other: { name: 'a', answered: true } });
 });
 
-test('an operator that has just started does not count a silence that it has not heard itself', () => {
+test('a newly started operator counts only the silence that it has observed', () => {
   const { reconcile, later, restart } = twoOperators();
   reconcile('a');
   reconcile('b');
@@ -75,7 +75,7 @@ test('an operator that has just started does not count a silence that it has not
   assert.deepEqual(reconcile('b'), { kind: 'Theirs', inCharge: 'a', write: null, againAfterMs: ANSWERS_WITHIN_MS });
 });
 
-test('where the CustomResourceDefinition does not keep the name, the operator goes on without', () => {
+test('the operator keeps working if the CRD prunes its name', () => {
   const memory = new SoleOperator();
   assert.deepEqual(memory.turnOf(undefined, 'a', 0), { kind: 'Ours', write: { name: 'a' } });
   memory.noteWritten(undefined, 0);

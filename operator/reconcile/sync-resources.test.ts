@@ -14,7 +14,7 @@ import { clusterOf } from '../status/testing/healthy.ts';
 import { ClusterMemory } from './cluster-memory.ts';
 import { type SyncParts, syncResources } from './sync-resources.ts';
 
-/** An API server that answers applies of Services with an error, and all else as it should. */
+/** An API server that rejects only applies of Services. */
 class StrictApi extends MemoryApi {
   code: KubeErrorCode | null = 'Forbidden';
   override async apply<T extends KubeObject>(kind: Kind<T>, object: T, options = {}): Promise<Stored<T>> {
@@ -54,7 +54,7 @@ function setUp() {
   return { api, told, run, written, refused, errors };
 }
 
-test('a refused object is told, and the next is written; once it may be written, that is told', async () => {
+test('a refused write is reported and does not block the next, and its later success is reported', async () => {
   const { api, told, run, written, refused, errors } = setUp();
   assert.equal(await run(), 'Refused');
   assert.deepEqual(await errors(), [['Forbidden', 1]]);
@@ -70,7 +70,7 @@ test('a refused object is told, and the next is written; once it may be written,
   assert.deepEqual(refused(), []);
 });
 
-test('after one that took too long the others wait, and count as refused until they are written', async () => {
+test('after a write times out, the remaining writes count as refused until they succeed', async () => {
   const { api, run, written, refused } = setUp();
   api.code = 'Timeout';
   assert.equal(await run(), 'Refused');
@@ -81,14 +81,14 @@ test('after one that took too long the others wait, and count as refused until t
   ]);
 });
 
-test('what says nothing of one object ends the pass, and what was written before it is told', async () => {
+test('a general error ends the reconciliation, and earlier writes are still reported', async () => {
   const { api, told, run, written } = setUp();
   api.code = 'Unreachable';
   await assert.rejects(run(), { code: 'Unreachable' });
   assert.deepEqual([written(), told], [[], []]);
 });
 
-test('what an admission webhook changes is told by its own name, and not as put back', async () => {
+test('a webhook mutation is reported as such, not as a reverted change', async () => {
   const { api, told, run } = setUp();
   const metadata = { name: 'db', namespace: 'apps', uid: 'u', resourceVersion: '1' };
   const wanted = { metadata: { name: 'db', namespace: 'apps' }, spec: { minAvailable: 2 } } as KubeObject;

@@ -13,7 +13,7 @@ function write(live: Stored<KubeObject> | null, image = 'a'): ChildWrite | undef
   return childWrites([{ kind: statefulSetKind, object }], [], () => live)[0];
 }
 
-/** The object as the API server keeps it, with what that adds to each container and what a webhook makes of it. */
+/** The object as the API server stores it, with container defaults and a webhook's mutation. */
 function stored({ object }: ChildWrite, mutation: object): Stored<KubeObject> {
   const [container] = (object as unknown as { spec: { template: { spec: { containers: object[] } } } }).spec.template
     .spec.containers;
@@ -24,7 +24,7 @@ function stored({ object }: ChildWrite, mutation: object): Stored<KubeObject> {
 
 const autopilot = { resources: { requests: { cpu: '250m' } } };
 
-test('what a webhook changes is news once, and left until somebody changes the object otherwise', () => {
+test('a webhook mutation is reported once and accepted until the object changes in another way', () => {
   const mutations = new WebhookMutations();
   const creation = write(null)!;
   const live = stored(creation, autopilot);
@@ -35,7 +35,7 @@ test('what a webhook changes is news once, and left until somebody changes the o
   assert.equal(mutations.note({ write: write(tampered)!, stored: live }), false, 'it was told before');
 });
 
-test('what the operator wants otherwise is written, whatever a webhook made of it before', () => {
+test('a new desired state is written regardless of earlier mutations', () => {
   const mutations = new WebhookMutations();
   const creation = write(null)!;
   const live = stored(creation, autopilot);
@@ -43,7 +43,7 @@ test('what the operator wants otherwise is written, whatever a webhook made of i
   assert.equal(mutations.isKnown(write(live, 'c')!), false);
 });
 
-test('an object that is kept as it was written is no news', () => {
+test('an object that is stored unchanged is not reported', () => {
   const creation = write(null)!;
   assert.equal(new WebhookMutations().note({ write: creation, stored: stored(creation, {}) }), false);
 });

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { backupLocation } from '../api/backup-destination.ts';
 import { destinationParts } from './backup-destination.ts';
 
-test('a bucket: the keys come from the Secret, and are in no argument', () => {
+test('bucket credentials come from the Secret and never appear in arguments', () => {
   const location = backupLocation.parse({
     destination: { s3: { bucket: 'mine', prefix: 'a/b', endpoint: 'http://minio:9000', credentialsSecretName: 'a' } },
     encryptionSecretName: 'keys',
@@ -26,7 +26,7 @@ test('a bucket: the keys come from the Secret, and are in no argument', () => {
   );
 });
 
-test('a volume: its root, or a folder in it', () => {
+test('a volume destination is its root or a directory in it', () => {
   const root = destinationParts({ destination: { volume: { claimName: 'mine' } } });
   assert.equal(root.address, '/data/backups');
   assert.deepEqual([root.env, root.storeArguments, root.keyArguments], [[], [], []]);
@@ -36,12 +36,12 @@ test('a volume: its root, or a folder in it', () => {
   );
 });
 
-test('without a Secret the store knows the pods by their account: no variable stands in the way of that', () => {
+test('without a Secret, no variable overrides authentication by service account', () => {
   const { env } = destinationParts(backupLocation.parse({ destination: { s3: { bucket: 'mine' } } }));
   assert.deepEqual(env, [{ name: 'AWS_REGION', value: 'us-east-1' }]);
 });
 
-test('a container of Azure: account and address, and whatever keys its Secret has', () => {
+test('an Azure destination passes the account, the address and any keys in its Secret', () => {
   const azure = { account: 'mine', container: 'backups', prefix: 'a/b', credentialsSecretName: 'key' };
   const { address, env, envFrom } = destinationParts(backupLocation.parse({ destination: { azure } }));
   assert.equal(address, 'azure://backups/a/b');

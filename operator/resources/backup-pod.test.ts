@@ -9,7 +9,7 @@ import { clusterOf, desired } from './testing/specs.ts';
 const backup = { destination: { volume: { claimName: 'backups' } }, schedule: '0 3 * * *', continuous: true };
 const worthless = 'cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes';
 
-/** The pods of a backup and of the log's archiver. */
+/** The pods of a backup Job and of the log archiver. */
 function podsOf(spec: RaftClusterSpecInput): { readonly job: Pod; readonly archiver: Pod } {
   const proved = { name: 'b', revision: 1, takenAt: 'T', proof: 'Compared' as const };
   const cluster = clusterOf({ backup, ...spec }, { hasFormed: true, backup: { lastProved: proved } });
@@ -17,7 +17,7 @@ function podsOf(spec: RaftClusterSpecInput): { readonly job: Pod; readonly archi
   return { job: job.spec!.template, archiver: logArchiver(cluster, desired)!.spec!.template };
 }
 
-test('labels and annotations of podTemplate reach the pods of backups, by which a service mesh leaves them alone', () => {
+test('backup pods get the podTemplate labels and annotations, which can exclude them from a service mesh', () => {
   const podTemplate = { labels: { team: 'a' }, annotations: { 'linkerd.io/inject': 'disabled' } };
   for (const { metadata } of Object.values(podsOf({ podTemplate }))) {
     assert.equal(metadata?.labels?.['team'], 'a');
@@ -26,7 +26,7 @@ test('labels and annotations of podTemplate reach the pods of backups, by which 
   }
 });
 
-test('the folder of the pod that archives the log keeps no node from being taken away', () => {
+test("the archiver's scratch volume does not block node scale-down", () => {
   const { archiver } = podsOf({});
   const directory = archiver.spec?.volumes?.find(({ emptyDir }) => emptyDir !== undefined)?.name;
   assert.equal(archiver.metadata?.annotations?.[worthless], directory);
@@ -34,7 +34,7 @@ test('the folder of the pod that archives the log keeps no node from being taken
   assert.equal(more.metadata?.annotations?.[worthless], `mine,${directory}`);
 });
 
-test('a pod of a backup leaves a dead node soon, whatever else it tolerates', () => {
+test('a backup pod leaves a dead node quickly, regardless of its other tolerations', () => {
   const { tolerations = [] } = podsOf({ scheduling: { tolerations: [{ operator: 'Exists' }] } }).job.spec ?? {};
   const leaving = tolerations.filter(({ tolerationSeconds }) => tolerationSeconds === 60).map(({ key }) => key);
   assert.deepEqual(leaving, ['node.kubernetes.io/not-ready', 'node.kubernetes.io/unreachable']);

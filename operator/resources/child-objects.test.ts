@@ -19,7 +19,7 @@ function summary(children: readonly ChildObject[]): string[] {
   return children.map(({ kind, object }) => `${kind.kind} ${object.metadata?.name}`);
 }
 
-test('the objects of a cluster of six lines, in the order in which they are applied', () => {
+test('the objects of a minimal cluster are listed in apply order', () => {
   assert.deepEqual(summary(childObjects(clusterOf(), desired, nothingLive)), [
     'Service db-peers',
     'Service db',
@@ -33,7 +33,7 @@ test('the objects of a cluster of six lines, in the order in which they are appl
   ]);
 });
 
-test('the objects of a cluster of six lines, word for word', (t) => {
+test('the objects of a minimal cluster match the snapshot', (t) => {
   // Update the snapshot (node --test-update-snapshots) only for an intended change: a changed pod template restarts
   // every member of every cluster when the operator is upgraded.
   const objects = childObjects(clusterOf(), desired, nothingLive)
@@ -44,7 +44,7 @@ test('the objects of a cluster of six lines, word for word', (t) => {
   });
 });
 
-test('every optional object has its switch', () => {
+test('every optional object can be turned on and off', () => {
   const all = clusterOf({ readReplicas: 1, services: { readOnly: { enabled: true } } });
   const more = summary(childObjects(all, desired, nothingLive));
   assert.ok(more.includes('Service db-read') && more.includes('StatefulSet db-read'));
@@ -69,7 +69,7 @@ test('every optional object has its switch', () => {
   );
 });
 
-test('alerts are not told twice: where the chart brings them, a cluster brings its own only when told to', () => {
+test('if the chart provides alerts, a cluster gets its own only when explicitly enabled', () => {
   const context = { ...nothingLive, chartBringsAlerts: true };
   const alertsOf = (prometheusRule: 'Auto' | 'Enabled' | 'Disabled'): boolean =>
     summary(childObjects(clusterOf({ monitoring: { prometheusRule } }), desired, context)).includes(
@@ -78,14 +78,14 @@ test('alerts are not told twice: where the chart brings them, a cluster brings i
   assert.deepEqual([alertsOf('Auto'), alertsOf('Enabled'), alertsOf('Disabled')], [false, true, false]);
 });
 
-test('what Prometheus and Grafana choose by labels has those that are given', () => {
+test('monitoring objects have the configured labels', () => {
   const labels = { release: 'kube-prometheus-stack' };
   const children = childObjects(clusterOf({ monitoring: { labels } }), desired, nothingLive);
   const labelled = children.filter(({ object }) => object.metadata?.labels?.['release'] === labels.release);
   assert.deepEqual(summary(labelled), ['PodMonitor db', 'PrometheusRule db', 'GrafanaDashboard db']);
 });
 
-test('whatever the spec, each object is owned, labelled, named once and of its kind', () => {
+test('for any spec, each object has an owner, labels, a unique name and the right kind', () => {
   fc.assert(
     fc.property(anySpec, fc.boolean(), (spec, hasFormed) => {
       const cluster = { ...clusterOf({}, { hasFormed }), spec };
@@ -103,7 +103,7 @@ test('whatever the spec, each object is owned, labelled, named once and of its k
   );
 });
 
-test('the log is archived once there is a backup, and members keep more of it then', () => {
+test('log archiving starts after the first backup, and members retain more log for it', () => {
   const backup = { destination: { volume: { claimName: 'backups' } }, schedule: '0 3 * * *', continuous: true };
   const lastProved = { name: 'first', revision: 1, takenAt: '', proof: 'Compared' } as const;
   const before = childObjects(clusterOf({ backup }), desired, nothingLive);
@@ -132,14 +132,14 @@ test('StatefulSets are never pruned', () => {
   assert.ok(!prunedKinds.some(({ kind }) => kind === 'StatefulSet'));
 });
 
-test('the peers find each other before they are ready, by the names that the operator uses', () => {
+test('peers resolve each other before they are ready, under the names that the operator uses', () => {
   const service = named<Service>(childObjects(clusterOf(), desired, nothingLive), 'Service', 'db-peers');
   assert.equal(service?.spec?.publishNotReadyAddresses, true);
   assert.equal(service?.spec?.clusterIP, 'None');
   assert.equal(podHost('db', 'apps', 'db-0'), `db-0.${service?.metadata?.name}.apps.svc`);
 });
 
-test('the Service of the leader leads to the leader alone, and to nobody while there is none', () => {
+test('the leader Service routes only to the leader, and has no endpoint without one', () => {
   const children = childObjects(clusterOf(), desired, nothingLive);
   assert.equal(named<Service>(children, 'Service', 'db-leader')?.spec?.selector, undefined);
   const nobody = named<EndpointSlice>(children, 'EndpointSlice', 'db-leader-ipv4');
@@ -157,7 +157,7 @@ test('the Service of the leader leads to the leader alone, and to nobody while t
   assert.equal(named<EndpointSlice>(six, 'EndpointSlice', 'db-leader-ipv6')?.addressType, 'IPv6');
 });
 
-test('the budget is an integer of pods that vote', () => {
+test('the disruption budget is an absolute number of voter pods', () => {
   for (const minAvailable of [2, 3, 5]) {
     const budget = named<PodDisruptionBudget>(
       childObjects(clusterOf(), { ...desired, minAvailable }, nothingLive),
@@ -170,7 +170,7 @@ test('the budget is an integer of pods that vote', () => {
   }
 });
 
-test('a StatefulSet that is there keeps its size and its claims', () => {
+test('an existing StatefulSet keeps its size and claim templates', () => {
   const live = { replicas: 1, start: 2, claimSize: '500Mi', claimOwnerUid: 'former' };
   const children = childObjects(clusterOf({ storage: { size: '2Gi' } }), desired, {
     ...nothingLive,
@@ -182,12 +182,12 @@ test('a StatefulSet that is there keeps its size and its claims', () => {
   assert.equal(spec?.volumeClaimTemplates?.[0]?.spec?.resources?.requests?.['storage'], '500Mi');
 });
 
-test('a StatefulSet of read replicas stays when none are wanted any more', () => {
+test('the read replica StatefulSet is kept after scaling to zero', () => {
   const sets = { Voters: null, Readers: { replicas: 1, start: 0, claimSize: '1Gi', claimOwnerUid: 'u' } };
   assert.ok(summary(childObjects(clusterOf(), desired, { ...nothingLive, sets })).includes('StatefulSet db-read'));
 });
 
-test('nothing but the operator restarts a pod, and nobody but it deletes a volume', () => {
+test('only the operator restarts pods and deletes volumes', () => {
   const { spec } = named<StatefulSet>(childObjects(clusterOf(), desired, nothingLive), 'StatefulSet', 'db')!;
   assert.equal(spec?.updateStrategy?.type, 'OnDelete');
   assert.equal(spec?.podManagementPolicy, 'Parallel');

@@ -11,7 +11,7 @@ function podOf(...[spec, status, asked]: [...Parameters<typeof clusterOf>, objec
   return drillJob(clusterOf(spec, status), 'quorate:1', { ...request, ...asked }).spec!.template.spec!;
 }
 
-test('it ends by itself, and goes with its RaftCluster', () => {
+test('the drill Job ends on its own and is deleted with its RaftCluster', () => {
   const { spec, metadata } = drillJob(clusterOf(), 'quorate:1', request);
   assert.deepEqual([spec?.backoffLimit, spec?.ttlSecondsAfterFinished], [0, 600]);
   assert.equal(spec?.activeDeadlineSeconds, 86_460, 'a drill of days would be ended before its time');
@@ -21,7 +21,7 @@ test('it ends by itself, and goes with its RaftCluster', () => {
   assert.equal(spec?.template.metadata?.labels?.['quorate.dev/cluster'], undefined);
 });
 
-test('the newest backup is restored before anything is written, once there is one', () => {
+test('the newest backup, if any, is restored before the drill writes', () => {
   assert.equal(podOf({ backup }, { clusterID: 'a' }).initContainers, undefined);
   const pod = podOf({ backup }, { clusterID: 'a', backup: { lastProved: proved } });
   const [fetching, restoring] = pod.initContainers!;
@@ -35,7 +35,7 @@ test('the newest backup is restored before anything is written, once there is on
   assert.ok(pod.affinity?.podAffinity !== undefined, 'the volume is mounted on one node');
 });
 
-test('a user of the cluster comes from a Secret', () => {
+test('the drill reads user credentials from a Secret', () => {
   const { env = [] } = podOf({}, {}, { userSecretName: 'root' }).containers[0]!;
   assert.ok(env.some(({ name, valueFrom }) => name === 'QUORATE_USER' && valueFrom?.secretKeyRef?.name === 'root'));
 });

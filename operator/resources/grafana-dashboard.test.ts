@@ -11,7 +11,7 @@ const { spec } = grafanaDashboard(cluster);
 const dashboard = JSON.parse(spec.json) as typeof members;
 const variables = dashboard.templating.list as unknown as readonly Variable[];
 
-test('the dashboard of a cluster is about this cluster alone, and lets one choose among its members', () => {
+test("a cluster's dashboard shows only that cluster and has a member selector", () => {
   const fixed = variables.filter(({ type }) => type === 'constant').map(({ name, query }) => [name, query]);
   assert.deepEqual(fixed, [
     ['namespace', 'apps'],
@@ -28,7 +28,7 @@ test('the dashboard of a cluster is about this cluster alone, and lets one choos
   }
 });
 
-test('it has the same panels as the one of the chart, under a name and a uid of its own', () => {
+test("a cluster's dashboard has the chart's panels with its own name and UID", () => {
   assert.deepEqual(dashboard.panels, members.panels);
   assert.notEqual(dashboard.uid, members.uid);
   assert.match(dashboard.uid, /^[-_A-Za-z0-9]{1,40}$/);
@@ -37,7 +37,7 @@ test('it has the same panels as the one of the chart, under a name and a uid of 
   assert.notEqual((JSON.parse(other.spec.json) as typeof members).uid, dashboard.uid);
 });
 
-test('it reaches every Grafana, whatever its labels and its namespace', () => {
+test("a cluster's dashboard selects every Grafana instance in every namespace", () => {
   assert.deepEqual(spec.instanceSelector, {});
   assert.equal(spec.allowCrossNamespaceImport, true);
 });

@@ -1,4 +1,4 @@
-/** Asks a model of NetworkPolicies who may call whom, with the labels that the pods truly have, where all else is closed. */
+/** Checks the policies against a NetworkPolicy model, using the pods' real labels and a default-deny policy. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
@@ -61,7 +61,7 @@ function operatorPod(): Pod {
   return podOf(deployment.spec!.template, deployment.metadata!.namespace);
 }
 
-test('where all else is closed, all that a cluster is made of still works', () => {
+test("all of a cluster's own traffic is allowed under default deny", () => {
   const cluster = clusterWith({ networkPolicy: { clientsFrom: [] } });
   const { member, reader, archiver, backup: job, drill } = podsOf(cluster);
   const operator = operatorPod();
@@ -85,14 +85,14 @@ test('where all else is closed, all that a cluster is made of still works', () =
   }
 });
 
-test('founders fetch a restored snapshot, where all else is closed', () => {
+test('initial members can fetch a restored snapshot under default deny', () => {
   const archive = { destination: { volume: { claimName: 'backups' } } };
   const cluster = clusterWith({ networkPolicy: { clientsFrom: [] }, bootstrap: { restore: { archive } } });
   const policies = [...everythingClosed, ...policiesOf(cluster)];
   assert.ok(passes(policies, podsOf(clusterWith({})).member, podOf(restorer(cluster, desired)!.spec!.template), PEER));
 });
 
-test('nobody else passes, whatever labels they give themselves in another namespace', () => {
+test('other traffic is denied, even from pods with matching labels in another namespace', () => {
   const cluster = clusterWith({ networkPolicy: { clientsFrom: [] } });
   const policies = policiesOf(cluster);
   const { member, archiver, backup: job, drill } = podsOf(cluster);
@@ -108,7 +108,7 @@ test('nobody else passes, whatever labels they give themselves in another namesp
   for (const from of [operatorPod(), job, drill, archiver]) assert.ok(!passes(policies, from, member, PEER));
 });
 
-test('clients pass from where the spec says, to the client port alone', () => {
+test('the clients in the spec can reach only the client port', () => {
   const web: Pod = { namespace: 'apps', labels: { app: 'web' } };
   const gateway: Pod = { namespace: 'ingress', labels: { app: 'traefik' } };
   const clientsFrom = [
@@ -125,7 +125,7 @@ test('clients pass from where the spec says, to the client port alone', () => {
   for (const from of [{ ...web, namespace: 'other' }, '10.1.0.1', '192.0.2.1']) assert.ok(!mayCall(from, CLIENT));
 });
 
-test('a cluster has none unless it asks, and one for its archiver only while there is one', () => {
+test("policies exist only on request, and the archiver's only while it runs", () => {
   const names = (cluster: RaftCluster): (string | undefined)[] =>
     policiesOf(cluster).map(({ metadata }) => metadata?.name);
   assert.deepEqual(names(clusterWith({})), []);

@@ -32,7 +32,7 @@ function configOf(args: readonly string[]): ReturnType<typeof parseConfig> {
   return parseConfig(flags as Parameters<typeof parseConfig>[0], {}, () => '');
 }
 
-test('whatever the spec, a member understands its settings', () => {
+test('a member accepts the arguments generated from any spec', () => {
   fc.assert(
     fc.property(anySpec, (spec) => {
       const config = configOf(memberArguments({ ...clusterOf({}), spec }));
@@ -45,14 +45,14 @@ test('whatever the spec, a member understands its settings', () => {
   );
 });
 
-test('the reserve of free space follows the volume, up to a quarter of a gibibyte', () => {
+test('the free space reserve scales with the volume, up to 256 MiB', () => {
   const reserve = (spec: RaftClusterSpecInput): number => configOf(memberArguments(clusterOf(spec))).minFreeBytes;
   assert.equal(reserve({ storage: { size: '640Mi' } }), 64 * 2 ** 20);
   assert.equal(reserve({ storage: { size: '100Gi' } }), 256 * 2 ** 20);
   assert.equal(reserve({ config: { minFreeSpace: '5Mi' } }), 5 * 2 ** 20);
 });
 
-test('a pod holds to the restricted Pod Security Standard', () => {
+test('a pod meets the restricted Pod Security Standard', () => {
   const pod = podOf();
   assert.equal(pod.securityContext?.runAsNonRoot, true);
   assert.equal(pod.securityContext?.fsGroup, 65532);
@@ -65,7 +65,7 @@ test('a pod holds to the restricted Pod Security Standard', () => {
   assert.equal(pod.enableServiceLinks, false);
 });
 
-test('given fields of a security context replace the defaults, the others stay', () => {
+test('security context fields override the defaults individually', () => {
   const pod = podOf({ podSecurityContext: { runAsUser: 1000 }, securityContext: { readOnlyRootFilesystem: false } });
   assert.equal(pod.securityContext?.runAsUser, 1000);
   assert.equal(pod.securityContext?.runAsNonRoot, true);
@@ -73,12 +73,12 @@ test('given fields of a security context replace the defaults, the others stay',
   assert.deepEqual(memberOf(pod).securityContext?.capabilities?.drop, ['ALL']);
 });
 
-test('the grace period is longer than the wait before a stop and the stop', () => {
+test('the grace period exceeds the preStop and stop timeouts combined', () => {
   assert.ok(gracePeriodSeconds > prestopTimeoutSeconds + stopTimeoutSeconds);
   assert.equal(podOf().terminationGracePeriodSeconds, gracePeriodSeconds);
 });
 
-test('the heap follows the limit of memory, and is left alone without one', () => {
+test('the heap size follows the memory limit, and is unset without one', () => {
   const variable = (spec: RaftClusterSpecInput): string | undefined =>
     memberOf(podOf(spec)).env?.find(({ name }) => name === 'NODE_OPTIONS')?.value;
   assert.equal(variable({ resources: { limits: { memory: '2Gi' } } }), '--max-old-space-size=1024');
@@ -86,7 +86,7 @@ test('the heap follows the limit of memory, and is left alone without one', () =
   assert.equal(variable({ resources: {} }), undefined);
 });
 
-test("the client in a member's container asks that member, with the certificates that it needs", () => {
+test("the CLI in a member's container connects to that member with the required certificates", () => {
   const variables = (
     client: NonNullable<RaftClusterSpecInput['tls']>['client'],
   ): Record<string, string | undefined> => {
@@ -107,7 +107,7 @@ test("the client in a member's container asks that member, with the certificates
   });
 });
 
-test('what belongs to the operator wins over what the user adds', () => {
+test("the operator's own settings override user additions", () => {
   const cluster = clusterOf();
   const { labels: reserved } = podTemplate(cluster, desired, 'Voters').metadata!;
   const podTemplateOf = { labels: { ...reserved, [labels.cluster]: 'another', team: 'a' } };
@@ -121,7 +121,7 @@ test('what belongs to the operator wins over what the user adds', () => {
   assert.equal(made?.['team'], 'a');
 });
 
-test('sidecars, variables, volumes, mounts and scheduling have their effect', () => {
+test('sidecars, variables, volumes, mounts and scheduling settings are applied', () => {
   const pod = podOf({
     imagePullSecrets: [{ name: 'registry' }],
     podTemplate: {
@@ -150,7 +150,7 @@ test('sidecars, variables, volumes, mounts and scheduling have their effect', ()
   assert.ok(pod.affinity?.nodeAffinity !== undefined && pod.affinity.podAntiAffinity !== undefined);
 });
 
-test('members are apart as the scheduling defaults say', () => {
+test('members are spread according to the scheduling defaults', () => {
   const required = podOf({ scheduling: { defaults: 'Required' } });
   assert.equal(required.affinity?.podAntiAffinity?.requiredDuringSchedulingIgnoredDuringExecution?.length, 1);
   assert.equal(required.topologySpreadConstraints?.[0]?.whenUnsatisfiable, 'DoNotSchedule');
@@ -162,7 +162,7 @@ test('members are apart as the scheduling defaults say', () => {
   assert.equal(none.topologySpreadConstraints, undefined);
 });
 
-test('certificates are mounted from the Secret of the mode', () => {
+test('certificates are mounted from the Secret for the TLS mode', () => {
   const secrets = (spec: RaftClusterSpecInput): (string | undefined)[] | undefined =>
     podOf(spec).volumes?.map(({ secret }) => secret?.secretName);
   assert.deepEqual(secrets({}), ['db-admin-token', 'db-peer-tls']);
@@ -174,7 +174,7 @@ test('certificates are mounted from the Secret of the mode', () => {
   ]);
 });
 
-test('the founders of a restored cluster get the snapshot, and nobody after that', () => {
+test('only the initial members of a restored cluster get the snapshot', () => {
   const bootstrap = { restore: { volume: { claimName: 'backups', path: 'a' } } };
   assert.ok(
     podOf({ bootstrap }).volumes?.some(({ persistentVolumeClaim }) => persistentVolumeClaim?.claimName === 'backups'),
@@ -190,7 +190,7 @@ test('the founders of a restored cluster get the snapshot, and nobody after that
   assert.ok(!readers?.volumes?.some(({ name }) => name === 'quorate-restore'));
 });
 
-test('a snapshot on a volume whose revisions go on is converted before the member starts', () => {
+test('a snapshot on a volume with goOn is converted before the member starts', () => {
   const restore = { volume: { claimName: 'backups', path: 'of etcd/a' }, goOn: true };
   const pod = podOf({ bootstrap: { restore } });
   const [fetching] = pod.initContainers!;
@@ -209,7 +209,7 @@ test('a snapshot on a volume whose revisions go on is converted before the membe
   assert.ok(!memberOf(pod).volumeMounts?.some(({ name }) => name === claimed?.name));
 });
 
-test('the container that fetches a snapshot has the variables and mounts of the user, as for an authority', () => {
+test("the fetch container gets the user's variables and mounts, such as a CA bundle", () => {
   const env = [{ name: 'NODE_EXTRA_CA_CERTS', value: '/authority/ca.crt' }];
   const volumeMounts = [{ name: 'authority', mountPath: '/authority', subPathExpr: '$(POD_NAMESPACE)/$(POD_NAME)' }];
   const volumes = [{ name: 'authority', configMap: { name: 'company-ca' } }];
@@ -229,7 +229,7 @@ test('pods carry the hash of their template', () => {
   assert.notEqual(hash(clusterOf()), templateHash(clusterOf(), desired, 'Readers'));
 });
 
-test('what pods are made of changes the hash, and restarts them', () => {
+test('settings that affect the pods change the template hash', () => {
   const changes: readonly RaftClusterSpecInput[] = [
     { restartedAt: '2026-01-02T03:04:05Z' },
     { config: { logLevel: 'debug' } },
@@ -246,7 +246,7 @@ test('what pods are made of changes the hash, and restarts them', () => {
   assert.notEqual(hash(clusterOf(), 'quorate:2'), hash(clusterOf()));
 });
 
-test('what pods are not made of changes nothing', () => {
+test('other settings do not change the template hash', () => {
   const changes: readonly RaftClusterSpecInput[] = [
     { replicas: 5, readReplicas: 2 },
     { storage: { size: '2Gi', reclaimPolicy: 'Delete' } },

@@ -14,7 +14,7 @@ function argsOf(archive: Archive): readonly string[] {
   return made?.spec?.template.spec?.containers[0]?.args ?? [];
 }
 
-test('the command has what the spec says', () => {
+test('the restore command reflects the spec', () => {
   assert.deepEqual(argsOf({ destination, clusterId: '00000000000000aa', time: '2026-12-18T14:05:00Z' }), [
     'backup',
     'restore',
@@ -29,7 +29,7 @@ test('the command has what the spec says', () => {
   assert.ok(argsOf({ destination }).includes('--to=latest'));
 });
 
-test('members never get the key of the bucket, and fetch with their token', () => {
+test('members never get the bucket credentials, and fetch the snapshot with their token', () => {
   const bootstrap = { restore: { archive: { destination, encryptionSecretName: 'keys' } } };
   const template = podTemplate(
     clusterOf({ bootstrap }),
@@ -51,7 +51,7 @@ test('members never get the key of the bucket, and fetch with their token', () =
   );
 });
 
-test('there is room for the store and for the file that is made of it', () => {
+test('the scratch volume fits both the store and its snapshot file', () => {
   const spec = { storage: { size: '3Gi' }, bootstrap: { restore: { archive: { destination } } } };
   const { volumes = [] } = restorer(clusterOf(spec), desired)?.spec?.template.spec ?? {};
   assert.deepEqual(volumes.find(({ emptyDir }) => emptyDir !== undefined)?.emptyDir, {
@@ -59,7 +59,7 @@ test('there is room for the store and for the file that is made of it', () => {
   });
 });
 
-test('other clusters have none', () => {
+test('clusters without an archive have no restorer', () => {
   assert.equal(restorer(clusterOf(), desired), null);
   assert.equal(restorer(clusterOf({ bootstrap: { restore: { url: 'https://example.com/s' } } }), desired), null);
 });

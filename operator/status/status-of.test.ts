@@ -46,13 +46,13 @@ function slotsWith(...changes: readonly [number, Partial<Slot>][]): Slot[] {
 const gone: Partial<Slot> = { pod: null, report: null };
 const unreachable: Partial<Slot> = { report: { kind: 'Unreachable', error: 'no answer' } };
 
-test('with a new image that is written down, the members are not up to date any more, before any pod was touched', () => {
+test('members are outdated as soon as a new image is recorded', () => {
   const status = statusOf(viewOf(observedOf()), decisionOf(), { ...formed, image: 'quorate:1.1.0' });
   assert.equal(conditionIn(status, 'MembersUpToDate').status, 'False');
   assert.equal(conditionIn(status, 'Ready').status, 'False');
 });
 
-test('an image is the last good one once all members are well with it, and not before', () => {
+test('an image becomes the last good image only when all members are healthy with it', () => {
   const cluster = clusterOf({}, { image: 'next', lastGoodImage: 'before' });
   const good = (change: Partial<Observed>, previous = cluster.status) =>
     statusOf(viewOf(observedOf({ cluster, slots: ledSlots(), ...change })), decisionOf(), previous).lastGoodImage;
@@ -65,7 +65,7 @@ test('an image is the last good one once all members are well with it, and not b
   assert.equal(good({ slots: [], configuration: null }), 'before');
 });
 
-test('a healthy cluster', () => {
+test('a healthy cluster has the expected status', () => {
   const status = statusOf(viewOf(observedOf()), decisionOf(), formed);
   const { conditions, plan, members = [], ...rest } = status;
   assert.deepEqual(rest, {
@@ -117,7 +117,7 @@ test('a healthy cluster', () => {
   assert.ok(conditions?.every(({ observedGeneration }) => observedGeneration === 1));
 });
 
-test('the same observation, later, gives the same status to the byte', () => {
+test('the same observation yields an identical status later', () => {
   const first = statusOf(viewOf(observedOf()), decisionOf(), formed);
   const busy = [0, 1, 2].map((ordinal) =>
     slotOf(ordinal, {
@@ -131,14 +131,14 @@ test('the same observation, later, gives the same status to the byte', () => {
   assert.deepEqual(second, first);
 });
 
-test('a status holds to its schema', () => {
+test('the status conforms to its schema', () => {
   for (const change of [{}, { slots: slotsWith([1, gone]) }, { configuration: null, slots: [] }] as const) {
     const status = statusAfterHealth(change);
     assert.deepEqual(raftClusterStatus.parse(status), status);
   }
 });
 
-test('intentions that were written down are kept as they are', () => {
+test('recorded intents are preserved', () => {
   const intentions: RaftClusterStatus = {
     ...formed,
     target: { replicas: 5, readReplicas: 0, generation: 1 },
@@ -151,7 +151,7 @@ test('intentions that were written down are kept as they are', () => {
   assert.partialDeepStrictEqual(statusOf(viewOf(observedOf()), decisionOf(), intentions), intentions);
 });
 
-test('the time of a condition moves only with its status', () => {
+test('lastTransitionTime changes only with the status of a condition', () => {
   const first = statusOf(viewOf(observedOf()), decisionOf(), formed);
   const down = statusOf(viewOf(observedOf({ nowMs: later(10), slots: slotsWith([1, gone]) })), decisionOf(), first);
   const [ready, available] = [conditionIn(down, 'Ready'), conditionIn(down, 'Available')];
@@ -160,7 +160,7 @@ test('the time of a condition moves only with its status', () => {
   assert.equal(available.lastTransitionTime, '2026-01-02T03:04:05.000Z');
 });
 
-test('a member without a pod is lost since it was first seen so', () => {
+test('a member without a pod is lost from the time that this is first observed', () => {
   const lost = statusAfterHealth({ slots: slotsWith([1, gone]) });
   assert.partialDeepStrictEqual(lost.members?.[1], {
     name: 'db-1',
@@ -175,7 +175,7 @@ test('a member without a pod is lost since it was first seen so', () => {
   assert.equal(back.members?.[1]?.lostSince, undefined);
 });
 
-test('a member with an empty volume is lost though its pod runs', () => {
+test('a member with an empty volume is lost although its pod runs', () => {
   const parked = answerOf(2, { state: 'Parked', reason: 'NoData', incarnation: 'another' });
   const status = statusAfterHealth({ slots: slotsWith([2, { report: { kind: 'Answered', status: parked } }]) });
   assert.equal(status.members?.[2]?.lostSince, '2026-01-02T03:04:15.000Z');
@@ -187,7 +187,7 @@ test('a pod that is not ready yet but votes is not lost', () => {
   assert.equal(status.members?.[2]?.reason, 'NotReady');
 });
 
-test('nobody is lost in a cluster that is stopped on purpose', () => {
+test('no member is lost in a hibernated cluster', () => {
   const status = statusAfterHealth({
     cluster: clusterOf({ replicas: 0 }),
     configuration: null,
@@ -200,7 +200,7 @@ test('nobody is lost in a cluster that is stopped on purpose', () => {
   assert.equal(status.voters, '0/0');
 });
 
-test('a cluster that wakes is not broken', () => {
+test('a resuming cluster is not reported as broken', () => {
   const slots = slotsWith([0, unreachable], [1, gone], [2, gone]);
   const status = statusOf(viewOf(observedOf({ configuration: null, slots })), decisionOf({ action: 'Wait' }), {
     ...formed,
@@ -217,7 +217,7 @@ test('a short absence is not Degraded, a long one is', () => {
   assert.deepEqual(conditionIn(still, 'Degraded').message, 'db-1 (PodMissing) is not participating.');
 });
 
-test('what waiting does not cure is Degraded at once', () => {
+test('a permanent failure is Degraded immediately', () => {
   for (const reason of ['CrashLoopBackOff', 'ImagePullBackOff']) {
     const pod = podOf(1, { isReady: false, waitingReason: reason });
     const status = statusAfterHealth({ slots: slotsWith([1, { pod, ...unreachable }]) });
@@ -225,7 +225,7 @@ test('what waiting does not cure is Degraded at once', () => {
   }
 });
 
-test('without a quorum it is not available, and says who is away', () => {
+test('without quorum the cluster is not Available, and the unavailable members are named', () => {
   const slots = slotsWith([1, gone], [2, gone]);
   const status = statusAfterHealth({ configuration: null, configurationError: 'no quorum', slots });
   assert.equal(conditionIn(status, 'Available').reason, 'NoQuorum');
@@ -238,7 +238,7 @@ test('without a quorum it is not available, and says who is away', () => {
   assert.equal(status.members?.[1]?.role, 'Follower');
 });
 
-test('while nobody can say who votes, a voter without its data still counts as one, unless it was removed', () => {
+test('without a configuration, a voter that lost its data still counts as a voter unless it was removed', () => {
   const parked = (ordinal: number, reason: ParkedReason): Partial<Slot> => ({
     report: { kind: 'Answered', status: answerOf(ordinal, { state: 'Parked', reason }) },
   });
@@ -250,13 +250,13 @@ test('while nobody can say who votes, a voter without its data still counts as o
   );
 });
 
-test('an operator that is cut off from ready members does not say that they are down', () => {
+test('ready members that the operator cannot reach are not reported as down', () => {
   const slots = slotsWith([0, unreachable], [1, unreachable], [2, unreachable]);
   const status = statusAfterHealth({ configuration: null, configurationError: 'timeout', slots });
   assert.equal(conditionIn(status, 'Available').status, 'Unknown');
 });
 
-test('a quorum that is lost for good names the survivors and what to set', () => {
+test('a permanent quorum loss names the survivors and the field to set', () => {
   const status = statusOf(
     viewOf(observedOf({ configuration: null, slots: slotsWith([1, gone], [2, gone]) })),
     decisionOf({ action: 'Wait' }),
@@ -271,7 +271,7 @@ test('a quorum that is lost for good names the survivors and what to set', () =>
   assert.equal(conditionIn(status, 'Ready').reason, 'QuorumLost');
 });
 
-test('a plan that stays the same for too long is no progress, until the spec changes', () => {
+test('an unchanged plan exceeds the progress deadline, which a spec change resets', () => {
   const stuck = decisionOf({ action: 'Wait', reason: 'db-1 waits', blockers: ['db-1 waits', 'db-2 is away'] });
   const first = statusAfterHealth({}, stuck);
   const soon = statusOf(viewOf(observedOf({ nowMs: later(500) })), stuck, first);
@@ -287,7 +287,7 @@ test('a plan that stays the same for too long is no progress, until the spec cha
   assert.equal(again.plan?.since, '2026-01-02T03:14:17.000Z');
 });
 
-test('a cluster that is stopped on purpose is not stuck, however long', () => {
+test('a hibernated cluster is never stuck', () => {
   const cluster = clusterOf({ replicas: 0 }, { hibernation: { replicas: 3, readReplicas: 0 } });
   const asleep = { cluster, configuration: null, slots: slotsWith([0, gone], [1, gone], [2, gone]) };
   const plan = decisionOf({
@@ -305,7 +305,7 @@ test('a cluster that is stopped on purpose is not stuck, however long', () => {
   assert.equal(conditionIn(stuck, 'Progressing').reason, 'DeadlineExceeded');
 });
 
-test('a cluster that waits for its turn alone, or for whoever restarts pods, is not stuck', () => {
+test('a cluster that waits only for its turn or for manual restarts is not stuck', () => {
   const turn = "waiting for a/b to be healthy with the operator's image";
   const left = 'spec.updateStrategy.type is Manual: to update the outdated pods, delete pod db-0';
   const manual = clusterOf({ updateStrategy: { type: 'Manual' } });
@@ -329,7 +329,7 @@ test('a cluster that waits for its turn alone, or for whoever restarts pods, is 
   }
 });
 
-test('a cluster that waits for its turn and for whoever restarts pods, both at once, is not stuck', () => {
+test('a cluster that waits for both its turn and manual restarts is not stuck', () => {
   const [first, ...others] = ledSlots();
   const slots = [{ ...first!, pod: { ...first!.pod!, templateHash: 'before' } }, ...others];
   const change = { slots, rollingElsewhere: 'a/b', operatorImage: 'quorate:1.1.0' };
@@ -343,7 +343,7 @@ test('a cluster that waits for its turn and for whoever restarts pods, both at o
   assert.equal(conditionIn(status, 'Progressing').reason, 'Waiting');
 });
 
-test('an object that is refused beside members that are as they shall be makes no cluster not ready, however long', () => {
+test('a refused object never makes a cluster with up-to-date members unready', () => {
   const refused = [{ kind: 'PodMonitor', name: 'db', task: 'create', words: 'no', advice: 'Allow it.' }] as const;
   const text = 'could not create PodMonitor db: no';
   const after = (seconds: number, change: Partial<Observed>, blockers: string[], reason = blockers[0]!) => {
@@ -365,7 +365,7 @@ test('an object that is refused beside members that are as they shall be makes n
   }
 });
 
-test('a plan keeps its time while it is the same', () => {
+test('an unchanged plan keeps its timestamp', () => {
   const plan = decisionOf({ action: 'AddLearner', subject: 'db-3', reason: 'four are wanted' });
   const first = statusAfterHealth({}, plan);
   const second = statusOf(viewOf(observedOf({ nowMs: later(20) })), plan, first);
@@ -378,7 +378,7 @@ test('a plan keeps its time while it is the same', () => {
   assert.equal(other.plan?.since, '2026-01-02T03:04:35.000Z');
 });
 
-test('pods of another template are named, and say who restarts them', () => {
+test('outdated pods are named, along with who must restart them', () => {
   const slots = slotsWith(
     [0, { pod: podOf(0, { templateHash: 'old' }) }],
     [2, { pod: podOf(2, { templateHash: 'old' }) }],
@@ -390,13 +390,13 @@ test('pods of another template are named, and say who restarts them', () => {
   assert.equal(conditionIn(manual, 'Ready').reason, 'RestartPending');
 });
 
-test('a cluster that waits for another to take the image of the operator is ready and says so', () => {
+test("a cluster that waits for another cluster's upgrade is ready and reports the wait", () => {
   const status = statusAfterHealth({ operatorImage: 'quorate:2', rollingElsewhere: 'apps/other' });
   assert.match(conditionIn(status, 'MembersUpToDate').message, /until apps\/other is healthy with/);
   assert.equal(conditionIn(status, 'Ready').status, 'True');
 });
 
-test('a cluster that waits for a maintenance window is ready, not stuck, and says until when', () => {
+test('a cluster that waits for a maintenance window is ready, is not stuck, and reports when it opens', () => {
   const why = "the upgrade to the operator's image quorate:2 is waiting for a maintenance window";
   for (const [start, reason, end] of [
     ['0 2 * * 6', 'WaitsForWindow', ', which opens at 2026-01-03T02:00:00.000Z'],
@@ -415,7 +415,7 @@ test('a cluster that waits for a maintenance window is ready, not stuck, and say
   }
 });
 
-test('volumes that are pending, small, stuck, lost or full', () => {
+test('pending, undersized, unexpandable, lost and full volumes are reported', () => {
   const cases: readonly [string, Partial<Slot>, object][] = [
     ['VolumeTerminating', { volume: volumeOf(1, { isTerminating: true }) }, {}],
     ['VolumePending', { volume: volumeOf(1, { phase: 'Pending' }) }, {}],
@@ -431,7 +431,7 @@ test('volumes that are pending, small, stuck, lost or full', () => {
   }
 });
 
-test("a newcomer whose volume cannot become like the members' is not told to ask for less", () => {
+test("the user is not advised to lower the size if a new member's volume cannot match the others", () => {
   const large = { requestedBytes: 100 * 2 ** 30, capacityBytes: 100 * 2 ** 30 };
   const unmarked = { incarnation: null, clusterId: null, memberId: null };
   const failed = volumeOf(1, { ...large, ...unmarked, capacityBytes: 10 * 2 ** 30, hasGrowthFailed: true });
@@ -446,12 +446,12 @@ test("a newcomer whose volume cannot become like the members' is not told to ask
   );
 });
 
-test('a growth that failed for some volumes alone can be taken back to more than those have', () => {
+test('an expansion that failed for some volumes can be reverted to a size above their capacity', () => {
   const grown = volumeOf(0, { requestedBytes: 100 * 2 ** 30, capacityBytes: 100 * 2 ** 30 });
   const failed = volumeOf(1, { requestedBytes: 100 * 2 ** 30, capacityBytes: 10 * 2 ** 30, hasGrowthFailed: true });
   const status = statusAfterHealth({
     cluster: clusterOf({ replicas: 2, storage: { size: '100Gi' } }),
-    // The third is scaled away, and its volume is no longer asked to grow.
+    // The third member was scaled down, so its volume no longer needs to expand.
     slots: [slotOf(0, { volume: grown }), slotOf(1, { volume: failed }), slotOf(2)],
   });
   assert.deepEqual([status.volumeSize, status.requestedSize], ['10Gi', '100Gi']);
@@ -461,7 +461,7 @@ test('a growth that failed for some volumes alone can be taken back to more than
   );
 });
 
-test('a drain that the budget refuses is named with pod, node and cause', () => {
+test('a drain blocked by the budget is reported with its pod, node and cause', () => {
   const node = { ...podOf(1).node!, isCordoned: true };
   const slots = slotsWith([0, gone], [1, { pod: podOf(1, { node }) }]);
   const pdb = { minAvailable: 2, disruptionsAllowed: 0 };
@@ -488,7 +488,7 @@ test('a pod that waits in its preStop hook is named', () => {
   assert.match(message, /^db-1 is delaying shutdown/);
 });
 
-test('one or two voters have no budget, and it says what that means', () => {
+test('one or two voters have no budget, and the condition explains the consequence', () => {
   const status = statusOf(
     viewOf(observedOf({ cluster: clusterOf({ replicas: 1 }), pdb: null })),
     decisionOf({}, { minAvailable: null }),
@@ -497,7 +497,7 @@ test('one or two voters have no budget, and it says what that means', () => {
   assert.equal(conditionIn(status, 'DisruptionBudget').reason, 'TooFewVoters');
 });
 
-test('what the API server refuses is named with its words, and what there is to do', () => {
+test("a refused write is reported with the API server's message and advice", () => {
   const words = 'admission webhook "limits" denied the request: too many';
   const refused = [{ kind: 'PodDisruptionBudget', name: 'db', task: 'change', words, advice: 'Find it.' }] as const;
   const status = statusAfterHealth({ refused });
@@ -508,7 +508,7 @@ test('what the API server refuses is named with its words, and what there is to 
   assert.equal(conditionIn(status, 'Available').status, 'True');
 });
 
-test('data of another cluster is named with its place', () => {
+test('data of another cluster is reported with its location', () => {
   const foreign = answerOf(2, { state: 'Parked', reason: 'ForeignCluster', cluster_id: 'bb' });
   const slots = slotsWith([2, { report: { kind: 'Answered', status: foreign } }]);
   const { status, message } = conditionIn(statusAfterHealth({ slots }), 'ClusterIDConsistent');
@@ -516,7 +516,7 @@ test('data of another cluster is named with its place', () => {
   assert.equal(message, `db-2 (cluster bb) does not belong to cluster ${clusterId}.`);
 });
 
-test('data of the cluster before a recovery is expected until it is wiped', () => {
+test('data from before a quorum recovery is expected until it is wiped', () => {
   const former = answerOf(2, { cluster_id: 'former' });
   const slots = slotsWith([2, { report: { kind: 'Answered', status: former } }]);
   const status = statusOf(viewOf(observedOf({ slots })), decisionOf(), {
@@ -533,7 +533,7 @@ test('data of the cluster before a recovery is expected until it is wiped', () =
   assert.equal(conditionIn(status, 'ClusterIDConsistent').status, 'True');
 });
 
-test('a member that holds other keys is named, with what its user does about it', () => {
+test('a divergent member is reported with advice', () => {
   const comparison = { kind: 'Differs', members: ['db-1'], isDecided: true } as const;
   const status = statusAfterHealth({ comparison, slots: slotsWith([1, { pod: podOf(1, { isReady: false }) }]) });
   assert.equal(status.members?.[1]?.reason, 'DataDiffers');
@@ -553,14 +553,14 @@ test('a member that holds other keys is named, with what its user does about it'
   );
 });
 
-test('where no quorum holds the same keys nobody is named as the wrong one', () => {
+test('no member is blamed if no majority agrees', () => {
   const status = statusAfterHealth({ comparison: { kind: 'Differs', members: [], isDecided: false } });
   const { status: holds, reason, message } = conditionIn(status, 'DataConsistent');
   assert.deepEqual([holds, reason], ['False', 'NoQuorumAgrees']);
   assert.doesNotMatch(message, /delet/);
 });
 
-test('what members said of their keys holds until one says otherwise', () => {
+test('the last consistency result holds until a member reports a new one', () => {
   const dataMismatch = { members: ['db-1'], isDecided: true, since: 's' };
   const silent = observedOf({ comparison: { kind: 'NotTold' } });
   const reasonIn = (observed: Observed, previous: RaftClusterStatus): string =>
@@ -570,7 +570,7 @@ test('what members said of their keys holds until one says otherwise', () => {
   assert.equal(reasonIn(observedOf(), { ...formed, dataMismatch }), 'Consistent');
 });
 
-test('scaling shows how far it has come', () => {
+test('scaling reports its progress', () => {
   const status = statusAfterHealth({
     cluster: clusterOf({ replicas: 5 }),
     slots: [...slotsWith(), slotOf(3)],
@@ -601,7 +601,7 @@ test('a member whose pod, volume and ordinal are all gone is listed while it is 
   });
 });
 
-test('a learner in another region is no read replica too many', () => {
+test('a learner in another region does not count as a surplus read replica', () => {
   const { members, ...configuration } = configurationOf(3);
   const outside = memberOf(8, { name: 'eu', role: 'Learner', peer_address: 'eu.example:2380' });
   const view = viewOf(settledOf({}, {}, { configuration: { ...configuration, members: [...members, outside] } }));
@@ -611,7 +611,7 @@ test('a learner in another region is no read replica too many', () => {
   assert.equal(conditions.find(({ type }) => type === 'Ready')?.reason, 'Healthy');
 });
 
-test('a member that was scaled away is listed until its pod has stopped, not for as long as its volume is being deleted', () => {
+test('a scaled-down member is listed until its pod stops, not until its volume is deleted', () => {
   const namesWith = (change: Partial<Slot>): string[] => {
     const left = slotOf(3, { report: null, ...change });
     const status = statusAfterHealth({ slots: [...slotsWith(), left], configuration: configurationOf(3) });
@@ -623,7 +623,7 @@ test('a member that was scaled away is listed until its pod has stopped, not for
   assert.deepEqual(namesWith({ volume: deleted, pod: null }).slice(3), []);
 });
 
-test('the leader is whom those name that know the latest term', () => {
+test('the leader is the one reported by the members with the latest term', () => {
   const stale = answerOf(0, { term: 3, leader: 1, role: 'Leader' });
   const slots = slotsWith(
     [0, { report: { kind: 'Answered', status: stale } }],
@@ -634,7 +634,7 @@ test('the leader is whom those name that know the latest term', () => {
   assert.equal(status.members?.[0]?.role, 'Follower');
 });
 
-test('a version is the lowest that runs, by number', () => {
+test('the cluster version is the numerically lowest running version', () => {
   const slots = slotsWith(
     [0, { report: { kind: 'Answered', status: answerOf(0, { version: '1.10.0' }) } }],
     [1, { report: { kind: 'Answered', status: answerOf(1, { version: '1.9.0' }) } }],
@@ -643,7 +643,7 @@ test('a version is the lowest that runs, by number', () => {
   assert.equal(statusAfterHealth({ slots }).currentVersion, '1.9.0-rc.1');
 });
 
-test('paused, even voters and missing kinds are said', () => {
+test('pausing, an even number of voters and missing CRDs are reported', () => {
   const status = statusAfterHealth({
     cluster: clusterOf({ replicas: 4, paused: true, monitoring: { podMonitor: 'Enabled' } }),
     slots: [...slotsWith(), slotOf(3)],
@@ -663,7 +663,7 @@ test('paused, even voters and missing kinds are said', () => {
   assert.equal(conditionIn(auto, 'Degraded').status, 'False');
 });
 
-test('before it has formed', () => {
+test('a cluster reports its state before bootstrap', () => {
   const status = statusOf(
     viewOf(observedOf({ cluster: clusterOf({}, {}), configuration: null, slots: [] })),
     decisionOf({ action: 'Wait', reason: 'waiting for all initial members', blockers: ['db-0 is not there'] }),
@@ -678,7 +678,7 @@ test('before it has formed', () => {
   assert.equal(status.leader, undefined);
 });
 
-test('a version that is refused is not ready, and waits for its user however long', () => {
+test('a rejected version makes the cluster unready until the user acts', () => {
   const cluster = clusterOf({ image: 'quorate:1.2.0', version: '1.2.0' });
   const observed = settledOf({ image: 'quorate:1.2.0', version: '1.2.0' }, {});
   for (const seconds of [10, 700]) {
@@ -697,19 +697,19 @@ test('a version that is refused is not ready, and waits for its user however lon
   }
 });
 
-test('members whose image is not the version that the spec says are not up to date', () => {
+test('members whose version contradicts the spec are not up to date', () => {
   const view = viewOf(settledOf({ image, version: '1.1.0' }, {}));
   const decision = decide(view);
   assert.equal(decision.plan.reason, 'the image of db-0 is version 1.0.0, but spec.version is 1.1.0');
   const { reason, message } = conditionIn(statusOf(view, decision, view.status), 'Ready');
   assert.equal(reason, 'OtherVersion');
   assert.match(message, /set spec\.image to an image of that version/);
-  // As soon as another image is written down, the members are on their way.
+  // Once another image is recorded, the members count as updating.
   const next = statusOf(view, decision, { ...view.status, image: 'quorate:1.1.0' });
   assert.equal(conditionIn(next, 'MembersUpToDate').reason, 'Outdated');
 });
 
-test('what keeps a pod from running is told first, with the field of the spec that decides it', () => {
+test('the reason why a pod does not run is reported first, with the relevant spec field', () => {
   const words = '0/3 nodes are available: 3 Insufficient memory.';
   const pod = podOf(2, { node: null, phase: 'Pending', isReady: false, unschedulable: words });
   const silent = { ...peerOf(3), state: 'Probe' as const, last_contact_ms: null };
@@ -717,7 +717,7 @@ test('what keeps a pod from running is told first, with the field of the spec th
   const outdated = { pod: podOf(0, { templateHash: 'before' }), report: { kind: 'Answered', status: leader } } as const;
   const slots = ledSlots([0, outdated], [2, { pod, report: null }]);
   const lost = { name: 'db-2', role: 'Follower' as const, ready: false, lostSince: new Date(later(-60)).toISOString() };
-  // The operator has a newer image, too, which the cluster takes when it is well.
+  // The operator also has a newer image, which the cluster adopts once it is healthy.
   const view = viewOf(settledOf({}, { members: [lost] }, { nowMs: later(10), slots, operatorImage: 'quorate:1.1.0' }));
   const decision = decide(view);
   const cause = `pod db-2 cannot be scheduled (check spec.resources): ${words}`;
@@ -727,7 +727,7 @@ test('what keeps a pod from running is told first, with the field of the spec th
     assert.ok(conditionIn(status, type).message.startsWith(`P${cause.slice(1)}`), conditionIn(status, type).message);
 });
 
-test('a second operator is named, with what to do, while there is one', () => {
+test('a second operator is reported with advice while it exists', () => {
   const name = 'quorate-system/quorate-operator';
   const other = { name: 'elsewhere/quorate-operator', answered: true };
   const statusWith = (operator: RaftClusterStatus['operator']): RaftClusterStatus =>

@@ -15,7 +15,7 @@ const provedAt = (takenAt: string): BackupStatus => ({
 });
 const failure = { name: 'db-2', message: 'Access Denied' };
 
-/** BackedUp of a cluster that shall have a backup each hour. */
+/** The BackedUp condition of a cluster with hourly backups. */
 function backedUp(
   backup: BackupStatus,
   status: RaftClusterStatus = {},
@@ -28,13 +28,13 @@ function backedUp(
   return statusOf(view, decide(view), view.cluster.status).conditions?.find(({ type }) => type === 'BackedUp');
 }
 
-test('one run that fails is no backup that is missing', () => {
+test('a single failed run does not make the backup overdue', () => {
   assert.equal(backedUp(provedAt(hoursAgo(1)))?.reason, 'Proved');
   const failed = backedUp({ ...provedAt(hoursAgo(1)), failure });
   assert.deepEqual([failed?.reason, failed?.message], ['BackupFailed', 'db-2: Access Denied']);
 });
 
-test('after two periods one is missing, whether or not runs fail, and why is told', () => {
+test('a backup is overdue after two periods, whether or not runs fail, and the cause is reported', () => {
   assert.equal(backedUp(provedAt(hoursAgo(3)))?.reason, 'Overdue');
   const failed = backedUp({ ...provedAt(hoursAgo(3)), failure });
   assert.equal(failed?.reason, 'Overdue');
@@ -44,7 +44,7 @@ test('after two periods one is missing, whether or not runs fail, and why is tol
   );
 });
 
-test('where the archived log has a gap, it says since when one can go back to every revision', () => {
+test('after a gap in the archived log, the start of point-in-time recovery is reported', () => {
   const [oldest, afterGap, newest] = [hoursAgo(9), hoursAgo(4), hoursAgo(1)];
   const backup = { ...provedAt(newest), restorableFrom: oldest, everyRevisionSince: afterGap, log: { archived: true } };
   assert.match(
@@ -54,11 +54,11 @@ test('where the archived log has a gap, it says since when one can go back to ev
   assert.match(backedUp(backup)!.message, new RegExp(`^The cluster can be restored to any backup since ${oldest}\\.`));
 });
 
-test('nobody is told that a cluster which is stopped has no new backups', () => {
+test('a hibernated cluster is not reported as missing backups', () => {
   assert.equal(backedUp(provedAt(hoursAgo(72)), {}, 0)?.status, 'Unknown');
 });
 
-test('a bucket that was wrong from the first day on is told like one that goes wrong', () => {
+test('a bucket that never worked is reported like one that fails later', () => {
   const failing = (lastTransitionTime: string): RaftClusterStatus => ({
     conditions: [{ type: 'BackedUp', status: 'False', reason: 'BackupFailed', message: '', lastTransitionTime }],
   });

@@ -8,7 +8,7 @@ import { settledOf, startMs } from '../testing/healthy.ts';
 
 const HOUR_MS = 3_600_000;
 
-test('a protected RaftCluster that was deleted is as healthy as before, and waits for somebody, with the way out', () => {
+test('a deleted RaftCluster with deletion protection stays healthy and is Stalled with advice', () => {
   const observed = settledOf({ deletionProtection: true }, {});
   const metadata = { ...observed.cluster.metadata, deletionTimestamp: '2026-01-02T00:00:00Z' };
   const deleted = { ...observed, cluster: { ...observed.cluster, metadata } };
