@@ -1,0 +1,94 @@
+/** Checks that the operator simulation finds injected bugs. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { viewOf } from '../../../operator/decide/cluster-view.ts';
+import { decide } from '../../../operator/decide/decide.ts';
+import { bugs } from '../../../operator/decide/testing/injected-bugs.ts';
+import type { Decide } from '../../../operator/decide/testing/model-checker.ts';
+import { SimulationFailure, simulate } from './run.ts';
+
+/** Those of the deliberate bugs that nothing between a decision and its effect stops. */
+const seen = [
+  'decides on a configuration that it remembers',
+  'does not count the learners that it has added',
+  'recovers beside others that may still run',
+  'does the same for ever',
+];
+
+for (const { name, make } of bugs.filter((bug) => seen.includes(bug.name))) {
+  test(`a bug is caught: ${name}`, async () => {
+    await assert.rejects(async () => {
+      for (let seed = 1; seed <= 12; seed++) await simulate(seed, { decide: make() });
+    }, SimulationFailure);
+  });
+}
+
+test('a bug is caught: takes each disk that finds no node for one that went with its node', async () => {
+  const disk = { kind: 'InNode', node: 'gone', isNodeGone: true } as const;
+  const takesAllForLocal: Decide = ({ observed }) => {
+    const { cluster } = observed;
+    const members = cluster.status.members?.map((member) => ({ ...member, diskLostSince: '2000-01-01T00:00:00Z' }));
+    return decide(
+      viewOf({
+        ...observed,
+        cluster: { ...cluster, status: { ...cluster.status, ...(members === undefined ? {} : { members }) } },
+        slots: observed.slots.map((slot) =>
+          slot.volume === null ? slot : { ...slot, volume: { ...slot.volume, disk } },
+        ),
+      }),
+    );
+  };
+  await assert.rejects(async () => {
+    for (let seed = 1; seed <= 100; seed++) await simulate(seed, { decide: takesAllForLocal });
+  }, /its disk is intact/);
+});
+
+test('a bug is caught: leaves a quorum on one node', async () => {
+  const seesNoCriticalNode: Decide = ({ observed }) => decide(viewOf({ ...observed, criticalNode: null }));
+  await assert.rejects(async () => {
+    // The first runs do not come to such a decision.
+    for (let seed = 80; seed <= 400; seed++) await simulate(seed, { decide: seesNoCriticalNode });
+  }, /the quorum would go with/);
+});
+
+test('a bug is caught: adopts volumes where a snapshot shall be restored', async () => {
+  const forgetsSnapshot: Decide = ({ observed }) => {
+    const { bootstrap: _, ...spec } = observed.cluster.spec;
+    return decide(viewOf({ ...observed, cluster: { ...observed.cluster, spec } }));
+  };
+  await assert.rejects(async () => {
+    for (let seed = 1; seed <= 200; seed++) await simulate(seed, { decide: forgetsSnapshot });
+  }, /data of a deleted RaftCluster instead of the snapshot/);
+});
+
+test('a bug is caught: does not let volumes grow', async () => {
+  const seesNoWay: Decide = ({ observed }) => {
+    const slots = observed.slots.map((slot) =>
+      slot.volume === null ? slot : { ...slot, volume: { ...slot.volume, canExpand: false } },
+    );
+    return decide(viewOf({ ...observed, slots }));
+  };
+  await assert.rejects(async () => {
+    for (let seed = 1; seed <= 200; seed++) await simulate(seed, { decide: seesNoWay });
+  }, /at rest data-c\S* has 1Gi, not/);
+});
+
+test('a bug is caught: lets volumes fill up that may grow', async () => {
+  const forgetsBound: Decide = ({ observed }) => {
+    const { growTo: _, ...storage } = observed.cluster.spec.storage;
+    return decide(
+      viewOf({ ...observed, cluster: { ...observed.cluster, spec: { ...observed.cluster.spec, storage } } }),
+    );
+  };
+  await assert.rejects(async () => {
+    // Volumes fill up in each seventh run.
+    for (let seed = 7; seed <= 140; seed += 7) await simulate(seed, { decide: forgetsBound });
+  }, /is nearly full/);
+});
+
+test('a bug is caught: lets a refused action starve the rules after it', async () => {
+  const ignoresRefusals: Decide = ({ observed }) => decide(viewOf({ ...observed, blocked: [] }));
+  await assert.rejects(async () => {
+    for (let seed = 1; seed <= 200; seed++) await simulate(seed, { decide: ignoresRefusals, withPolicies: true });
+  }, /could proceed, but is starved/);
+});
