@@ -5,7 +5,6 @@ import { until } from '../harness/until.ts';
 import { Load } from './load.ts';
 
 const ROUNDS = 5;
-const ACKNOWLEDGED_BETWEEN = 100;
 
 // Each test leaves all members running, so one cluster serves them all: members take most of their time to start.
 let cluster: LocalCluster;
@@ -26,17 +25,10 @@ afterEach(async () => {
   await load.stop();
 });
 
-async function progress(): Promise<void> {
-  const earlier = load.acknowledged;
-  await until('more acknowledged writes', async () =>
-    load.acknowledged >= earlier + ACKNOWLEDGED_BETWEEN ? true : null,
-  );
-}
-
 /** Kills a member, sees that writes go on without it, and waits until it is back. */
 async function loseAndRegain(member: Member): Promise<void> {
   await cluster.kill(member);
-  await progress();
+  await load.untilMoreWrites();
   cluster.restart(member);
   await load.lightUntil(cluster.answerOf(member));
   await cluster.settled();
@@ -44,7 +36,7 @@ async function loseAndRegain(member: Member): Promise<void> {
 
 test('the leader dies again and again: nothing acknowledged is lost, reads never go back', async () => {
   for (let round = 0; round < ROUNDS; round++) {
-    await progress();
+    await load.untilMoreWrites();
     await loseAndRegain(await cluster.leader());
   }
   await load.verify();
@@ -52,7 +44,7 @@ test('the leader dies again and again: nothing acknowledged is lost, reads never
 
 test('each member dies in turn, the leader among them', async () => {
   for (const member of cluster.members) {
-    await progress();
+    await load.untilMoreWrites();
     await loseAndRegain(member);
   }
   await load.verify();
@@ -60,22 +52,22 @@ test('each member dies in turn, the leader among them', async () => {
 
 test('all members die at the same moment, three times: what was acknowledged is there after each', async () => {
   for (let round = 0; round < 3; round++) {
-    await progress();
+    await load.untilMoreWrites();
     await Promise.all(cluster.members.map((member) => cluster.kill(member)));
     for (const member of cluster.members) cluster.restart(member);
     await cluster.settled();
   }
-  await progress();
+  await load.untilMoreWrites();
   await load.verify();
 });
 
 test('the leader stands still, as while its disk stalls: the others go on without it, and it follows when it wakes', async () => {
   for (let round = 0; round < 2; round++) {
-    await progress();
+    await load.untilMoreWrites();
     const leader = await cluster.leader();
     leader.process.kill('SIGSTOP');
     const next = await cluster.leader(cluster.members.filter((member) => member !== leader));
-    await progress();
+    await load.untilMoreWrites();
     leader.process.kill('SIGCONT');
     await cluster.settled();
     await until('the one that stood still to know the term of those that went on', async () => {

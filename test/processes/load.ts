@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { type Client, QuorateError } from '../../client/index.ts';
+import { until } from '../harness/until.ts';
 
 const WRITERS = 6;
 /** How long each writer and reader rests between two requests while the load is light. */
@@ -34,6 +35,12 @@ export class Load {
   /** How many writes of all writers together were acknowledged. */
   get acknowledged(): number {
     return this.#acknowledged.reduce((sum, count) => sum + count, 0);
+  }
+
+  /** Waits until another 100 writes are acknowledged. */
+  async untilMoreWrites(): Promise<void> {
+    const wanted = this.acknowledged + 100;
+    await until('more acknowledged writes', async () => (this.acknowledged >= wanted ? true : null));
   }
 
   /**

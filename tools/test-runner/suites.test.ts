@@ -4,7 +4,7 @@ import { findTests } from './find-tests.ts';
 import { classify, findSuiteProblems } from './suites.ts';
 
 test('the longest matching prefix decides the suite and the prerequisites', () => {
-  assert.equal(classify('test/processes/kill.test.ts')?.suite, 'core');
+  assert.equal(classify('test/processes/crash-recovery.test.ts')?.suite, 'core');
   assert.equal(classify('test/processes/restore.test.ts')?.suite, 'integration');
   assert.deepEqual(classify('test/etcd/python.test.ts')?.needs, ['python']);
 });

@@ -19,7 +19,7 @@ const core: Readonly<Record<string, readonly []>> = {
   'test/operator/': [],
   'test/simulation/': [],
   'test/standby/': [],
-  'test/processes/kill.test.ts': [],
+  'test/processes/crash-recovery.test.ts': [],
   'test/docs/readme.test.ts': [],
 };
 
@@ -36,6 +36,7 @@ const integration: Suite = {
   'test/processes/': [],
   'test/processes/lost-data.test.ts': ['mount'],
   'test/simulation/bugs/': [],
+  'test/simulation/event-coverage.test.ts': [],
   'test/standby/bugs/': [],
   'test/ui/': ['chromium'],
 };

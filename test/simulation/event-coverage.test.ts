@@ -1,0 +1,73 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { assertSeedsPass } from './passing-seeds.ts';
+
+test('200 seeds keep the invariants and exercise every kind of event', async () => {
+  const outcomes = await assertSeedsPass(200);
+  // A simulation in which nothing happens finds nothing, so each kind of event must have occurred.
+  for (const what of EXERCISED) {
+    const count = outcomes.reduce((sum, { counts }) => sum + (counts[what] ?? 0), 0);
+    assert.ok(count > 0, `nothing was seen of: ${what}`);
+  }
+});
+
+const EXERCISED = [
+  'AddLearner Answered',
+  'ElectionLost',
+  'ElectionWon',
+  'Promote Answered',
+  'Remove Answered',
+  'ReplaceVoters Answered',
+  'SteppedDown',
+  'a tail is taken over',
+  'bare majorities',
+  'bitFlip',
+  'cleanStop',
+  'crash',
+  'crash at create',
+  'crash at engineFlush',
+  'crash at engineOpen',
+  'crash at engineWrite',
+  'crash at remove',
+  'crash at rename',
+  'crash at sync',
+  'crash at syncDirectory',
+  'crashAll',
+  'depose',
+  'diskFull',
+  'diskStall',
+  'engineStall',
+  'half a delete is found',
+  'homes of watches',
+  'leader killed while leases end',
+  'leases expired',
+  'leases kept alive',
+  'linearizable reads',
+  'many keys deleted at once',
+  'massReset',
+  'messagePoint',
+  'parked as damaged',
+  'pages',
+  'partition',
+  'parts of revisions',
+  'past reads',
+  'pause',
+  'quorum recovered',
+  'recovery broken off',
+  'reset',
+  'restored by command',
+  'restored by founding',
+  'serializable reads',
+  'snapshot Failed',
+  'snapshot Installed',
+  'snapshot of files',
+  'snapshot of rows',
+  'syncError',
+  'transfer',
+  'turned away',
+  'watch batches',
+  'wipe',
+  'writes Answered',
+  'writes Refused',
+  'writes Unknown',
+];
