@@ -1,4 +1,4 @@
-/** Finds RaftClusters by the names that users give. */
+/** Looks up RaftClusters by the names that users pass. */
 import { UserError } from '../cli/user-error.ts';
 import type { RaftCluster } from '../operator/api/types.ts';
 import { isKubeError } from '../operator/kube/errors.ts';
@@ -12,7 +12,7 @@ export async function listClusters({ api }: Kubernetes, namespace: string | null
   return items.map(readCluster).sort((a, b) => keyOf(a).localeCompare(keyOf(b), 'en'));
 }
 
-/** @param name may be left out where the namespace has one RaftCluster only */
+/** @param name optional if the namespace has only one RaftCluster */
 export async function chooseCluster(kubernetes: Kubernetes, name: string | undefined): Promise<RaftCluster> {
   const { api, namespace } = kubernetes;
   if (name !== undefined) {

@@ -1,4 +1,4 @@
-/** The options that every command takes, and the way in which commands tell what they could not do. */
+/** The options common to all commands, and how commands print warnings. */
 import { type Command, Option } from 'commander';
 import { parseDurationMs } from './duration.ts';
 
@@ -6,7 +6,7 @@ export type CommonOptions = {
   readonly kubeconfig?: string;
   readonly context?: string;
   readonly namespace?: string;
-  /** How many milliseconds an answer may take. */
+  /** Timeout for each request, in milliseconds. */
   readonly requestTimeout?: number;
   readonly output?: 'json';
 };
@@ -20,7 +20,7 @@ export function addCommonOptions(program: Command): Command {
     .addOption(new Option('-o, --output <FORMAT>', 'output format').choices(['json']));
 }
 
-/** Prints obstacles on standard error: the command goes on with what it could get. */
+/** Prints warnings on standard error. The command continues with the information that it has. */
 export function warn(obstacles: readonly string[]): void {
   for (const obstacle of obstacles) process.stderr.write(`kubectl quorate: ${obstacle}\n`);
 }

@@ -1,11 +1,11 @@
-/**
- * Lets Ctrl-C end work in good order: what the work has begun is tidied away, and the exit code says that it was
- * interrupted.
- */
+/** Handles Ctrl-C gracefully: the work cleans up after itself, and the exit code indicates the interruption. */
 
 const EXIT_CODES = { SIGINT: 130, SIGTERM: 143 } as const;
 
-/** Runs the work until a signal aborts it: null where nothing came of it then. A second signal ends the process at once. */
+/**
+ * Runs `work` until a signal aborts it. Returns null if it was aborted without a result. A second signal exits the
+ * process immediately.
+ */
 export async function untilInterrupted<T>(work: (signal: AbortSignal) => Promise<T>): Promise<T | null> {
   const controller = new AbortController();
   const interrupt = (signal: NodeJS.Signals): void => {

@@ -1,6 +1,6 @@
 /**
- * The program `kubectl-quorate`, which kubectl runs as `kubectl quorate`: for those who run clusters that the operator has made.
- * It speaks to the Kubernetes API server alone.
+ * The entry point of `kubectl-quorate`, which kubectl runs as `kubectl quorate` to administer operator-managed
+ * clusters. It connects only to the Kubernetes API server.
  */
 import { endAfter } from '../cli/end-process.ts';
 import { runPlugin } from './program.ts';

@@ -1,4 +1,4 @@
-/** The commands of the program `kubectl-quorate`. */
+/** The commands of `kubectl-quorate`. */
 import { Command } from 'commander';
 import { type ErrorTexts, reportError } from '../cli/report-error.ts';
 import { VERSION } from '../node/process/version.ts';
@@ -29,7 +29,7 @@ const definitions: readonly {
   { name: 'report', summary: 'collect diagnostics for a bug report into one file', define: report.define },
 ];
 
-/** Runs one command line. What fails is told on standard error, and by the exit code that the process will have. */
+/** Runs one command line. Failures are reported on standard error and through the process's exit code. */
 export async function runPlugin(args: readonly string[]): Promise<void> {
   try {
     await pluginProgram().parseAsync([...args], { from: 'user' });

@@ -1,4 +1,4 @@
-/** Makes the client of one RaftCluster, for calls that any member takes. */
+/** Creates the client of one RaftCluster, for requests that any member can serve. */
 
 import { UserError } from '../../cli/user-error.ts';
 import { type Client, createClient } from '../../client/client.ts';
@@ -7,14 +7,17 @@ import { warn } from '../common-options.ts';
 import type { Kubernetes } from './kubernetes.ts';
 import { openMembers } from './members.ts';
 
-/** How long one member is tried. The way to it may take some seconds; after that another one has its turn. */
+/**
+ * Timeout for one member. Connecting through the API server can take several seconds; after this, the next member is
+ * tried.
+ */
 const ATTEMPT_TIMEOUT_MS = 15_000;
-/** How long a call may take with all its attempts. */
+/** Timeout for a request, including all attempts. */
 const TIMEOUT_MS = 60_000;
 
 /**
- * Runs `work` with a client. Where it fails, the error also says what this user has no right to. @throws UserError,
- * QuorateError
+ * Runs `work` with a client. If it fails, the error also lists the permissions that the user lacks.
+ * @throws UserError, QuorateError
  */
 export async function withClient<T>(
   kubernetes: Kubernetes,
@@ -42,8 +45,8 @@ export async function withClient<T>(
 }
 
 /**
- * The members in the order in which they are asked: ready ones first, and the leader before all, which answers without
- * asking anyone.
+ * The members in the order in which they are tried: the leader, which need not forward requests, then the ready
+ * members, then the rest.
  */
 function reachableMembers({ status, spec }: RaftCluster): readonly string[] {
   if (spec.replicas === 0) return [];

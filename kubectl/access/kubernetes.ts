@@ -1,4 +1,4 @@
-/** Connects to the API server that the user's kubeconfig names, as kubectl would choose it. */
+/** Connects to the API server from the user's kubeconfig, selected the same way as by kubectl. */
 import { existsSync } from 'node:fs';
 import { UserError } from '../../cli/user-error.ts';
 import { VERSION } from '../../node/process/version.ts';
@@ -22,19 +22,21 @@ export type KubernetesOptions = {
 export type Kubernetes = {
   readonly server: ApiServer;
   readonly api: HttpKubeApi;
-  /** Plain requests, for what `api` has no call: logs, and writes that are only tried. */
+  /** Raw requests for operations that `api` lacks: logs and dry-run writes. */
   readonly requests: Requests;
   readonly namespace: string;
-  /** How long one answer may take, be it the API server's or that of a member behind it. */
+  /** Timeout for one response, from the API server or from a member behind it. */
   readonly deadlineMs: number;
   readonly close: () => Promise<void>;
 };
 
-/** Unless the user says otherwise: the API server may be far away, and an exec plugin may have to ask for a password first. */
+/**
+ * The default timeout is long because the API server may be remote, and an exec plugin may first prompt for a password.
+ */
 const DEADLINE_MS = 30_000;
 const RATE = { perSecond: 50, burst: 100 };
 
-/** Unlike the operator's, these timers hold the process: it must not end while it waits for its turn to ask again. */
+/** Unlike the operator's timers, these keep the process alive, so that it does not exit while waiting to retry. */
 const clock: Clock = {
   ...systemClock,
   after(delayMs, callback) {
@@ -43,7 +45,7 @@ const clock: Clock = {
   },
 };
 
-/** Reads the kubeconfig; it connects to nothing yet. @throws UserError */
+/** Reads the kubeconfig without connecting yet. @throws UserError */
 export async function openKubernetes(options: KubernetesOptions): Promise<Kubernetes> {
   const server = await findApiServer(options);
   const userAgent = `kubectl-quorate/${VERSION.quorate}`;
@@ -66,7 +68,7 @@ export async function openKubernetes(options: KubernetesOptions): Promise<Kubern
 async function findApiServer({ kubeconfig, context }: KubernetesOptions): Promise<ApiServer> {
   const files = kubeconfig === undefined ? kubeconfigFiles(process.env) : [kubeconfig];
   try {
-    // In a pod without a kubeconfig, kubectl speaks as the pod's service account.
+    // In a pod without a kubeconfig, kubectl uses the pod's service account.
     const isConfigured = kubeconfig !== undefined || context !== undefined || files.some((file) => existsSync(file));
     const inside = isConfigured ? null : await inClusterApiServer({ clock: systemClock, env: process.env });
     return inside ?? (await kubeconfigApiServer({ files, ...(context === undefined ? {} : { context }) }));

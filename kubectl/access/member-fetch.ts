@@ -1,4 +1,4 @@
-/** A `fetch` that reaches members by the host names of their pods, each connection through the API server. */
+/** A `fetch` that reaches members by their pod host names, tunneling each connection through the API server. */
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
@@ -10,14 +10,14 @@ import { openPodStream } from './pod-stream.ts';
 
 export type MemberFetch = {
   readonly fetch: Fetch;
-  /** Why the API server lets this user reach no pod; null as long as it does. */
+  /** The error with which the API server denied the user access to a pod, or null if it has not. */
   readonly refusal: () => KubeError | null;
   readonly close: () => Promise<void>;
 };
 
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/** @param tls null for members that speak plain HTTP; without certificate and key only the member is verified */
+/** @param tls null if the members use plain HTTP; without a certificate and key, only the member is authenticated */
 export function memberFetch(
   server: ApiServer,
   tls: Partial<MemberTls> | null,
@@ -26,7 +26,7 @@ export function memberFetch(
   const connectTimeoutMs = Math.min(CONNECT_TIMEOUT_MS, deadlineMs);
   let refusal: KubeError | null = null;
   const open = async (options: buildConnector.Options): Promise<Duplex> => {
-    // The host name is as `podHost` makes it: POD.PEERS.NAMESPACE.svc.
+    // The host name has the form that `podHost` returns: POD.PEERS.NAMESPACE.svc.
     const [name = '', , namespace = ''] = options.hostname.split('.');
     const stream = await openPodStream(server, { namespace, name }, Number(options.port), connectTimeoutMs);
     if (options.protocol !== 'https:') return stream;
@@ -34,7 +34,7 @@ export function memberFetch(
   };
   const connect = (options: buildConnector.Options, callback: buildConnector.Callback): void => {
     open(options).then(
-      // The stream is no Socket, but undici uses nothing of it that a Duplex lacks.
+      // The stream is not a Socket, but undici only uses its Duplex methods.
       (stream) => callback(null, stream as Socket),
       (error: Error) => {
         if (isKubeError(error, 'Forbidden', 'Unauthorized')) refusal = error;

@@ -1,4 +1,6 @@
-/** Reaches the members of one RaftCluster through the API server, with certificates and token from its Secrets. */
+/**
+ * Connects to the members of one RaftCluster through the API server, using the certificates and token from its Secrets.
+ */
 import { adminTokenSecret, podHost, ports, tlsSecret } from '../../operator/api/names.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
@@ -15,20 +17,17 @@ import { memberFetch } from './member-fetch.ts';
 export type MemberAccess = {
   readonly members: Members;
   readonly fetch: Fetch;
-  /** The cluster's admin token; null when the user may not read it, or there is none. */
+  /** The cluster's admin token, or null if there is none or the user may not read it. */
   readonly token: string | null;
-  /** URLs of a member's client port, and of its port for probes and metrics. */
+  /** The URLs of a member's client port and of its probe and metrics port. */
   readonly clientUrl: (pod: string) => string;
   readonly healthUrl: (pod: string) => string;
-  /** Sentences about what this user may not do; complete once the members have been asked. */
+  /** Messages about permissions that the user lacks. The list is complete once the members have been queried. */
   readonly obstacles: () => readonly string[];
   readonly close: () => Promise<void>;
 };
 
-/**
- * How long one member may take. The way to it leads over the API server and its node: several times back and forth for
- * each connection.
- */
+/** Timeout for one member. Each connection takes several round trips through the API server and the member's node. */
 const DISTANCE_MS = 8_000;
 
 export async function openMembers(

@@ -1,22 +1,25 @@
-/** Finds the pods of the operator that looks after a namespace, as far as the user may see them. */
+/** Finds the pods of the operator that manages a namespace, if the user has permission to list them. */
 import { isKubeError } from '../../operator/kube/errors.ts';
 import { type Pod, podKind } from '../../operator/kube/kinds.ts';
 import type { KubeApi, Stored } from '../../operator/kube/types.ts';
 
-/** The labels that the chart gives the operator's pods, whatever the release is called. */
+/** The labels that the chart sets on the operator's pods, regardless of the release name. */
 const SELECTOR = 'app.kubernetes.io/component=operator,app.kubernetes.io/name=quorate';
 /** The namespace in which the documentation installs the operator. */
 export const USUAL_NAMESPACE = 'quorate-system';
 
 export type OperatorPods = {
   readonly pods: readonly Stored<Pod>[];
-  /** Why no pods were found; null when there are some. */
+  /** Why no pods were found, or null if some were. */
   readonly obstacle: string | null;
-  /** Whether there may be some that this user may not see. */
+  /** Whether a list request was forbidden, so that pods may exist that the user cannot see. */
   readonly isForbidden: boolean;
 };
 
-/** Finds the operator's pods. An operator in the cluster's own namespace looks after that alone, and comes first. */
+/**
+ * Finds the operator's pods. An operator in the cluster's own namespace manages only that namespace, and takes
+ * precedence.
+ */
 export async function findOperatorPods(api: KubeApi, namespace: string): Promise<OperatorPods> {
   let found: readonly Stored<Pod>[] = [];
   let obstacle = 'no operator pod was found';
@@ -36,12 +39,12 @@ export async function findOperatorPods(api: KubeApi, namespace: string): Promise
   return { pods: own.length > 0 ? own : found, obstacle: found.length > 0 ? null : obstacle, isForbidden };
 }
 
-/** The image that the operator gives to clusters which name none; null when its pod does not say. */
+/** The operator's default image for clusters, or null if its pod does not show it. */
 export function imageOf(pod: Stored<Pod> | undefined): string | null {
   return (pod === undefined ? null : flagOf(pod, 'image')) ?? operatorIn(pod)?.image ?? null;
 }
 
-/** The value of a flag that the operator was started with; null where it was not given. */
+/** The value of one of the operator's command-line flags, or null if it is not set. */
 export function flagOf(pod: Stored<Pod>, flag: string): string | null {
   const start = `--${flag}=`;
   return (

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import type { KubeApi } from '../../operator/kube/types.ts';
 import { operatorPresence } from './operator-presence.ts';
 
-/** An API server without pods of an operator, whose Lease is another object each time that it is read. */
+/** An API server with no operator pods, which returns the next Lease in the list on each read. */
 function apiWith(leases: readonly { readonly resourceVersion: string; readonly renewTime: string }[]): KubeApi {
   let reads = 0;
   const list = async ({ plural }: { readonly plural: string }, { namespace }: { readonly namespace?: string }) => {
@@ -17,7 +17,7 @@ function apiWith(leases: readonly { readonly resourceVersion: string; readonly r
 
 const longAgo = '2026-01-02T03:04:05.000000Z';
 
-test('a Lease that is renewed is held, whatever time it tells', async () => {
+test('a Lease that is being renewed counts as held, regardless of its timestamp', async () => {
   const renewed = apiWith([
     { resourceVersion: '1', renewTime: longAgo },
     { resourceVersion: '2', renewTime: longAgo },
@@ -25,7 +25,7 @@ test('a Lease that is renewed is held, whatever time it tells', async () => {
   assert.deepEqual(await operatorPresence(renewed, 'apps', 1), { kind: 'Acts' });
 });
 
-test('a Lease that nobody renews tells that no operator is running', async () => {
+test('a Lease that is not renewed means that no operator is running', async () => {
   const left = await operatorPresence(apiWith([{ resourceVersion: '1', renewTime: longAgo }]), 'apps', 1);
   assert.ok(left.kind === 'Absent');
   assert.match(left.why, /^the Lease quorate-system\/quorate-operator was last renewed \d+d ago$/);

@@ -1,6 +1,6 @@
 /**
- * Whether an operator looks after a namespace. Whoever acts renews a Lease every two seconds: without that, the status
- * of a RaftCluster tells how it was once.
+ * Detects whether an operator manages a namespace. The active operator renews a Lease every two seconds. Without an
+ * active operator, the status of a RaftCluster is stale.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isKubeError } from '../../operator/kube/errors.ts';
@@ -9,16 +9,16 @@ import type { KubeApi, Stored } from '../../operator/kube/types.ts';
 import { formatAge } from '../duration.ts';
 import { findOperatorPods, flagOf, USUAL_NAMESPACE } from './operator-pods.ts';
 
-/** `Absent`: `why` is a sentence's end. `Unknown`: this user may not see it. */
+/** `Absent`: `why` is a clause that completes a sentence. `Unknown`: the user may lack permission to find out. */
 export type OperatorPresence =
   | { readonly kind: 'Acts' | 'Unknown' }
   | { readonly kind: 'Absent'; readonly why: string };
 
-/** A Lease that was renewed so recently is held, whatever little the clocks differ. */
+/** A Lease renewed within this time counts as held, which allows for small clock skew. */
 const RECENT_MS = 30_000;
-/** Two renewals and a bit. */
+/** Slightly more than two renewal intervals. */
 const RENEWAL_MS = 5_000;
-/** The names that the chart and the manifest without Helm give the Lease. */
+/** The Lease names that the chart and the plain manifest use. */
 const USUAL_NAME = /(?:^|-)quorate-operator$/;
 
 export async function operatorPresence(
@@ -39,7 +39,7 @@ export async function operatorPresence(
   const held = leases.filter(({ spec }) => spec?.holderIdentity);
   if (held.some((lease) => Date.now() - renewedAtMs(lease) < RECENT_MS)) return { kind: 'Acts' };
   if (held.length > 0) {
-    // The clock here may be wrong. A Lease that changes is renewed, whatever time it tells.
+    // The local clock may be wrong. A Lease that changes is being renewed, regardless of its timestamp.
     await sleep(renewalMs);
     const versions = new Set(leases.map(({ metadata }) => metadata.resourceVersion));
     if ((await read())?.some(({ metadata }) => !versions.has(metadata.resourceVersion))) return { kind: 'Acts' };
@@ -50,7 +50,7 @@ export async function operatorPresence(
   return { kind: 'Absent', why: `the Lease ${home}/${name} was last renewed ${age} ago` };
 }
 
-/** @returns null where this user may not see them */
+/** @returns null if the user may not read the Leases */
 async function findLeases(
   api: KubeApi,
   namespaces: ReadonlySet<string>,

@@ -1,4 +1,4 @@
-/** Reads the log of a container, line by line, with the time at which the node wrote each. */
+/** Reads a container's log line by line, with the timestamp that the node added to each line. */
 import { KubeError } from '../../operator/kube/errors.ts';
 import { podKind } from '../../operator/kube/kinds.ts';
 import { lines } from '../../operator/kube/lines.ts';
@@ -10,10 +10,10 @@ import type { Kubernetes } from './kubernetes.ts';
 export type LogOptions = {
   readonly container: string;
   readonly follow?: boolean;
-  /** Whether to read the log of the container before its last restart. */
+  /** Whether to read the log of the previous container instance. */
   readonly previous?: boolean;
   readonly sinceSeconds?: number | undefined;
-  /** The time to begin at, in RFC 3339; all lines of that second come. */
+  /** The start time, in RFC 3339. All lines of that second are included. */
   readonly sinceTime?: string | undefined;
   readonly tailLines?: number | undefined;
 };
@@ -36,14 +36,14 @@ export async function* podLog(
     path: `${objectPath(podKind, pod, 'log')}?${query}`,
     lasting: true,
   };
-  // The signal ends the connection even when the caller just leaves its loop.
+  // The signal closes the connection even if the caller simply breaks out of its loop.
   const reading = new AbortController();
   const stop = (): void => reading.abort();
   signal.addEventListener('abort', stop);
   if (signal.aborted) stop();
   try {
     const received = readLines(requests, ask, reading.signal);
-    // A log that is followed may be silent for hours, and then not even the head of the answer comes.
+    // A followed log may be silent for hours, and until then not even the response headers arrive.
     if (options.follow === true) yield* received;
     else
       yield* prompt(received, deadlineMs, () =>
@@ -59,7 +59,7 @@ async function* readLines(requests: Requests, ask: Ask, signal: AbortSignal): As
   yield* lines(await requests.stream(ask, signal));
 }
 
-/** Calls `giveUp` when an item takes too long to come. The time that the reader takes does not count. */
+/** Calls `giveUp` if the next item takes too long to arrive. Time spent in the consumer does not count. */
 async function* prompt<T>(
   items: AsyncGenerator<T, void, undefined>,
   deadlineMs: number,

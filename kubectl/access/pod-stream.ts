@@ -1,7 +1,7 @@
 /**
- * A TCP connection to a port of a pod, through the API server: what `kubectl port-forward` does, without a port on the
- * user's machine that others there could use. One WebSocket a connection (subprotocol v4.channel.k8s.io): the first byte of
- * each message is its channel, 0 for the data and 1 for the error, and each channel begins with the port's number.
+ * A TCP connection to a pod's port through the API server. It works like `kubectl port-forward`, but opens no local
+ * port that other users of the machine could use. Each connection is one WebSocket (subprotocol v4.channel.k8s.io). The
+ * first byte of each message is its channel, 0 for data and 1 for errors, and each channel starts with the port number.
  */
 import type { IncomingMessage } from 'node:http';
 import { Duplex } from 'node:stream';
@@ -16,7 +16,10 @@ const DATA = 0;
 const ERROR = 1;
 const PORT_BYTES = 2;
 
-/** Resolves when the API server has agreed; whether the port answers shows on the stream. @throws KubeError */
+/**
+ * Resolves when the API server accepts the connection. If the port is unreachable, the stream fails later.
+ * @throws KubeError
+ */
 export async function openPodStream(
   server: ApiServer,
   pod: ObjectName,
@@ -27,7 +30,7 @@ export async function openPodStream(
   try {
     return await connect(server, pod, port, handshakeTimeoutMs, false, description);
   } catch (error) {
-    // The token was probably renewed, so the request is repeated; nothing has been sent to the pod yet.
+    // The token was probably rotated. Retrying is safe because nothing has been sent to the pod yet.
     if (!isKubeError(error, 'Unauthorized')) throw error;
     return connect(server, pod, port, handshakeTimeoutMs, true, description);
   }
@@ -50,14 +53,14 @@ async function connect(
     perMessageDeflate: false,
   });
   return new Promise((resolve, reject) => {
-    // The stream takes over at once, because the first bytes come right behind the handshake.
+    // Create the stream immediately, because the first bytes directly follow the handshake.
     socket.once('open', () => resolve(new PodStream(socket, description)));
     socket.once('error', (error) => {
       reject(new KubeError('Unreachable', `${description}: ${error.message || String(error)}`, { cause: error }));
     });
     socket.once('unexpected-response', (request, response: IncomingMessage) => {
-      // Once the answer is read, the request has let go of its connection, which the API server keeps for a minute and
-      // more: whoever waits for this process would wait for that.
+      // After the response is read, the request releases its connection, which the API server keeps open for a minute
+      // or more. That would delay the exit of this process.
       const connection = request.socket;
       void refusalOf(response, description).then((error) => {
         reject(error);
@@ -72,7 +75,7 @@ async function refusalOf(response: IncomingMessage, request: string): Promise<Ku
   try {
     for await (const chunk of response) chunks.push(chunk as Buffer);
   } catch {
-    // The body could not be read: the status alone says enough.
+    // The body could not be read; the status code is sufficient.
   }
   const body = Buffer.concat(chunks).toString('utf8');
   return errorFromRefusal({ httpStatus: response.statusCode ?? 500, body, retryAfter: undefined, request });
@@ -81,7 +84,7 @@ async function refusalOf(response: IncomingMessage, request: string): Promise<Ku
 class PodStream extends Duplex {
   readonly #socket: WebSocket;
   readonly #description: string;
-  /** How many bytes of the port's number each channel has still to bring. */
+  /** The number of port-number bytes still to skip on each channel. */
   readonly #ahead = [PORT_BYTES, PORT_BYTES];
   #problem = '';
 
@@ -102,7 +105,7 @@ class PodStream extends Duplex {
     this.#socket.send(Buffer.concat([Buffer.of(DATA), chunk]), (error) => done(error));
   }
 
-  /** Ends nothing: the protocol cannot end one direction alone, and HTTP does not need that. */
+  /** Does nothing: the protocol has no half-close, and HTTP does not need it. */
   override _final(done: () => void): void {
     done();
   }

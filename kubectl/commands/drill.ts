@@ -75,7 +75,7 @@ async function refuseUnlessWell(kubernetes: Kubernetes, cluster: RaftCluster, { 
   if (obstacles.length > 0) throw new UserError(`cannot start a drill on ${name}: ${obstacles.join('; ')}`);
 }
 
-/** Asks the leader whether authentication is on; undefined if it does not respond. */
+/** Asks the leader whether authentication is enabled. Returns undefined if it does not respond. */
 async function isAuthEnabled(kubernetes: Kubernetes, cluster: RaftCluster): Promise<boolean | undefined> {
   const { leader } = cluster.status;
   if (leader === undefined) return undefined;
@@ -109,7 +109,7 @@ function carryOut(
   });
 }
 
-/** Whether it was handed over: on a busy machine the next leader may not take it in time. */
+/** Returns whether the transfer succeeded. On a busy machine, the new leader may not take over in time. */
 async function transferLeader(kubernetes: Kubernetes, cluster: RaftCluster): Promise<boolean> {
   try {
     await withClient(kubernetes, cluster, (client) => client.transferLeader());

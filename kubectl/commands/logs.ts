@@ -120,7 +120,7 @@ async function showAsWritten(reading: Reading, find: () => Promise<Pods>): Promi
   );
 }
 
-/** @param onRefused called in place of an exception, so that the other logs go on */
+/** @param onRefused called instead of throwing, so that the other logs continue */
 async function* readable(
   { kubernetes, key, options, signal }: Reading,
   pod: Stored<Pod>,
@@ -147,7 +147,7 @@ async function* readable(
   }
 }
 
-/** The container whose log counts: that of the member, of a command such as a backup, or of the operator. */
+/** The container whose log is shown: that of the member, of a command such as a backup, or of the operator. */
 function containerOf({ metadata }: Stored<Pod>): string {
   if (metadata.labels?.[labels.cluster] === undefined) return 'operator';
   return metadata.labels[labels.task] === undefined ? memberContainer : commandContainer;

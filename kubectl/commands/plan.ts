@@ -19,7 +19,7 @@ import { clusterLines } from '../status/cluster-lines.ts';
 
 type Options = CommonOptions & { replicas?: number; readReplicas?: number; image?: string; filename?: string };
 
-/** The RaftCluster as it is stored, and as it would be; both are the same where nothing is to be changed. */
+/** The RaftCluster as stored and as it would be after the change. Both are the same if no change is requested. */
 type Change = { readonly current: Stored<RaftClusterObject> | null; readonly wanted: Stored<RaftClusterObject> };
 
 export function define(command: Command): void {
@@ -58,7 +58,7 @@ async function plan(name: string | undefined, options: Options): Promise<void> {
         operatorPresence(kubernetes.api, cluster.metadata.namespace),
       ]);
       const obstacles = access.obstacles();
-      // Without all members' answers the decision would be made on less than the operator knows.
+      // Without responses from all members, the plan would be based on less information than the operator has.
       if (obstacles.length > 0) throw new UserError(`cannot compute the plan: ${obstacles.join('; ')}`);
       show(cluster.metadata.name, forecast(observed, templateHashes), operator, options);
     } finally {
@@ -66,7 +66,7 @@ async function plan(name: string | undefined, options: Options): Promise<void> {
     }
   } catch (error) {
     if (!(error instanceof UserError || isKubeError(error, 'Forbidden')) || !isAsIs(options)) throw error;
-    // The plan that the operator has last written into the status is shown, because reading it needs fewer rights.
+    // Fall back to the plan that the operator last wrote to the status, which requires fewer permissions to read.
     const cluster = await chooseCluster(kubernetes, name);
     warn([(error as Error).message, 'showing the status that the operator last reported']);
     printLines(clusterLines(cluster, Date.now()));

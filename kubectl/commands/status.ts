@@ -49,7 +49,7 @@ async function status(name: string | undefined, options: Options): Promise<void>
   }
 }
 
-/** Whether an operator looks after each of the namespaces that have clusters. */
+/** Whether an operator manages each namespace that has clusters. */
 async function presences(
   { api }: Kubernetes,
   clusters: readonly RaftCluster[],
@@ -81,7 +81,7 @@ async function details(kubernetes: Kubernetes, name: string | undefined, { outpu
   ]);
   const nowMs = Date.now();
   const isAnyAnswer = obstacles.length === 0 || [...reports.values()].some(({ kind }) => kind === 'Answered');
-  // A status that nobody keeps tells how it was once; what members say counts, as far as they can be asked.
+  // Without an operator the status is stale, so prefer the members' own reports if any are available.
   const isStatusOld = operator.kind === 'Absent' && isAnyAnswer;
   const views = memberViews(cluster.status.members ?? [], reports, nowMs, isStatusOld);
   const outside = outsideViews(cluster.metadata.name, reports);

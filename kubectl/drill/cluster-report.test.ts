@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { drillCluster } from './cluster-report.ts';
 import { FakeKubernetes } from './testing/fake-kubernetes.ts';
 
-test('a fault that the API server refuses ends the drill with a report', async () => {
+test('a fault that the API server rejects ends the drill with a report', async () => {
   const model = new FakeKubernetes({ endAt: 9, evictionFailures: ['Forbidden'] });
   const report = await drillCluster({
     kubernetes: model.access,

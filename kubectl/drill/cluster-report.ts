@@ -1,4 +1,4 @@
-/** The report of a drill on a RaftCluster: what one can hand in, however the drill has ended. */
+/** The report of a drill on a RaftCluster. It is produced regardless of how the drill ends. */
 import type { Report } from '../../cli/drill/events.ts';
 import { UserError } from '../../cli/user-error.ts';
 import { QuorateError } from '../../client/errors.ts';
@@ -8,19 +8,19 @@ import type { FaultResult } from './inject-faults.ts';
 
 export type ClusterReport = {
   readonly verdict: Report['verdict'];
-  /** What was found first; absent after a drill that has passed. */
+  /** The first problem found. Absent if the drill passed. */
   readonly why?: string;
   readonly namespace: string;
   readonly name: string;
   readonly image: string | undefined;
-  /** The revision that the newest backup was restored to; absent for a cluster without backups. */
+  /** The revision to which the latest backup was restored. Absent for a cluster without backups. */
   readonly restored_revision?: number;
   readonly faults: readonly FaultResult[];
-  /** Absent where the writers have not come to their end. */
+  /** Absent if the writers did not finish. */
   readonly writers?: Report;
 };
 
-/** @throws AbortError when it was interrupted before there was anything to report */
+/** @throws AbortError if interrupted before there is anything to report */
 export async function drillCluster(options: DrillInJob): Promise<ClusterReport> {
   const { metadata, status } = options.cluster;
   const { namespace, name } = metadata;

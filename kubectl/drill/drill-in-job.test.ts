@@ -27,7 +27,7 @@ function begin(
   return { model, drilling };
 }
 
-test('one fault after the other, each with its own gap, and the Job is deleted', async () => {
+test('a drill injects faults in sequence, records a gap for each, and deletes the Job', async () => {
   const result: FaultResult[] = [];
   const { model, drilling } = begin({ endAt: 5 }, undefined, (one) => result.push(one));
   assert.equal((await drilling).verdict, 'PASSED');
@@ -39,14 +39,14 @@ test('one fault after the other, each with its own gap, and the Job is deleted',
   assert.equal(model.jobs, 0);
 });
 
-test('no fault comes once the writers have found something', async () => {
+test('no fault is injected after the writers find a problem', async () => {
   const { model, drilling } = begin({ endAt: 2, why: 'a write is lost' });
   assert.equal((await drilling).why, 'a write is lost');
   assert.deepEqual(model.actions, ['transfer', 'evict db-2']);
   assert.equal(model.jobs, 0);
 });
 
-test('whoever interrupts it gets the report of what was done until then, and leaves nothing behind', async () => {
+test('an interrupted drill reports its results so far and cleans up', async () => {
   const interrupted = new AbortController();
   const { model, drilling } = begin({ endAt: 9 }, interrupted.signal, () => interrupted.abort());
   assert.equal((await drilling).verdict, 'PASSED');
@@ -54,31 +54,31 @@ test('whoever interrupts it gets the report of what was done until then, and lea
   assert.equal(model.jobs, 0);
 });
 
-test('interrupted before the writers have begun, it has nothing to report', async () => {
+test('a drill that is interrupted before the writers start has no report', async () => {
   const { model, drilling } = begin({ endAt: 9 }, AbortSignal.abort());
   await assert.rejects(drilling, { name: 'AbortError' });
   assert.deepEqual([model.actions, model.jobs], [[], 0]);
 });
 
-test('an API server that is away while a fault is inflicted is asked again, and no fault is done twice', async () => {
+test('fault injection retries while the API server is unavailable, and injects no fault twice', async () => {
   const { model, drilling } = begin({ endAt: 3, evictionFailures: ['Unreachable', 'Timeout'] });
   assert.equal((await drilling).verdict, 'PASSED');
   assert.deepEqual(model.actions, ['transfer', 'evict db-2', 'delete db-0']);
 });
 
-test('writers that are killed have no report, and that is told', async () => {
+test('a drill says that there is no report if the writers are killed', async () => {
   const { model, drilling } = begin({ endAt: 1, isKilled: true });
   await assert.rejects(drilling, /^UserError: the workload produced no report: its pod was terminated or deleted$/);
   assert.equal(model.jobs, 0);
 });
 
-test('nothing is broken where the latest backup cannot be restored', async () => {
+test('no fault is injected if the latest backup cannot be restored', async () => {
   const { model, drilling } = begin({ endAt: 9, restoreFailure: 'quorate: there are no backups in /data' });
   await assert.rejects(drilling, /^UserError: the latest backup cannot be restored: there are no backups in \/data$/);
   assert.deepEqual([model.actions, model.jobs], [[], 0]);
 });
 
-test('a fault that does not heal ends it, and the pod is named', async (t) => {
+test('a drill fails and names the pod if the cluster does not recover from a fault', async (t) => {
   const model = new FakeKubernetes({ endAt: 9, heals: false });
   const workload = new WorkloadProgress();
   const writing = setInterval(() => workload.writes++, 1);
@@ -108,7 +108,7 @@ test('a fault that does not heal ends it, and the pod is named', async (t) => {
   assert.deepEqual(model.actions, ['transfer', 'evict db-2']);
 });
 
-test('a pod that a quota refuses ends the drill at once, with the message of the quota', async () => {
+test('a drill fails immediately with the quota message if a quota rejects its pod', async () => {
   const podRefusal = 'Error creating: pods "db-drill" is forbidden: exceeded quota: team, requested: limits.memory=1Gi';
   const { model, drilling } = begin({ endAt: 9, podRefusal });
   await assert.rejects(drilling, (error: Error) => error.name === 'UserError' && error.message.endsWith(podRefusal));

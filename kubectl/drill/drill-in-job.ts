@@ -1,4 +1,7 @@
-/** Runs a drill on a RaftCluster: writers in a Job, and faults from here. However it ends, the Job is deleted. */
+/**
+ * Runs a drill on a RaftCluster: the writers run in a Job, and this process injects the faults. The Job is always
+ * deleted at the end.
+ */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Report } from '../../cli/drill/events.ts';
 import { UserError } from '../../cli/user-error.ts';
@@ -19,20 +22,20 @@ export type DrillInJob = {
   readonly request: Omit<DrillRequest, 'name'>;
   readonly transferLeader: Target['transferLeader'];
   readonly signal: AbortSignal;
-  /** Told which revision the newest backup had, once it was restored. */
+  /** Called with the revision of the latest backup after it has been restored. */
   readonly onRestored: (revision: number) => void;
   readonly onFaultResult: (result: FaultResult) => void;
-  /** How often it looks for what it waits for. */
+  /** The polling interval. */
   readonly lookEveryMs?: number;
 };
 
-/** How long the writers may take to prove what they have written, once they were told to end. */
+/** How long the writers may take to verify their writes after they are told to stop. */
 const FINAL_REPORT_MS = 60_000;
 
 /**
- * Resolves with what the writers report, which they do when interrupted, too.
- *
- * @throws UserError when something did not begin, or does not heal; KubeError; AbortError when interrupted before they began
+ * Resolves with the writers' report, which they also produce when interrupted.
+ * @throws UserError if the drill cannot start or the cluster does not recover; KubeError; AbortError if interrupted
+ * before the writers start
  */
 export async function drillInJob(options: DrillInJob): Promise<Report> {
   const { kubernetes, cluster, request, lookEveryMs = 1_000 } = options;
@@ -43,7 +46,7 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
   const wanted = drillJob(cluster, image, { ...request, name: `${name}-drill-${Date.now().toString(36)}` });
   const { metadata: job } = await api.create(jobKind, wanted);
   const removeJob = () => api.delete(jobKind, { namespace, name: job.name }, { uid: job.uid });
-  // Whatever is still under way when one of the parts has failed ends with it: no fault may come after that.
+  // If one part fails, abort the others, so that no further fault is injected.
   const end = new AbortController();
   const signal = AbortSignal.any([options.signal, end.signal]);
   try {
@@ -54,7 +57,7 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
       try {
         for await (const line of linesOf(kubernetes, pod, lookEveryMs, end.signal)) workload.hear(line);
       } catch (error) {
-        // A pod that is deleted may take its log with it, once that has told all.
+        // The log of a deleted pod can disappear, which is harmless once the report has been read.
         if (workload.report === null) throw error;
       }
       workload.isOver = true;
@@ -64,7 +67,7 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
         await breakOnceBegun({ ...options, lookEveryMs, signal }, workload);
       } catch (error) {
         if (!options.signal.aborted || !workload.hasBegun) throw error;
-        // Their pod goes with the Job. It is told to end first, as by Ctrl-C.
+        // Deleting the Job deletes the writers' pod, which first receives a signal that stops it like Ctrl-C.
         await removeJob();
         const deadline = AbortSignal.any([end.signal, AbortSignal.timeout(FINAL_REPORT_MS)]);
         await untilOver(workload, lookEveryMs, deadline).catch(() => {
@@ -78,7 +81,7 @@ export async function drillInJob(options: DrillInJob): Promise<Report> {
     return workload.report;
   } finally {
     end.abort();
-    // What the drill has shown counts more than a Job that ends by itself.
+    // Only warn: the drill's result matters more than a leftover Job, which finishes on its own.
     await removeJob().catch((error: Error) =>
       warn([`could not delete Job ${job.name}, which runs until it finishes: ${error.message}`]),
     );
@@ -115,6 +118,6 @@ async function breakOnceBegun(
     forMs: request.forMs,
     onFaultResult,
   });
-  // The signal counts until the writers are done, though no fault may come any more.
+  // Keep honoring the signal until the writers finish, although no more faults are injected.
   await untilOver(workload, lookEveryMs, signal);
 }

@@ -1,4 +1,4 @@
-/** The faults of a drill, in their order: what a user of kubectl may do to a cluster on any day. */
+/** The faults of a drill, in order. Each is a routine operation that a kubectl user might perform. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UserError } from '../../cli/user-error.ts';
 import { podSelector } from '../../operator/api/names.ts';
@@ -15,19 +15,22 @@ export type Target = {
   readonly api: KubeApi;
   readonly namespace: string;
   readonly name: string;
-  /** Resolves with whether leadership was handed over: on a busy machine the next leader may not take it in time. */
+  /** Resolves with whether the transfer succeeded. On a busy machine, the new leader may not take over in time. */
   readonly transferLeader: () => Promise<boolean>;
-  /** Ends the attempt to inflict a fault. */
+  /** Aborts the attempt to inject a fault. */
   readonly signal: AbortSignal;
-  /** How often what was refused is tried, and what is not healed looked at. */
+  /** The interval for retrying rejected requests and for polling for recovery. */
   readonly lookEveryMs: number;
 };
 
 export type Fault = {
   readonly name: string;
-  /** How long it takes until all is well again, as long as that is not known: none begins that would outlast the writers. */
+  /**
+   * The estimated recovery time, used until one has been measured. A fault is not started if it would outlast the
+   * writers.
+   */
   readonly usuallyMs: (voters: number) => number;
-  /** Does it, and answers with the pods in whose places others must come. */
+  /** Injects the fault and returns the pods that must be replaced. */
   readonly inflict: (target: Target) => Promise<readonly Stored<Pod>[]>;
 };
 
@@ -77,8 +80,8 @@ export const faults: readonly Fault[] = [
 ];
 
 /**
- * Tries until something comes of it. What is refused may be possible a moment later, since the disruption budget is counted anew after
- * a fault, and an API server may be away for as long.
+ * Retries until the action succeeds. A rejected request may succeed a moment later, because the disruption budget is
+ * recalculated after a fault, and the API server may be briefly unavailable.
  */
 async function insist<T>({ signal, lookEveryMs }: Target, action: () => Promise<T | false>): Promise<T> {
   for (;;) {
@@ -88,12 +91,15 @@ async function insist<T>({ signal, lookEveryMs }: Target, action: () => Promise<
   }
 }
 
-/** Another pod is in this one's place: an attempt whose answer was lost was carried out. */
+/** A conflict means that the pod was already replaced: an earlier attempt succeeded, but its response was lost. */
 function ifReplaced(error: unknown): undefined {
   if (!isKubeError(error, 'Conflict')) throw error;
 }
 
-/** What is not as it was before a fault; null when all is. @param replaced the pods whose places it has emptied */
+/**
+ * Describes what has not yet recovered from a fault, or returns null if everything has.
+ * @param replaced the pods that the fault removed
+ */
 export async function unhealed(target: Target, replaced: readonly Stored<Pod>[]): Promise<string | null> {
   const present = new Map((await votersOf(target)).map((pod) => [pod.metadata.name, podView(pod, 'NotKnown')]));
   for (const { metadata } of replaced) {
@@ -103,7 +109,7 @@ export async function unhealed(target: Target, replaced: readonly Stored<Pod>[])
   return whyNotSteady(await readTarget(target));
 }
 
-/** The pods of the voters, of which there are three at least. */
+/** The voters' pods, with the leader first. There are at least three. */
 async function leaderFirst(target: Target): Promise<readonly Stored<Pod>[]> {
   const { leader } = (await readTarget(target)).status;
   const isLeader = ({ metadata }: Stored<Pod>): boolean => metadata.name === leader;

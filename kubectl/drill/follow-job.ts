@@ -1,4 +1,4 @@
-/** Waits for the pod of a Job, and reads what its containers write. */
+/** Waits for the pod of a Job and reads the output of its containers. */
 
 import { setTimeout as sleep } from 'node:timers/promises';
 import { UserError } from '../../cli/user-error.ts';
@@ -11,11 +11,11 @@ import { podLog } from '../access/pod-logs.ts';
 import { parseLogLine } from '../logs/log-line.ts';
 import { ignoreTransient } from './transient-errors.ts';
 
-/** An image may have to be pulled, and a node to be found. */
+/** Allows time for scheduling the pod and pulling its image. */
 const TIMEOUT_MS = 120_000;
 const ON_ITS_WAY: ReadonlySet<string> = new Set(['PodInitializing', 'ContainerCreating']);
 
-/** Resolves once the command of the pod has begun, or never will. @throws UserError when its pod does not start */
+/** Resolves once the pod's command has started or can no longer start. @throws UserError if the pod does not start */
 export async function startedPod(
   api: KubeApi,
   job: ObjectName & { readonly uid: string },
@@ -35,7 +35,7 @@ export async function startedPod(
   }
 }
 
-/** Only the Job's events show that a quota, a LimitRange or an admission policy has refused its pod. */
+/** Only the Job's events show that a quota, a LimitRange or an admission policy rejected its pod. */
 async function throwIfRefused(
   api: KubeApi,
   { namespace, name, uid }: ObjectName & { readonly uid: string },
@@ -46,8 +46,8 @@ async function throwIfRefused(
 }
 
 /**
- * The lines of the command until it has ended. A connection that breaks off costs nothing: the log is read anew, and what was
- * read before is passed over.
+ * Yields the command's log lines until it exits. If the connection breaks, the log is read again and lines already seen
+ * are skipped.
  */
 export async function* linesOf(
   kubernetes: Kubernetes,
@@ -76,7 +76,7 @@ export async function* linesOf(
   }
 }
 
-/** The last line of an init container that has ended. */
+/** The last log line of a terminated init container. */
 export async function lastLineOf(
   kubernetes: Kubernetes,
   { metadata }: Stored<Pod>,
@@ -90,7 +90,7 @@ export async function lastLineOf(
   return last;
 }
 
-/** Whether the command has ended, or never will begin. The container of a service mesh may keep the pod running after it. */
+/** Whether the command has exited or will never start. A service mesh sidecar may keep the pod running afterward. */
 function hasEnded(pod: Stored<Pod>): boolean {
   const phase = pod.status?.phase;
   return commandState(pod)?.terminated !== undefined || phase === 'Succeeded' || phase === 'Failed';

@@ -1,6 +1,6 @@
 /**
- * Breaks a cluster in one way after the other, again and again while there is time, and waits after each until all is well. So no
- * two faults come together, and none comes once something was found.
+ * Injects the faults in turn, repeating while time remains, and waits for recovery after each. Faults never overlap,
+ * and none is injected after a problem is found.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Gap } from '../../cli/drill/gaps.ts';
@@ -13,9 +13,9 @@ import type { WorkloadProgress } from './workload-progress.ts';
 
 export type FaultResult = {
   readonly fault: string;
-  /** Until all was well again. */
+  /** The time until the cluster had recovered. */
   readonly took_ms: number;
-  /** Null when none was worth telling. */
+  /** Null if no gap was long enough to report. */
   readonly longest_gap: Gap | null;
 };
 
@@ -23,14 +23,14 @@ export type FaultRun = {
   readonly target: Target;
   readonly voters: number;
   readonly workload: WorkloadProgress;
-  /** How long the writers go on. */
+  /** How long the writers run. */
   readonly forMs: number;
   readonly onFaultResult: (result: FaultResult) => void;
-  /** How long a fault may take for each pod. */
+  /** The recovery timeout of a fault, per pod. */
   readonly timeoutPerPodMs?: number;
 };
 
-/** @throws UserError when a fault does not heal */
+/** @throws UserError if the cluster does not recover from a fault */
 export async function injectFaults(run: FaultRun): Promise<void> {
   const { target, voters, workload, forMs, onFaultResult } = run;
   const endMs = performance.now() + forMs;
@@ -42,7 +42,7 @@ export async function injectFaults(run: FaultRun): Promise<void> {
     if (workload.isOver || beganMs + (tookMs.get(fault) ?? fault.usuallyMs(voters)) > endMs) return;
     workload.takeLongestGap();
     await endure(fault, run);
-    // What the writers have found is told by their report; what came of this fault is not known.
+    // The writers' report contains their findings. The outcome of this fault is unknown.
     if (workload.isOver) return;
     const took_ms = Math.round(performance.now() - beganMs);
     tookMs.set(fault, took_ms);
@@ -63,7 +63,7 @@ async function endure(fault: Fault, run: FaultRun): Promise<void> {
       trouble = await troubleNow(target, replaced);
     }
     trouble = 'no writes succeed';
-    // What is told after this belongs to the next fault.
+    // Gaps reported after the next write belong to the next fault.
     for (const { writes } = workload; !workload.isOver && workload.writes === writes; )
       await sleep(lookEveryMs, undefined, { signal });
   } catch (error) {
@@ -72,7 +72,7 @@ async function endure(fault: Fault, run: FaultRun): Promise<void> {
   }
 }
 
-/** An API server that is away for a moment is a trouble like others. */
+/** Treats a briefly unavailable API server as one more reason why the cluster has not recovered yet. */
 async function troubleNow(target: Target, replaced: readonly Stored<Pod>[]): Promise<string | null> {
   try {
     return await unhealed(target, replaced);

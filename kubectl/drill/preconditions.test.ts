@@ -13,14 +13,14 @@ function unrestIn(change: Partial<Observed>): string | null {
   return whyNotSteady({ ...view.cluster, status: statusOf(view, decide(view), view.status) });
 }
 
-test('a drill may begin while an upgrade waits for its maintenance window, and not while more is to be done', () => {
+test('a drill can start while an upgrade waits for its maintenance window, but not while other work is pending', () => {
   assert.equal(unrestIn({}), null);
   assert.equal(unrestIn({ operatorImage: 'quorate:2' }), null);
   const templateHashes = { Voters: 'next', Readers: 'next' };
   assert.match(unrestIn({ operatorImage: 'quorate:2', templateHashes }) ?? '', /^not ready/);
 });
 
-test('a cluster with authentication needs --user-secret, whether the spec or only the leader says so', () => {
+test('a drill requires --user-secret if either the spec or the leader reports that authentication is enabled', () => {
   const [enabled, unset] = [settledOf({ authentication: 'Enabled' }, {}).cluster, settledOf({}, {}).cluster];
   assert.match(loginBlocker(enabled, undefined, undefined) ?? '', /--user-secret/);
   assert.match(loginBlocker(unset, true, undefined) ?? '', /--user-secret/);

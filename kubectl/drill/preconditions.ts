@@ -1,10 +1,10 @@
-/** Says why a drill may not begin on a RaftCluster, and what is not healed yet after a fault. Pure. */
+/** Determines why a drill cannot start on a RaftCluster, and what has not yet recovered after a fault. Pure. */
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { conditionOf } from '../status/cluster-lines.ts';
 
 const FEWEST_VOTERS = 3;
 
-/** What no wait mends: sentences, none where nothing is in the way. */
+/** The blockers that waiting cannot resolve, as messages. Empty if there are none. */
 export function permanentBlockers({ spec }: RaftCluster): readonly string[] {
   const { replicas, paused } = spec;
   return [
@@ -16,8 +16,7 @@ export function permanentBlockers({ spec }: RaftCluster): readonly string[] {
 }
 
 /**
- * Why the drill's clients could not log in; null if they can, or need not.
- *
+ * Why the drill's clients cannot log in, or null if they can or do not need to.
  * @param isAuthEnabled as the leader reports it, since `quorate auth enable` bypasses the spec; undefined if unknown
  */
 export function loginBlocker(
@@ -29,7 +28,7 @@ export function loginBlocker(
   return 'authentication is enabled: pass --user-secret with a Secret that holds the username and password of a user with the root role';
 }
 
-/** What keeps it from being whole and at rest; null when it is. */
+/** Why the cluster is not healthy and steady, or null if it is. */
 export function whyNotSteady(cluster: RaftCluster): string | null {
   const { status, metadata } = cluster;
   if ((status.observedGeneration ?? 0) < metadata.generation)
@@ -42,7 +41,7 @@ export function whyNotSteady(cluster: RaftCluster): string | null {
   return `the operator is busy: ${plan.reason}`;
 }
 
-/** Whether nothing but a maintenance window is waited for, which may be days away. */
+/** Whether the operator is only waiting for a maintenance window, which may be days away. */
 function waitsForWindow(cluster: RaftCluster): boolean {
   const { action, reason, blockers = [] } = cluster.status.plan ?? {};
   const isClosed = conditionOf(cluster, 'MembersUpToDate')?.reason === 'WaitsForWindow';

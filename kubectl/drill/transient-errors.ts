@@ -1,11 +1,11 @@
 import { isKubeError, type KubeError } from '../../operator/kube/errors.ts';
 
-/** Whether an API server that is asked again a moment later may answer. */
+/** Whether a request to the API server may succeed if it is retried shortly. */
 export function isTransient(error: unknown): error is KubeError {
   return isKubeError(error, 'Unreachable', 'Timeout', 'ServerError', 'TooManyRequests');
 }
 
-/** Passes over what may soon be over. */
+/** Ignores a transient error and rethrows any other. */
 export function ignoreTransient(error: unknown): undefined {
   if (!isTransient(error)) throw error;
 }

@@ -1,17 +1,17 @@
-/** What the writers in the Job of a drill have told so far. */
+/** The progress that the writers in a drill's Job have reported so far. */
 
 import type { DrillEvent, Report } from '../../cli/drill/events.ts';
 import type { Gap } from '../../cli/drill/gaps.ts';
 
 export class WorkloadProgress {
   hasBegun = false;
-  /** Whether nothing more will be told. */
+  /** Whether the writers' output has ended. */
   isOver = false;
-  /** How many writes were acknowledged. */
+  /** The number of acknowledged writes. */
   writes = 0;
-  /** Null until the writers have come to their end. */
+  /** Null until the writers finish. */
   report: Report | null = null;
-  /** The last line that was no news: why the program has ended, where it has not come to a report. */
+  /** The last line that was not JSON. It explains why the program exited if there is no report. */
   lastMessage = 'its pod was terminated or deleted';
   #longestGap: Gap | null = null;
 
@@ -34,7 +34,10 @@ export class WorkloadProgress {
     }
   }
 
-  /** The longest gap that was told since the last call. It goes by what was heard, since the clocks here and there may differ. */
+  /**
+   * The longest gap reported since the last call. Gaps are assigned by order of arrival, because the pod's clock may
+   * differ from the local one.
+   */
   takeLongestGap(): Gap | null {
     const gap = this.#longestGap;
     this.#longestGap = null;

@@ -1,11 +1,11 @@
-/** Shows what an act leads to when it succeeds, as the next pass of the operator would see it. Pure. */
+/** Predicts the state after a successful action, as the operator's next reconciliation would observe it. Pure. */
 import type { ApiStatus } from '../../client/types.ts';
 import { finalizer, type RaftClusterStatus } from '../../operator/api/types.ts';
 import { effectOf } from '../../operator/decide/action-effect.ts';
 import type { Action } from '../../operator/decide/types.ts';
 import type { Observed, Slot } from '../../operator/observe/types.ts';
 
-/** The observation after an act; null where nobody can tell what comes of it. */
+/** The observation after an action, or null if its outcome is unpredictable. */
 export function afterAction(now: Observed, action: Action): Observed | null {
   const { cluster, configuration } = now;
   const effect = effectOf(action, cluster.metadata);
@@ -29,7 +29,7 @@ export function afterAction(now: Observed, action: Action): Observed | null {
       const after = effect.after(members, Math.max(...members.map(({ id }) => id)) + 1);
       return { ...now, configuration: { ...configuration, config_index: config_index + 1, members: [...after] } };
     }
-    // `settle` has the member take part as soon as its volume is marked with its id.
+    // `settle` makes the member active as soon as its volume is marked with its ID.
     case 'Joined':
       return now;
     case 'LeaderChanged':
@@ -62,7 +62,7 @@ export function afterAction(now: Observed, action: Action): Observed | null {
   }
 }
 
-/** The slot once its volume has this capacity: the member says that all that is more of it is free. */
+/** The slot after its volume has grown to this capacity. The member reports all added space as free. */
 function withRoom(slot: Slot, capacityBytes: number | null = null): Slot {
   const { volume, report } = slot;
   if (capacityBytes === null || report?.kind !== 'Answered') return slot;
@@ -72,7 +72,7 @@ function withRoom(slot: Slot, capacityBytes: number | null = null): Slot {
   return saying(slot, { disk_free_bytes: free + moreBytes, disk_size_bytes: size + moreBytes });
 }
 
-/** The observation with another leader. `settle` then has the other members follow it. */
+/** The observation with a new leader. `settle` then makes the other members follow it. */
 function ledBy(now: Observed, leader: number): Observed {
   return withSlots(now, (slot) => {
     if (slot.report?.kind !== 'Answered' || slot.report.status.state !== 'Member') return slot;
@@ -82,7 +82,7 @@ function ledBy(now: Observed, leader: number): Observed {
   });
 }
 
-/** The slot whose member says this of itself, if it answers. */
+/** The slot with these fields changed in its member's status, if the member responds. */
 function saying(slot: Slot, fields: Partial<ApiStatus>): Slot {
   const { report } = slot;
   return report?.kind === 'Answered'

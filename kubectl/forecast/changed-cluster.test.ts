@@ -8,7 +8,7 @@ import { readManifest } from './changed-cluster.ts';
 const text =
   'apiVersion: quorate.dev/v1\r\nkind: RaftCluster\r\nmetadata:\r\n  name: db\r\nspec:\r\n  replicas: 3\r\n---\r\n';
 
-test('a manifest is found however it was saved, and beside other objects', async (t) => {
+test('a manifest is read regardless of its encoding and of other objects in the file', async (t) => {
   const directory = await mkdtemp(path.join(os.tmpdir(), 'quorate-manifest-'));
   t.after(() => rm(directory, { recursive: true }));
   const file = path.join(directory, 'db.yaml');

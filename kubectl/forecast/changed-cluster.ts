@@ -1,6 +1,6 @@
 /**
- * Finds out what a RaftCluster would be after a change: the API server tries the change, with its defaults and rules,
- * and keeps nothing.
+ * Determines what a RaftCluster would look like after a change, using a server-side dry run that applies the API
+ * server's defaults and validation rules.
  */
 import { parseAllDocuments } from 'yaml';
 import { readInput } from '../../cli/input.ts';
@@ -19,11 +19,11 @@ export type Manifest = {
   readonly name: string;
   readonly namespace: string | null;
   readonly spec: Fields;
-  /** What else the manifest holds. It should hold nothing else, so the API server is to see it. */
+  /** Any other fields of the manifest. There should be none, so they are passed to the API server for validation. */
   readonly rest: Fields;
 };
 
-/** Reads the one RaftCluster in a file, which may hold other objects beside it. @throws UserError */
+/** Reads the single RaftCluster in a file, which may also contain other objects. @throws UserError */
 export async function readManifest(file: string): Promise<Manifest> {
   const documents = parseAllDocuments(textOf(await readInput(file)));
   const problem = documents.flatMap(({ errors }) => errors)[0];
@@ -47,7 +47,7 @@ export async function readManifest(file: string): Promise<Manifest> {
   return { name: metadata.name, namespace: metadata.namespace ?? null, spec: spec ?? {}, rest };
 }
 
-/** Reads a text as kubectl does: PowerShell writes UTF-16, and says so at its beginning. */
+/** Decodes text like kubectl: PowerShell writes UTF-16 with a byte order mark. */
 function textOf(bytes: Buffer): string {
   const mark = bytes.subarray(0, 2).toString('hex');
   const encoding = mark === 'fffe' ? 'utf-16le' : mark === 'feff' ? 'utf-16be' : 'utf-8';
@@ -58,10 +58,10 @@ function itemsOf(object: Fields | null): readonly (Fields | null)[] {
   return object?.['kind'] === 'List' && Array.isArray(object['items']) ? (object['items'] as Fields[]) : [object];
 }
 
-/** As kubectl asks: a misspelt field is refused. Without this the API server would drop it, and nothing would change. */
+/** Strict validation, as in kubectl, rejects a misspelled field. Otherwise the API server would silently drop it. */
 const TRY = 'dryRun=All&fieldValidation=Strict';
 
-/** @throws KubeError when the API server refuses the change; its words say which field */
+/** @throws KubeError if the API server rejects the change; the message names the field */
 export async function tryChange(
   { requests }: Kubernetes,
   current: Stored<RaftClusterObject>,
@@ -93,8 +93,8 @@ export async function tryCreation(
 }
 
 /**
- * Makes the change here when the API server does not let this user try it. The result has not gone through the API
- * server's rules.
+ * Applies the change locally if the user lacks permission for the dry run. The API server has then not validated the
+ * result.
  */
 async function orLocally(
   tried: Promise<unknown>,
@@ -103,7 +103,7 @@ async function orLocally(
   try {
     return (await tried) as Stored<RaftClusterObject>;
   } catch (error) {
-    // An object that a policy refuses is "forbidden", too, but that is an answer and no missing right.
+    // A rejection by an admission policy is also "forbidden", but that is a real result and not a missing permission.
     if (isKubeError(error, 'Forbidden') && /cannot (?:patch|create) resource/.test(error.message)) return local;
     throw error;
   }

@@ -1,4 +1,4 @@
-/** Describes acts of the operator in the words of those who run the cluster. */
+/** Describes the operator's actions for cluster administrators. */
 import { setName } from '../../operator/api/names.ts';
 import type { Action } from '../../operator/decide/types.ts';
 

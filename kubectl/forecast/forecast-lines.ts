@@ -1,4 +1,4 @@
-/** Writes a forecast as lines: numbered steps, then how it ends. */
+/** Formats a forecast as numbered steps followed by the outcome. */
 import type { Action } from '../../operator/decide/types.ts';
 import { describeAction } from './describe-action.ts';
 import type { Forecast, Step } from './forecast.ts';
@@ -23,8 +23,7 @@ export function forecastLines(cluster: string, { steps, end, plan }: Forecast): 
 }
 
 /**
- * Acts that are shown without a reason: a record in the status says its own, and what is done with every newcomer needs
- * none.
+ * Actions shown without a reason: a status record contains its own, and the routine steps for a new member need none.
  */
 const plain: ReadonlySet<Action['kind']> = new Set(['Record', 'MarkVolume', 'Join']);
 

@@ -16,10 +16,7 @@ import {
 import { type Forecast, forecast } from './forecast.ts';
 import { forecastLines } from './forecast-lines.ts';
 
-/**
- * Hashes of the templates that a spec makes. As with the real builders, another image or restart makes another
- * template.
- */
+/** The template hashes for a spec. As with the real builders, a new image or a restart changes the template. */
 const hashes = ({ status, spec }: Observed['cluster']): Observed['templateHashes'] => {
   const isAsBefore = status.image === 'quorate:1.0.0' && spec.restartedAt === undefined;
   return isAsBefore ? { Voters: 'now', Readers: 'now' } : { Voters: 'next', Readers: 'next' };
@@ -34,11 +31,11 @@ function of(spec: RaftClusterSpecInput, status: RaftClusterStatus = {}, change: 
   return forecast({ ...observed, templateHashes: hashes(observed.cluster) }, hashes);
 }
 
-test('a cluster that is as it shall be has nothing before it', () => {
+test('a cluster that matches its spec needs no steps', () => {
   assert.deepEqual(told(of({ replicas: 3 })), ['Done']);
 });
 
-test('members go on saying that users are needed, also those that restart or are new', () => {
+test('members keep reporting that authentication is enabled, including restarted and new members', () => {
   const slots = ledSlots().map((slot) =>
     slot.report?.kind === 'Answered'
       ? { ...slot, report: { ...slot.report, status: { ...slot.report.status, auth_enabled: true } } }
@@ -50,7 +47,7 @@ test('members go on saying that users are needed, also those that restart or are
   assert.deepEqual(told(of({ ...change, authentication: 'Enabled' }, {}, { slots })), told(of(change, {}, { slots })));
 });
 
-test('from three to five: each newcomer learns before it votes, one after the other', () => {
+test('scaling from three to five adds one member at a time, each as a learner first', () => {
   const newcomer = (ordinal: number) => [
     `AddLearner db-${ordinal}`,
     `MarkVolume data-db-${ordinal}`,
@@ -67,7 +64,7 @@ test('from three to five: each newcomer learns before it votes, one after the ot
   assert.ok(steps.indexOf('Promote db-3') < steps.indexOf('AddLearner db-4'));
 });
 
-test('from three to one: leadership stays, members go before their pods, volumes last', () => {
+test('scaling from three to one keeps the leader, removes members before their pods, and deletes volumes last', () => {
   const steps = told(of({ replicas: 1 }, {}, { configuration: configurationOf(3) }));
   assert.deepEqual(steps, [
     'Record db',
@@ -84,19 +81,19 @@ test('from three to one: leadership stays, members go before their pods, volumes
   ]);
 });
 
-test('the documentation shows what is printed', () => {
+test('the documented output matches the actual output', () => {
   const page = readFileSync(new URL('../../docs/kubernetes/kubectl-plugin.md', import.meta.url), 'utf8');
   const [, shown] = /^\$ kubectl quorate plan db --replicas=1\n([\s\S]*?)^```/m.exec(page) ?? [];
   const lines = forecastLines('db', of({ replicas: 1 }, {}, { configuration: configurationOf(3) }));
   assert.equal(lines.map((line) => `${line}\n`).join(''), shown);
 });
 
-test('a restart takes the followers first, and the leader after it has handed over', () => {
+test('a rolling restart restarts the followers first, and the leader after a leadership transfer', () => {
   const steps = told(of({ restartedAt: '2026-01-02T03:04:05Z' }));
   assert.deepEqual(steps, ['EvictPod db-2', 'EvictPod db-1', 'TransferLeader db-0', 'EvictPod db-0', 'Done']);
 });
 
-test('a cluster that sleeps wakes with those that were there, and then grows', () => {
+test('a hibernated cluster resumes with its previous members before it scales up', () => {
   const members = [0, 1, 2].map((ordinal) => {
     const { name, id, incarnation } = memberOf(ordinal);
     return { name, memberID: String(id), incarnation, role: 'Follower' as const, ready: false };
@@ -116,7 +113,7 @@ test('a cluster that sleeps wakes with those that were there, and then grows', (
   assert.deepEqual(steps.slice(-2), ['Promote db-4', 'Done']);
 });
 
-test('a new cluster forms once all its founders are there, also one that begins with an archive', () => {
+test('a new cluster bootstraps once all initial members are running, including when it restores an archive', () => {
   const restore = { archive: { destination: { volume: { claimName: 'backups' } } } };
   for (const spec of [{ replicas: 3 }, { replicas: 3, bootstrap: { restore } }]) {
     const created = observedOf({
@@ -137,7 +134,7 @@ test('a new cluster forms once all its founders are there, also one that begins 
   }
 });
 
-test('a member that is away is not taken for one that will be back', () => {
+test('an unavailable member is not assumed to come back', () => {
   const away = slotOf(2, { report: { kind: 'Unreachable', error: 'connection refused' } });
   const { slots } = settledOf({}, {});
   const result = of({ restartedAt: '2026-01-02T03:04:05Z' }, {}, { slots: [slots[0]!, slots[1]!, away] });
@@ -145,7 +142,7 @@ test('a member that is away is not taken for one that will be back', () => {
   assert.match(result.plan.reason, /db-2/);
 });
 
-test('volumes that fill up are given more, all of them', () => {
+test('all volumes are expanded when they fill up', () => {
   const slots = ledSlots().map((slot) => {
     assert.ok(slot.report?.kind === 'Answered');
     const disk = { disk_free_bytes: 2 ** 27, disk_size_bytes: 2 ** 30 };
@@ -161,7 +158,7 @@ test('volumes that fill up are given more, all of them', () => {
   ]);
 });
 
-test("the operator's new image is not before a cluster outside its maintenance window, and a setting of yours is", () => {
+test("the operator's new image is not rolled out outside the maintenance window, but a user's change is", () => {
   const maintenance = { windows: [{ start: '0 2 * * 6', durationMinutes: 60 }] };
   const waiting = of({ maintenance }, {}, { operatorImage: 'quorate:2' });
   assert.deepEqual(forecastLines('db', waiting), [

@@ -1,7 +1,6 @@
 /**
- * Tells what the operator would do, one act after the other. It asks the operator's own decision function again after
- * each act, with what that act leads to when all goes well. Where somebody else has to do something first, it ends
- * there and says so.
+ * Predicts the operator's actions. It calls the operator's own decision function repeatedly, assuming each time that
+ * the previous action succeeded. If progress requires outside intervention, the forecast stops there and says so.
  */
 
 import type { RaftCluster } from '../../operator/api/types.ts';
@@ -17,8 +16,8 @@ export type Step = { readonly action: Action; readonly subject: string; readonly
 export type Forecast = {
   readonly steps: readonly Step[];
   /**
-   * How the forecast ends. `Done`: nothing is left to do. `Waits`: the operator can do no more by itself, and `plan`
-   * says what it waits for. `Open`: what comes after the last step depends on how that goes.
+   * How the forecast ends. `Done`: nothing is left to do. `Waits`: the operator cannot proceed on its own, and `plan`
+   * says what it is waiting for. `Open`: further steps depend on the outcome of the last one.
    */
   readonly end: 'Done' | 'Waits' | 'Open';
   readonly plan: Plan;
@@ -26,7 +25,7 @@ export type Forecast = {
 
 export type TemplateHashes = (cluster: RaftCluster) => Observed['templateHashes'];
 
-/** The most steps of a forecast: no change needs so many, so one that gets there goes in circles. */
+/** The maximum number of steps. No change needs this many, so a forecast that reaches it is looping. */
 const MOST_STEPS = 300;
 
 export function forecast(observed: Observed, templateHashes: TemplateHashes): Forecast {
@@ -37,8 +36,8 @@ export function forecast(observed: Observed, templateHashes: TemplateHashes): Fo
     const { action, plan } = decision;
     const next = settle(now, decision);
     if (action === null) {
-      // Without an act time goes on: child objects are written, pods start and members catch up. The next act may wait
-      // for that.
+      // Even without an action, time passes: child objects are written, pods start and members catch up. The next
+      // action may depend on that.
       if (next === now) return { steps, end: plan.action === 'Steady' ? 'Done' : 'Waits', plan };
       now = next;
       continue;

@@ -1,4 +1,4 @@
-/** Observes a RaftCluster once, as a pass of the operator would, with a spec that may be another one. */
+/** Observes a RaftCluster once, as a reconciliation would, optionally with a different spec. */
 import { VERSION } from '../../node/process/version.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import { isKubeError } from '../../operator/kube/errors.ts';
@@ -18,9 +18,9 @@ import type { TemplateHashes } from './forecast.ts';
 export type Observation = { readonly observed: Observed; readonly templateHashes: TemplateHashes };
 
 /**
- * @param current the RaftCluster as it is stored; null for one that does not exist yet
- * @param wanted the RaftCluster with the spec to be looked at
- * @throws KubeError, also when the user may not read what is needed
+ * @param current the stored RaftCluster, or null if it does not exist yet
+ * @param wanted the RaftCluster with the spec to evaluate
+ * @throws KubeError, including when the user lacks a required read permission
  */
 export async function observeNow(
   kubernetes: Kubernetes,
@@ -40,11 +40,12 @@ export async function observeNow(
   const observed = await observe({ namespace, name }, sourceOf(kubernetes, wanted), {
     clock: { wallMs: Date.now },
     operatorImage,
-    // The operator does not tell its version. Where this plugin's is another, only a change of spec.version is misjudged.
+    // The operator does not publish its version. If the plugin's version differs, only a change of spec.version is
+    // mispredicted.
     operatorVersion: VERSION.quorate,
     templateHashes: ownHashes,
     membersOf: async () => members,
-    // These answers matter only for child objects, which are not made here.
+    // These values only affect child objects, which are not created here.
     monitoring: () => ({
       hasPodMonitors: false,
       hasPrometheusRules: false,
@@ -61,9 +62,9 @@ export async function observeNow(
 }
 
 /**
- * The hashes of the templates as the operator would make them. It may be of another version than this plugin, and make
- * another template of the same spec. So what this plugin would make is only compared with what it would have made
- * before; where that is the same, the operator's own hash stands.
+ * The template hashes as the operator would compute them. The operator's version may differ from the plugin's and
+ * produce a different template from the same spec. The plugin therefore only compares its own templates before and
+ * after the change, and keeps the operator's hash if they are equal.
  */
 function hashesLikeOperators(own: TemplateHashes, current: RaftCluster | null, { sets }: Observed): TemplateHashes {
   if (current === null || current.status.observedGeneration !== current.metadata.generation) return own;

@@ -1,7 +1,7 @@
 /**
- * Tells what comes by itself after a decision, when all goes well: child objects are applied, pods that are asked for
- * start, those that are not stop, and members that are told where they belong take part. What is broken at present
- * stays so. Pure.
+ * Predicts what happens automatically after a decision if nothing fails: child objects are applied, requested pods
+ * start, other pods stop, and members that were told to join become active. Anything that is currently broken stays
+ * broken. Pure.
  */
 import type { ApiCluster, ApiMember, ApiStatus } from '../../client/types.ts';
 import { podHost, podName, ports, type SetName, volumeName } from '../../operator/api/names.ts';
@@ -11,13 +11,13 @@ import type { Decision } from '../../operator/decide/types.ts';
 import type { MemberReport, Observed, PodView, SetView, Slot, VolumeView } from '../../operator/observe/types.ts';
 
 const setNames: readonly SetName[] = ['Voters', 'Readers'];
-/** Times are set back by this much, so that whatever waits for a pod to have been well for a while has waited. */
+/** Timestamps are moved back by this much, so that any minimum time for which a pod must be ready has elapsed. */
 const LONG_AGO_MS = 86_400_000;
 
-/** Where founders fetch what an archive was restored to. */
+/** A placeholder for the URL from which the initial members fetch a restored archive. */
 const RESTORED = 'restored';
 
-/** The observation after all that; the same object when nothing changes by itself. */
+/** The observation once things have settled. Returns the same object if nothing changes. */
 export function settle(before: Observed, decision: Decision): Observed {
   const applied = decision.desired.mayApply && decision.action?.kind !== 'Record' ? apply(before, decision) : before;
   const slots = setNames.flatMap((set) => slotsOf(applied, set));
@@ -55,14 +55,14 @@ function apply(now: Observed, { desired }: Decision): Observed {
     return slot.pod === null || roleLabel === undefined ? slot : { ...slot, pod: { ...slot.pod, roleLabel } };
   });
   const { minAvailable } = desired;
-  // All goes well, so a voter may be evicted as soon as the others are back.
+  // Nothing fails in a forecast, so a voter can be evicted as soon as the others are back.
   const pdb =
     minAvailable === null ? null : { minAvailable, disruptionsAllowed: Math.max(1, now.pdb?.disruptionsAllowed ?? 1) };
   const restorer = archiveToRestore(now.cluster) === null ? null : ({ kind: 'Serving', url: RESTORED } as const);
   return { ...now, slots, pdb, restorer, sets: { Voters: setOf('Voters'), Readers: setOf('Readers') } };
 }
 
-/** The members' places: the ordinals that the StatefulSet asks for, and volumes that earlier members have left. */
+/** The member slots: the ordinals that the StatefulSet requests, plus volumes left by former members. */
 function slotsOf(now: Observed, set: SetName): Slot[] {
   const live = now.sets[set];
   const known = now.slots.filter((slot) => slot.set === set);
@@ -79,14 +79,14 @@ function slotsOf(now: Observed, set: SetName): Slot[] {
   });
 }
 
-/** The pod, ready for long enough for the next act if it is ready at all. */
+/** If the pod is ready, marks it as having been ready long enough for the next action. */
 function rested(pod: PodView, { nowMs }: Observed): PodView {
   return pod.isReady ? { ...pod, readyChangedMs: Math.min(pod.readyChangedMs ?? nowMs, nowMs - LONG_AGO_MS) } : pod;
 }
 
 /**
- * The configuration of a cluster whose members were all stopped. They come back as what they were, which the status and
- * the marks on their volumes tell.
+ * The configuration of a cluster that resumes from hibernation. The members keep their identities, which are recorded
+ * in the status and on their volumes.
  */
 function wokenConfiguration({ cluster }: Observed, slots: readonly Slot[]): ApiCluster | null {
   const { hasFormed, hibernation, clusterID, members = [] } = cluster.status;
@@ -164,7 +164,7 @@ function newVolume({ cluster }: Observed, pod: string): VolumeView {
 function reportOf(now: Observed, slot: Slot): MemberReport | null {
   const { pod, volume, report } = slot;
   if (pod === null || volume === null) return null;
-  // A member that does not answer at present may have a reason that nobody here knows, so it stays silent.
+  // A member that is currently unreachable stays unreachable, because the cause is unknown.
   if (report?.kind === 'Unreachable') return report;
   if (report === null && !pod.uid.startsWith('new ')) return null;
   const said = report?.status;
@@ -201,7 +201,7 @@ function asMember(
   now: Observed,
   cluster_id: string,
 ): ApiStatus {
-  // A member that is told to join has the leader's entries as soon as its volume is marked with its id.
+  // A member that was told to join has the leader's entries as soon as its volume is marked with its ID.
   const isIn =
     said?.state === 'Member' || slot.volume?.memberId === member.id || now.cluster.status.founding !== undefined;
   const { leader, term, lastIndex } = leaderOf(now);
@@ -226,7 +226,10 @@ function anyMemberOf({ slots }: Observed): ApiStatus | undefined {
   return said.find(({ state }) => state === 'Member');
 }
 
-/** What all members of a cluster say alike. Where none runs, a cluster that has formed before is taken to be as its spec says. */
+/**
+ * The status fields that all members share. If no member is running, a bootstrapped cluster is assumed to match its
+ * spec.
+ */
 function storeOf(
   said: ApiStatus | undefined,
   { cluster }: Observed,
@@ -255,14 +258,14 @@ function identityOf(slot: Slot, said: ApiStatus | undefined, incarnation: string
   };
 }
 
-/** How full the disk is, as the member says, if it does. That of a new member has room. */
+/** The disk usage that the member reports, if any. A new member's disk is empty. */
 function diskOf({ volume }: Slot, said: ApiStatus | undefined): Pick<ApiStatus, 'disk_free_bytes' | 'disk_size_bytes'> {
   const bytes = volume?.capacityBytes ?? 0;
   const { disk_free_bytes, disk_size_bytes } = said ?? { disk_free_bytes: bytes, disk_size_bytes: bytes };
   return disk_free_bytes === undefined || disk_size_bytes === undefined ? {} : { disk_free_bytes, disk_size_bytes };
 }
 
-/** The leader as far as it is known; in a cluster that has just formed, or woken, it is the first voter. */
+/** The leader, if known. In a cluster that has just bootstrapped or resumed, it is the first voter. */
 function leaderOf({ slots, configuration }: Observed): { leader: number; term: number; lastIndex: number } {
   const statuses = slots.flatMap(({ report }) => (report?.kind === 'Answered' ? [report.status] : []));
   const leader = statuses.find(({ role, state }) => role === 'Leader' && state === 'Member');
@@ -271,7 +274,7 @@ function leaderOf({ slots, configuration }: Observed): { leader: number; term: n
   return { leader: member_id, term, lastIndex };
 }
 
-/** Adds what the leader says of members that keep up with it; what it says of others stays what it is. */
+/** Adds the leader's view of the members that keep up with it. Its view of the other members is unchanged. */
 function withPeers(now: Observed): readonly Slot[] {
   const statuses = now.slots.flatMap(({ report }) => (report?.kind === 'Answered' ? [report.status] : []));
   const following = statuses.filter(({ state, role }) => state === 'Member' && role !== 'Leader');

@@ -1,6 +1,6 @@
 /**
- * Follows the logs of pods that come and go. Each line is shown soon after it was written, and yet in order: lines that
- * arrive within a moment are sorted first.
+ * Follows the logs of a changing set of pods. Lines are buffered briefly and sorted, so that they appear promptly and
+ * in order.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { KubeError } from '../../operator/kube/errors.ts';
@@ -8,26 +8,26 @@ import { compareTimes, type LogLine } from './log-line.ts';
 
 export type FollowedPod = {
   readonly name: string;
-  /** Names one run of the container: it changes at each restart under the same name. */
+  /** Identifies one container instance. It changes on each restart, while the pod name stays the same. */
   readonly run: string;
-  /** Whether the container runs at present: its log can only then have more lines. */
+  /** Whether the container is running. Only then can its log grow. */
   readonly isRunning: boolean;
 };
 
 export type Followed = {
-  /** The pods that there are at present. */
+  /** Lists the current pods. */
   readonly pods: () => Promise<readonly FollowedPod[]>;
   /**
-   * Reads a pod's log until its container ends, or until the API server loses its node. @param since the time of the last line that was read from this pod;
-   * null for none
+   * Reads a pod's log until its container exits or the API server loses the connection to its node.
+   * @param since the time of the last line read from this pod, or null if there is none
    */
   readonly read: (pod: FollowedPod, since: string | null) => AsyncIterable<LogLine>;
   readonly show: (lines: readonly LogLine[]) => void;
   /** Called once when a log cannot be read, with the reason. */
   readonly refused: (pod: FollowedPod, error: KubeError) => void;
-  /** Called when it cannot be told which pods there are, once until it can. */
+  /** Called when the pods cannot be listed, once per outage. */
   readonly lost: (error: KubeError) => void;
-  /** How long until it looks for pods again. */
+  /** The interval for listing the pods again. */
   readonly resyncMs?: number;
 };
 
@@ -45,8 +45,8 @@ export async function follow(
   const followOne = async (pod: FollowedPod): Promise<void> => {
     const since = lastTimes.get(pod.name) ?? null;
     for await (const line of read(pod, since)) {
-      // Lines that were read before are passed over: the API server counts in whole seconds, and repeats those of the
-      // last one.
+      // Skip lines that were already read: the API server's start time has one-second resolution, so it repeats the
+      // last second.
       if (since !== null && compareTimes(line.time, since) <= 0) continue;
       lastTimes.set(pod.name, line.time);
       waiting.push(line);
@@ -70,14 +70,14 @@ export async function follow(
     if (performance.now() >= nextLookMs) {
       nextLookMs = performance.now() + resyncMs;
       for (const pod of await look()) {
-        // The answer ends as if all were said when the API server loses its connection to the node.
+        // The response ends without an error when the API server loses its connection to the node.
         const isCutOff = pod.isRunning && ended.delete(pod.run);
         if (followed.has(pod.run) && !isCutOff) continue;
         followed.add(pod.run);
         followOne(pod).catch((error: KubeError) => {
           if (signal.aborted) return;
           if (error.code === 'Forbidden') refused(pod, error);
-          // The connection broke off, or the pod's node is away: the log is tried again.
+          // The connection broke or the pod's node is unavailable, so retry the log.
           else followed.delete(pod.run);
         });
       }

@@ -1,15 +1,15 @@
 /**
- * Reads log lines of members and operator: `TIME JSON`, as the API server hands them out. Lines that are no JSON, such
- * as a stack trace, stay as they are. Pure.
+ * Parses member and operator log lines in the form `TIME JSON`, as the API server returns them. Lines that are not
+ * JSON, such as a stack trace, are kept unchanged. Pure.
  */
 
 export type LogLine = {
-  /** The time as the API server has it, RFC 3339 with nanoseconds, by which lines of several pods are put in order. */
+  /** The API server's timestamp, in RFC 3339 with nanoseconds. It orders the lines of different pods. */
   readonly time: string;
   readonly pod: string;
-  /** The line without the time in front. */
+  /** The line without the leading timestamp. */
   readonly text: string;
-  /** The fields of a line that Quorate has written; null for any other. */
+  /** The fields of a line that Quorate wrote, or null for any other line. */
   readonly entry: LogEntry | null;
 };
 
@@ -37,8 +37,8 @@ function parseEntry(text: string): LogEntry | null {
 }
 
 /**
- * Compares two times. RFC 3339 leaves out zeros at the end of a second's fraction, so the texts alone cannot be
- * compared.
+ * Compares two timestamps. Trailing zeros of the fractional seconds are omitted, so a plain string comparison would be
+ * wrong.
  */
 export function compareTimes(a: string, b: string): number {
   const [wholeA, fractionA] = partsOf(a);
@@ -54,22 +54,25 @@ function compare(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
-/** Whether a line concerns a cluster. The operator looks after many: a line that names none concerns all. */
+/**
+ * Whether a line concerns a cluster. The operator manages many clusters, and a line that names none concerns all of
+ * them.
+ */
 export function concerns(line: LogLine, cluster: string): boolean {
   const about = line.entry?.fields['cluster'];
   return about === undefined || about === cluster;
 }
 
 /**
- * A line for people: `2026-01-02 03:04:05.678  db-0  INFO  role_changed  role=Leader term=3`. @param podWidth length of
- * the longest pod's name
+ * Formats a line for display: `2026-01-02 03:04:05.678  db-0  INFO  role_changed  role=Leader term=3`.
+ * @param podWidth the length of the longest pod name
  */
 export function formatLogLine({ time, pod, text, entry }: LogLine, podWidth: number): string {
   const when = `${time.slice(0, 10)} ${time.slice(11, 19)}.${(/\.(\d+)/.exec(time)?.[1] ?? '').padEnd(3, '0').slice(0, 3)}`;
   const start = `${when}  ${pod.padEnd(podWidth)}  `;
   if (entry === null) return `${start}${text}`;
   const { level, event, fields } = entry;
-  // These two fields are on every line, and the name of the pod stands there already.
+  // Omit these two fields: they are on every line, and the pod name is already shown.
   const { member: _member, pass: _pass, ...others } = fields;
   const details = Object.entries(others).map(([name, value]) => `${name}=${valueText(value)}`);
   return [`${start}${level.toUpperCase().padEnd(5)}`, event, ...details].join(' ').trimEnd();

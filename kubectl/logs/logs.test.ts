@@ -5,7 +5,7 @@ import { type FollowedPod, follow } from './follow.ts';
 import { compareTimes, concerns, formatLogLine, type LogLine, parseLogLine } from './log-line.ts';
 import { mergeSorted } from './merge.ts';
 
-test('times are in order whatever zeros they leave out', () => {
+test('timestamps sort correctly regardless of omitted trailing zeros', () => {
   const times = [
     '2026-01-02T03:04:05Z',
     '2026-01-02T03:04:05.000000001Z',
@@ -15,7 +15,7 @@ test('times are in order whatever zeros they leave out', () => {
   assert.deepEqual([...times].reverse().sort(compareTimes), times);
 });
 
-test('a line is shown with its fields, and one that is no JSON as it is', () => {
+test('a JSON line is shown with its fields, and any other line is shown unchanged', () => {
   const ours = parseLogLine(
     'db-0',
     '2026-01-02T03:04:05.6Z {"level":"info","time":"t","member":"db-0","event":"e","to":3,"why":"a b"}',
@@ -27,7 +27,7 @@ test('a line is shown with its fields, and one that is no JSON as it is', () => 
   );
 });
 
-test('of the operator, what is about another cluster is left out', () => {
+test('operator lines about other clusters are omitted', () => {
   const about = (cluster: string): LogLine =>
     parseLogLine('o', `t {"level":"info","event":"act","cluster":"${cluster}"}`);
   assert.ok(concerns(about('apps/db'), 'apps/db') && !concerns(about('apps/db2'), 'apps/db'));
@@ -38,7 +38,7 @@ async function* each<T>(...items: readonly T[]): AsyncGenerator<T> {
   yield* items;
 }
 
-test('streams are merged, and closed when the reader leaves', async () => {
+test('streams are merged, and closed when the reader stops', async () => {
   const merged: number[] = [];
   for await (const item of mergeSorted([each(1, 4), each(2, 3, 5), each<number>()], (a, b) => a - b)) merged.push(item);
   assert.deepEqual(merged, [1, 2, 3, 4, 5]);
@@ -54,7 +54,7 @@ test('streams are merged, and closed when the reader leaves', async () => {
   assert.ok(isClosed);
 });
 
-test('a pod that starts later is followed too, and a line that comes again is shown once', async () => {
+test('a pod that starts later is also followed, and a repeated line is shown once', async () => {
   const ending = new AbortController();
   const shown: string[] = [];
   const runs: readonly FollowedPod[] = [
@@ -83,7 +83,7 @@ test('a pod that starts later is followed too, and a line that comes again is sh
   assert.deepEqual(shown, ['b', 'c', 'd']);
 });
 
-test('a log that ends while its container runs is read on, and one whose container has ended is not', async () => {
+test('a log that ends is reopened only if its container is still running', async () => {
   const ending = new AbortController();
   const shown: string[] = [];
   const reads = { cut: 0, over: 0 };

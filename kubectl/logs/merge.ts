@@ -1,8 +1,8 @@
 /** Merges several sorted streams into one. */
 
 /**
- * Yields the smallest element first; of equal ones, that of the earlier stream. It reads one element ahead of each
- * stream, so that logs of any length take no memory.
+ * Yields the smallest element first; on a tie, the earlier stream wins. It buffers only one element per stream, so
+ * memory use does not depend on the length of the logs.
  */
 export async function* mergeSorted<T>(
   streams: readonly AsyncIterable<T>[],

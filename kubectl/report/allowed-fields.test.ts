@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { allowedFields } from './allowed-fields.ts';
 
-test('a report tells when a cluster may be upgraded and how it is backed up, and none of the user’s own texts', () => {
+test('a report includes maintenance windows and backup settings, but no free-form user input', () => {
   const told = {
     maintenance: { windows: [{ start: '0 2 * * 6', durationMinutes: 60 }] },
     backup: { schedule: '0 * * * *' },

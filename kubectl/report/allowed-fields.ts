@@ -1,14 +1,14 @@
 /**
- * Says which fields of Kubernetes objects a report holds. Fields that are not named here are left out, so that one that
- * nobody thought of, an annotation or a variable of a container, betrays nothing. Pure.
+ * The allowlist of Kubernetes object fields in a report. All other fields are omitted, so that an unforeseen annotation
+ * or environment variable cannot leak a secret. Pure.
  */
 import { annotations, labels } from '../../operator/api/names.ts';
 import type { RaftClusterSpec } from '../../operator/api/types.ts';
 import type { Scrub } from './scrub.ts';
 
 /**
- * Which parts of a value to keep. `true` keeps all of it, with its texts scrubbed, and `false` nothing. An object keeps the fields that it
- * names; in a list it does so for each entry.
+ * The parts of a value to keep. `true` keeps everything, with strings scrubbed, and `false` keeps nothing. An object
+ * keeps the fields that it names, and applies to each element of a list.
  */
 type Allowed = boolean | { readonly [field: string]: Allowed };
 
@@ -29,7 +29,10 @@ const podSpec: Allowed = {
   initContainers: container,
 };
 
-/** Each field of a RaftCluster's spec, so that a new one is not left out unseen. What is left out holds the user's own texts. */
+/**
+ * Lists every field of the RaftCluster spec, so that a new field is not omitted by accident. The omitted fields contain
+ * free-form user input.
+ */
 const clusterSpec: { readonly [Field in keyof RaftClusterSpec]-?: boolean } = {
   ...fieldsOf('replicas', 'readReplicas', 'image', 'imagePullPolicy', 'version', 'progressDeadlineSeconds', 'storage'),
   ...fieldsOf('config', 'resources', 'disruption', 'healing', 'updateStrategy', 'monitoring', 'tls', 'quorumRecovery'),
@@ -96,7 +99,7 @@ function pick(value: unknown, kept: Allowed, scrub: Scrub): unknown {
   return Object.fromEntries(present.map(([name, content, inner]) => [name, pick(content, inner, scrub)]));
 }
 
-/** The value with every text in it scrubbed, however deep it lies. */
+/** Scrubs every string in the value, at any depth. */
 export function scrubbed(value: unknown, scrub: Scrub): unknown {
   if (typeof value === 'string') return scrub(value);
   if (Array.isArray(value)) return value.map((entry) => scrubbed(entry, scrub));

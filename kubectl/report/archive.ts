@@ -1,11 +1,11 @@
-/** Packs files into one .tar.gz: the same files give the same bytes. */
+/** Packs files into a reproducible .tar.gz: the same files produce the same bytes. */
 import { once } from 'node:events';
 import { createGzip } from 'node:zlib';
 import { pack } from 'tar-stream';
 
 export type ReportFile = { readonly path: string; readonly content: string };
 
-/** @param directory the folder in the archive that holds all files, so that unpacking litters nothing */
+/** @param directory the top-level directory in the archive, so that unpacking does not scatter files */
 export async function archive(directory: string, files: readonly ReportFile[], time: Date): Promise<Buffer> {
   const tar = pack();
   const sorted = [...files].sort((a, b) => (a.path < b.path ? -1 : 1));

@@ -1,7 +1,7 @@
 /**
- * Cleans log lines for a report. A line of Quorate never holds a key or a value, except perhaps in the words of an
- * error that nobody has foreseen: so quoted text is taken out of members' messages. Of lines that are not Quorate's,
- * only the place in the code stays. Pure.
+ * Sanitizes log lines for a report. Quorate never logs keys or values, except possibly in the message of an unexpected
+ * error, so quoted text is removed from members' messages. For lines that Quorate did not write, only code locations
+ * are kept. Pure.
  */
 import { parseLogLine } from '../logs/log-line.ts';
 import { scrubbed } from './allowed-fields.ts';
@@ -9,7 +9,7 @@ import { type Scrub, withoutQuotes } from './scrub.ts';
 
 export type LogSource = 'Member' | 'Operator';
 
-/** @param line a line as the API server hands it out: `TIME TEXT` */
+/** @param line a line as the API server returns it: `TIME TEXT` */
 export function cleanLogLine(line: string, source: LogSource, scrub: Scrub): string {
   const { time, text, entry } = parseLogLine('', line);
   if (entry === null) return `${time} ${foreignText(text)}`;

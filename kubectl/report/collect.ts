@@ -1,4 +1,4 @@
-/** Gathers the parts of a report. A part that cannot be had is noted, and keeps no other part out. */
+/** Collects the parts of a report. A part that cannot be read is recorded as missing and does not affect the others. */
 import { labels, memberContainer } from '../../operator/api/names.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import {
@@ -36,7 +36,7 @@ export type Collecting = {
   readonly kubernetes: Kubernetes;
   readonly cluster: RaftCluster;
   readonly access: MemberAccess;
-  /** How many of the last lines of each log to take. */
+  /** The number of recent lines to include from each log. */
   readonly tailLines: number;
   readonly signal: AbortSignal;
 };
@@ -136,8 +136,8 @@ async function readObjects({ api }: Kubernetes, cluster: RaftCluster, note: Note
 }
 
 /**
- * Whether an object belongs to the cluster: the RaftCluster itself, its pods, volumes and whatever else begins with its
- * name.
+ * Whether an object belongs to the cluster: the RaftCluster itself, its pods and volumes, and anything else prefixed
+ * with its name.
  */
 function isOfCluster(object: string, cluster: string): boolean {
   const own = object.replace(/^data-/, '');

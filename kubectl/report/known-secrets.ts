@@ -1,14 +1,14 @@
-/** Finds texts in objects that may be secrets, so that a report can leave them out wherever else they appear. Pure. */
+/** Finds possible secrets in objects, so that a report can redact them wherever else they appear. Pure. */
 
-/** Variables whose values are no secrets: a report without them would be of no use. */
+/** Environment variables whose values are not secret, and which a useful report needs. */
 const PLAIN_VARIABLES: ReadonlySet<string> = new Set(['POD_NAME', 'POD_NAMESPACE', 'MALLOC_ARENA_MAX']);
 
-/** Fields whose texts users write freely, and that reach a container or another program. */
+/** Fields with free-form user input that is passed to a container or another program. */
 const FREE_FIELDS: ReadonlySet<string> = new Set(['args', 'command', 'data', 'stringData']);
 
 /**
- * Texts that may be secrets: values of environment variables, arguments and annotations, and parts of URLs, however
- * deep in the object.
+ * Returns possible secrets at any depth of the object: environment variable values, arguments, annotations and parts of
+ * URLs.
  */
 export function secretsIn(object: unknown): string[] {
   if (Array.isArray(object)) return object.flatMap(secretsIn);
@@ -23,8 +23,8 @@ export function secretsIn(object: unknown): string[] {
 }
 
 /**
- * The value of an annotation that may be a secret. Annotations of Kubernetes and its tools hold names and times; the
- * one that holds a whole object matches nothing anyway.
+ * The value of an annotation, if it may be a secret. Annotations of Kubernetes and its tools contain names and times,
+ * and the one that contains a whole object would never match anyway.
  */
 function valueOfAnnotation([name, value]: readonly [string, unknown]): string[] {
   const isPlain = /(?:^|\.)(?:kubernetes\.io|k8s\.io|quorate\.dev|argoproj\.io|helm\.sh)\//.test(name);
@@ -36,7 +36,7 @@ function valueOfVariable(variable: { readonly name?: string; readonly value?: st
   return value === undefined || PLAIN_VARIABLES.has(name) ? [] : [value];
 }
 
-/** The value in `--flag=value`, if it may be a secret: a number, a size, a path or an address is none. */
+/** The value in `--flag=value`, if it may be a secret. Numbers, sizes, paths and addresses are not secrets. */
 function valueOfArgument(argument: string): string[] {
   const value = argument.replace(/^--?[\w-]+=/, '');
   const isPlain = /^(?:--?[\w-]+|[\d.]+\w{0,3}|\/[\w./-]*|\$\(\w+\).*|\[::\]:\d+|[a-z]+)$/.test(value);

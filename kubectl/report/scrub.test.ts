@@ -7,13 +7,13 @@ import { REMOVED, scrubber } from './scrub.ts';
 
 const nothingKnown = scrubber([]);
 
-test('what is known to be secret goes wherever it stands, and short texts are no secrets', () => {
+test('known secrets are redacted everywhere, but short strings are not', () => {
   const scrub = scrubber(['hunter2hunter2', 'line one\nline two', 'on']);
   assert.equal(scrub('login hunter2hunter2 failed on db-0'), `login ${REMOVED} failed on db-0`);
   assert.equal(scrub('line two of it'), `${REMOVED} of it`);
 });
 
-test('what looks like a secret goes, known or not', () => {
+test('text that looks like a secret is redacted even if it is not a known secret', () => {
   const cases = {
     'GET https://me:secret@backups.example/db/x?sig=abc failed': 'GET https://backups.example failed',
     'http://db-0.db-peers.apps.svc:2379: connection refused': 'http://db-0.db-peers.apps.svc:2379: connection refused',
@@ -26,7 +26,7 @@ test('what looks like a secret goes, known or not', () => {
   for (const [text, clean] of Object.entries(cases)) assert.equal(nothingKnown(text), clean);
 });
 
-test('of an object, only fields that are named stay', () => {
+test('only the allowed fields of an object are kept', () => {
   const pod = {
     metadata: { name: 'db-0', annotations: { 'example.com/x': 'annotated' }, managedFields: [{}] },
     spec: {
@@ -43,7 +43,7 @@ test('of an object, only fields that are named stay', () => {
   assert.throws(() => allowedFields('Secret', {}, nothingKnown), /what a report holds of a Secret is not said/);
 });
 
-test('secrets are looked for where users write freely, and names of ours are none', () => {
+test("secrets are collected from free-form fields, excluding Quorate's own names", () => {
   const object = {
     metadata: { annotations: { 'example.com/note': 'my note', 'volume.kubernetes.io/selected-node': 'node-1' } },
     spec: {
@@ -66,7 +66,7 @@ test('secrets are looked for where users write freely, and names of ours are non
   ]);
 });
 
-test('of a log, lines of Quorate stay without what a member quotes; of others, where in the code it was', () => {
+test("Quorate log lines are kept without a member's quoted text, and other lines keep only code locations", () => {
   const clean = (text: string, source: 'Member' | 'Operator' = 'Member') =>
     cleanLogLine(`T ${text}`, source, nothingKnown);
   const line = '{"level":"warn","event":"x","error":"no key \'abc\'"}';

@@ -8,7 +8,7 @@ import { encodeHeaderChunk } from '../../node/storage/snapshot-format.ts';
 import type { SnapshotHeader } from '../../node/storage/types.ts';
 import { saveToFile, saveToOutput } from './save.ts';
 
-test('a backup that cannot be written is received no further', async () => {
+test('the download stops if the backup cannot be written', async () => {
   let isClosed = false;
   async function* received(): AsyncGenerator<Uint8Array> {
     try {
@@ -26,7 +26,7 @@ test('a backup that cannot be written is received no further', async () => {
   assert.ok(isClosed);
 });
 
-test('nobody else may read a backup, not even while it is written', async (t) => {
+test('only the owner can read a backup, even while it is being written', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-save-'));
   t.after(() => rm(directory, { recursive: true }));
   const received = async (): Promise<never> => {

@@ -1,4 +1,4 @@
-/** Saves a backup: to a file that gets its name only when it is whole, or to standard output. */
+/** Saves a backup to standard output, or to a file that gets its final name only when it is complete. */
 import { existsSync } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { createAtomically } from '../../cli/atomic-files.ts';
@@ -10,7 +10,7 @@ import { verifiedChunks } from '../../node/storage/verified-chunks.ts';
 type Received = AsyncIterable<Uint8Array>;
 type OnProgress = (sizeBytes: number) => void;
 
-/** @throws UserError when the file exists; errors of the verification */
+/** @throws UserError if the file exists; verification errors */
 export async function saveToFile(
   file: string,
   received: () => Promise<Received>,
@@ -29,7 +29,7 @@ export async function saveToFile(
   });
 }
 
-/** Writes the backup to standard output, and waits for whoever reads it, so that a slow reader costs no memory. */
+/** Writes the backup to standard output with backpressure, so that a slow reader does not increase memory use. */
 export function saveToOutput(
   output: NodeJS.WritableStream,
   received: Received,
@@ -47,7 +47,7 @@ async function passOn(
   write: (chunk: Buffer) => Promise<void>,
   onProgress: OnProgress,
 ): Promise<SnapshotSummary> {
-  // A full disk, or a reader who leaves, must not keep the member sending.
+  // Close the stream if the disk is full or the reader exits, so that the member stops sending.
   await using chunks = verifiedChunks(received);
   let sizeBytes = 0;
   for (;;) {

@@ -1,4 +1,6 @@
-/** One RaftCluster as `kubectl quorate status NAME -o json` prints it, for programs: what the lines and the table of members say. */
+/**
+ * The output of `kubectl quorate status NAME -o json`: the summary lines and the member table in machine-readable form.
+ */
 import type { Condition, RaftCluster, RaftClusterStatus } from '../../operator/api/types.ts';
 import type { OperatorPresence } from '../access/operator-presence.ts';
 import type { MemberView } from './member-table.ts';
@@ -7,14 +9,14 @@ type ClusterJson = {
   readonly namespace: string;
   readonly name: string;
   readonly isReady: boolean;
-  /** Null when nobody can tell. */
+  /** Null if unknown. */
   readonly operatorActs: boolean | null;
   readonly plan: RaftClusterStatus['plan'] | null;
   readonly conditions: readonly Condition[];
   readonly members: readonly MemberView[];
-  /** Members that the operator has not made, as in another region. */
+  /** Members that the operator did not create, for example in another region. */
   readonly outside: readonly MemberView[];
-  /** Why members could not be asked. */
+  /** Why members could not be queried. */
   readonly obstacles: readonly string[];
 };
 

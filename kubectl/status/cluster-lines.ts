@@ -1,16 +1,13 @@
 /**
- * Describes one RaftCluster in words: the cause first, then what the operator does about it, then what else is not as
- * it should be.
+ * Summarizes one RaftCluster: first the cause of any problem, then the operator's response, then any other abnormal
+ * conditions.
  */
 
 import { wholeSentence } from '../../operator/api/sentence.ts';
 import type { Condition, ConditionType, RaftCluster } from '../../operator/api/types.ts';
 import { formatAge } from '../duration.ts';
 
-/**
- * The status that each condition has in a cluster that is well. Ready is not among them, because the first line tells
- * it.
- */
+/** The status of each condition in a healthy cluster. Ready is excluded because the first line shows it. */
 const expected: Readonly<Record<Exclude<ConditionType, 'Ready'>, Condition['status']>> = {
   Available: 'True',
   Progressing: 'True',
@@ -44,9 +41,10 @@ export function clusterLines(cluster: RaftCluster, nowMs: number): string[] {
       `${metadata.name}: no operator has reconciled this cluster yet. Check that the operator is installed and running.`,
     ];
   const { plan } = status;
-  // If the cluster is not ready, the reason is what the operator waits for; work that it is busy with is no reason.
+  // If the cluster is not ready, the cause is whatever the operator is waiting for. An action in progress is not a
+  // cause.
   const waitsFor = ready.status !== 'True' && plan?.action === 'Wait' ? plan : null;
-  // Ready's message may begin with the same cause, which stands in the first line already.
+  // The Ready message may begin with the same cause, which the first line already shows.
   const message = ready.message.replace(`${wholeSentence(waitsFor?.reason ?? '')} `, '');
   const state = `${ready.reason}. ${message}`;
   const lines = [
@@ -75,10 +73,9 @@ export function clusterLines(cluster: RaftCluster, nowMs: number): string[] {
 }
 
 /**
- * The lines for a RaftCluster that no operator looks after: how it is now, then how it was when one did.
- *
- * @param why of the missing operator
- * @param states of the members as they tell them now; null where they cannot be asked
+ * The lines for a RaftCluster that no operator manages: its current state, then its last recorded status.
+ * @param why the reason for concluding that no operator is running
+ * @param states the states that the members currently report, or null if they cannot be queried
  */
 export function linesWithoutOperator(
   cluster: RaftCluster,

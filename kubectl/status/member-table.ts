@@ -1,6 +1,6 @@
 /**
- * The members of one RaftCluster as rows of a table: what each says of itself, and what the operator knows of those
- * that are silent.
+ * The member table of one RaftCluster. It shows each member's own report, or the operator's view if the member does not
+ * respond.
  */
 import { type Cell, renderTable } from '../../cli/table.ts';
 import type { ApiStatus } from '../../client/types.ts';
@@ -13,17 +13,17 @@ export type MemberView = {
   readonly name: string;
   readonly role: string;
   readonly term: number | null;
-  /** How many entries of the log the member has still to get or to apply; null when nobody could tell. */
+  /** The number of log entries that the member has yet to receive or apply, or null if unknown. */
   readonly lag: number | null;
   readonly version: string | null;
   readonly node: string | null;
-  /** `ready`, or why the member is not. */
+  /** `ready`, or the reason why the member is not ready. */
   readonly state: string;
 };
 
 /**
- * @param reports the members' answers by name; a member without one was not asked
- * @param isStatusOld whether no operator keeps the status: what members say is then all that counts
+ * @param reports the members' responses by name; a member without an entry was not queried
+ * @param isStatusOld whether no operator maintains the status, in which case only the members' reports are used
  */
 export function memberViews(
   members: readonly MemberStatus[],
@@ -47,13 +47,12 @@ export function memberViews(
   });
 }
 
-/** After this time without a sign of life an outside member is said to be away. */
+/** An outside member that has been silent for this long is shown as away. */
 const AWAY_AFTER_MS = 10_000;
 
 /**
- * The members that the operator has not made, as a learner in another region. Nobody here can ask them, so the leader
- * tells how far they are.
- *
+ * The members that the operator did not create, such as a learner in another region. They cannot be queried from here,
+ * so their progress comes from the leader.
  * @param cluster name of the RaftCluster
  */
 export function outsideViews(cluster: string, reports: ReadonlyMap<string, MemberReport>): MemberView[] {
@@ -104,7 +103,7 @@ function stateOf({ ready, reason, lostSince }: MemberStatus, report: MemberRepor
   return `${reason ?? 'not ready'}${since}`;
 }
 
-/** The state as the member alone tells it. */
+/** The state according to the member's own report. */
 function presentState(report: MemberReport): string {
   if (report.kind === 'Unreachable') return report.isOpening ? 'opens its data' : `does not answer: ${report.error}`;
   const { status } = report;

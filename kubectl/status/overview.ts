@@ -1,10 +1,10 @@
-/** Several RaftClusters as rows of a table: whether each is ready, who leads, and why it is as it is. */
+/** The overview table of several RaftClusters: readiness, leader and cause. */
 import { type Cell, renderTable } from '../../cli/table.ts';
 import type { RaftCluster } from '../../operator/api/types.ts';
 import type { OperatorPresence } from '../access/operator-presence.ts';
 import { conditionOf } from './cluster-lines.ts';
 
-/** It is also what `-o json` prints. */
+/** Also the format of `-o json`. */
 type ClusterOverview = {
   readonly namespace: string;
   readonly name: string;
@@ -15,7 +15,7 @@ type ClusterOverview = {
   readonly cause: string;
 };
 
-/** @param operator whether one looks after the namespace; undefined when nobody has asked */
+/** @param operator whether an operator manages the namespace, or undefined if this was not checked */
 export function clusterOverview(cluster: RaftCluster, operator: OperatorPresence | undefined): ClusterOverview {
   const { namespace, name } = cluster.metadata;
   const { leader = null, currentVersion = null, voters = null } = cluster.status;

@@ -20,7 +20,10 @@ import { formatAge, parseSeconds } from '../duration.ts';
 import { clusterLines } from './cluster-lines.ts';
 import { memberTable, memberViews, outsideViews } from './member-table.ts';
 
-/** An observation after some passes: over a rollout whose last pod finds no image, or over a cluster that is well. */
+/**
+ * An observation after several reconciliations, either of a rollout whose last pod cannot pull its image or of a
+ * healthy cluster.
+ */
 function seen(isImageThere: boolean): Observed {
   const [leader, follower, last] = ledSlots() as [Slot, Slot, Slot];
   const starting = {
@@ -43,13 +46,13 @@ function seen(isImageThere: boolean): Observed {
   return observed;
 }
 
-test('a cluster that is well takes one line', () => {
+test('the status of a healthy cluster is one line', () => {
   assert.deepEqual(clusterLines(seen(true).cluster, startMs), [
     'db: ready. 3 of 3 voters are ready, and the cluster matches its spec.',
   ]);
 });
 
-test('the cause comes first, as the documentation shows', () => {
+test('the status shows the cause first, as documented', () => {
   const { cluster, slots, nowMs } = seen(false);
   const reports = new Map(
     slots.flatMap(({ name, report }) => {
@@ -64,7 +67,7 @@ test('the cause comes first, as the documentation shows', () => {
   assert.match(printed, /^db: not ready, pod db-2 cannot pull image quorate:1\.0\.0: ImagePullBackOff\n/);
 });
 
-test('a status that is older than the spec says so; without one, the operator is asked for', () => {
+test('the status says when it is older than the spec, and suggests checking the operator when it is missing', () => {
   const { cluster } = seen(true);
   const changed = { ...cluster, metadata: { ...cluster.metadata, generation: 2 } };
   assert.match(clusterLines(changed, startMs)[1]!, /has not observed the latest spec change/);
@@ -74,7 +77,7 @@ test('a status that is older than the spec says so; without one, the operator is
   );
 });
 
-test('members tell role, term and lag; of a silent one the operator knows the rest', () => {
+test("the table shows each member's role, term and lag, and the operator's view of an unresponsive member", () => {
   const members: MemberStatus[] = [
     { name: 'db-0', role: 'Follower', ready: true, node: 'node-0' },
     { name: 'db-1', role: 'Follower', ready: false, reason: 'Unreachable', lostSince: new Date(startMs).toISOString() },
@@ -92,7 +95,7 @@ test('members tell role, term and lag; of a silent one the operator knows the re
   ]);
 });
 
-test('members outside of the operator are named with their lag, as the documentation shows', () => {
+test('members that the operator does not manage are listed with their lag, as documented', () => {
   const status = answerOf(0, {
     commit: 21,
     applied: 21,
@@ -113,7 +116,7 @@ test('members outside of the operator are named with their lag, as the documenta
   assert.match(tableOf({ ...status, peers: [{ ...peerOf(8), last_contact_ms: null }] }), /^eu .* outside, and away$/m);
 });
 
-test("lengths of time are kubectl's", () => {
+test('durations use the format of kubectl', () => {
   assert.deepEqual([5_000, 119_000, 120_000, 7_200_000, 200_000_000].map(formatAge), ['5s', '119s', '2m', '2h', '2d']);
   assert.deepEqual(['90s', '10m', '1h30m', '0.5s'].map(parseSeconds), [90, 600, 5400, 1]);
   assert.throws(() => parseSeconds('soon'), /must be a duration/);

@@ -1,6 +1,6 @@
 /**
- * As much of Kubernetes as a drill asks for: a RaftCluster of three pods, which come back under another uid, and a Job whose log is
- * that of writers.
+ * A fake of the Kubernetes features that a drill uses: a RaftCluster with three pods, which are recreated with a new
+ * UID, and a Job whose log imitates the writers.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DrillEvent, Report } from '../../../cli/drill/events.ts';
@@ -11,27 +11,27 @@ import { clusterOf } from '../../../operator/resources/testing/specs.ts';
 import type { Kubernetes } from '../../access/kubernetes.ts';
 
 export type Script = {
-  /** At which fault the writers come to their end, and what they report then. */
+  /** The fault at which the writers finish, and the problem that they then report. */
   readonly endAt: number;
   readonly why?: string;
-  /** Whether the writers are killed there, and report nothing. */
+  /** Whether the writers are killed at that point and report nothing. */
   readonly isKilled?: boolean;
-  /** Whether a pod that is gone comes back. */
+  /** Whether a deleted pod is recreated. */
   readonly heals?: boolean;
-  /** The last line of the container that restores a backup, if it fails. */
+  /** The last log line of the container that restores a backup, if the restore fails. */
   readonly restoreFailure?: string;
-  /** The warning event of the Job, if the API server refuses its pod. */
+  /** The Job's warning event, if the API server rejects its pod. */
   readonly podRefusal?: string;
-  /** How the first attempts to evict a pod fail. */
+  /** The errors with which the first eviction attempts fail. */
   readonly evictionFailures?: readonly KubeErrorCode[];
 };
 
 const STEP_MS = 1;
-/** For how many questions a pod is away. */
+/** The number of requests for which a replaced pod is unavailable. */
 const AWAY = 2;
 
 export class FakeKubernetes {
-  /** What was done, in order. */
+  /** The actions performed, in order. */
   readonly actions: string[] = [];
   readonly cluster: RaftCluster;
   readonly #script: Script;
@@ -56,12 +56,12 @@ export class FakeKubernetes {
     );
   }
 
-  /** The part of the plugin's access that a drill uses. */
+  /** The part of the plugin's Kubernetes access that a drill uses. */
   get access(): Kubernetes {
     return { api: this, requests: this, deadlineMs: 1_000 } as unknown as Kubernetes;
   }
 
-  /** How many Jobs there are at present. */
+  /** The current number of Jobs. */
   get jobs(): number {
     return this.#jobs.size;
   }
@@ -121,10 +121,10 @@ export class FakeKubernetes {
   async *#writers(signal: AbortSignal): AsyncGenerator<Buffer, void, undefined> {
     const { endAt, why } = this.#script;
     yield line({ kind: 'Began', time_ms: 0, writers: 4, members: [...this.#pods.keys()] });
-    // They end early, and report, when their Job is deleted.
+    // The writers stop early and report when their Job is deleted.
     for (let writes = 1, told = 0; this.#faults < endAt && this.jobs > 0; writes++) {
       await sleep(STEP_MS, undefined, { signal });
-      // Each fault has a gap of its own length.
+      // Each fault produces a gap of a different length.
       if (told < this.#faults) yield line({ kind: 'Gap', time_ms: 0, gap_ms: 100 * ++told, stalled_ms: 0, errors: [] });
       else yield line({ kind: 'Progress', time_ms: 0, writes, reads: writes });
     }
@@ -150,7 +150,7 @@ export class FakeKubernetes {
       metadata: { namespace: 'apps', name: 'drill', uid: 'drill' },
       status: {
         phase: hasFailed ? 'Failed' : 'Running',
-        // The container of a service mesh begins before the command, and goes on after it.
+        // A service mesh sidecar starts before the command and keeps running after it.
         containerStatuses: [
           { name: 'mesh', state: { running: {} } },
           { name: 'command', state },
