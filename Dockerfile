@@ -1,8 +1,8 @@
-# One image for the member and for the operator:
-#   docker run IMAGE                      a member (`node`), which waits to be told to form a cluster or to join one
+# One image for both members and the operator:
+#   docker run IMAGE                      a member (`node`), which waits for a request to bootstrap or join a cluster
 #   docker run IMAGE operator …           the operator
-# It holds Node, the program as JavaScript, the libraries of these two, a process 1, and nothing else: no shell, no package manager.
-# It writes below /data only, as user 65532, and runs with a read-only root file system.
+# It contains only Node, the compiled program, their libraries and an init process. It has no shell or package manager.
+# It runs as user 65532, writes only to /data, and supports a read-only root file system.
 
 FROM node:26-bookworm-slim AS build
 RUN apt-get update && apt-get install -y --no-install-recommends libatomic1 ca-certificates tini && rm -rf /var/lib/apt/lists/*
@@ -20,13 +20,13 @@ COPY kubectl kubectl
 COPY monitoring monitoring
 COPY charts/quorate/files/dashboards charts/quorate/files/dashboards
 COPY tools/package tools/package
-# Compiled, not stripped at run time: a member is 16 MiB smaller.
+# Compiling instead of stripping types at run time saves 16 MiB of memory per member.
 RUN node tools/package/compile.ts /out
-# Node comes with the base image. Of the native binding's builds, the one for this platform is left.
+# Node comes from the base image. Keep only this platform's build of the native binding.
 COPY tools/image tools/image
 RUN npm prune --ignore-scripts --omit=dev && mv node_modules /out/ \
  && node tools/image/prune-modules.ts /out/node_modules && find /out/node_modules -type d -empty -delete
-# The loader and the libraries that Node and the binding are linked to, at the paths where they are looked for.
+# Copy the dynamic loader and the libraries that Node and the binding link to, preserving their paths.
 COPY tools/image/root /image
 RUN mkdir -p /image/etc/ssl/certs /image/usr/local/bin /image/tmp /image/data \
  && ldd /usr/local/bin/node /usr/bin/tini /out/node_modules/rocksdb-native/prebuilds/*/*.node \
@@ -39,11 +39,11 @@ RUN mkdir -p /image/etc/ssl/certs /image/usr/local/bin /image/tmp /image/data \
 FROM scratch AS root
 COPY --from=build /image /
 COPY --from=build /out /app
-# Without NODE_USE_SYSTEM_CA, Node would not look at SSL_CERT_FILE.
+# Without NODE_USE_SYSTEM_CA, Node would ignore SSL_CERT_FILE.
 ENV PATH=/usr/local/bin MALLOC_ARENA_MAX=2 NODE_USE_SYSTEM_CA=1 SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt QUORATE_DATA_DIR=/data
 USER 65532:65532
 WORKDIR /data
-# As process 1, Node would be spared a SIGTERM that comes before its first line has run, and be waited for in vain.
+# If Node were PID 1, it would ignore a SIGTERM that arrives before its first line runs, and would not stop.
 ENTRYPOINT ["/usr/local/bin/tini", "--", "/usr/local/bin/node", "/app/cli/main.js"]
 CMD ["node"]
 EXPOSE 2379 2380

@@ -1,4 +1,4 @@
-/** The CustomResourceDefinition of RaftBackup, made from the schemas that its TypeScript types come from. */
+/** The RaftBackup CRD, generated from the same schemas as its TypeScript types. */
 import {
   backupKindName,
   backupPlural,

@@ -1,4 +1,4 @@
-/** Fails when a file imports what its room may not, or when files import each other in a circle. */
+/** Fails on forbidden imports between modules and on import cycles. */
 import { globSync, readFileSync } from 'node:fs';
 import { importCircles } from './import-circles.ts';
 import { forbiddenImports } from './import-rooms.ts';

@@ -1,4 +1,4 @@
-/** `npm run check`: everything that can be said about the code without running it. Exit code 1 when one complains. */
+/** `npm run check`: runs all static checks. Exits with code 1 if any fails. */
 import { checks, runChecks } from './checks.ts';
 
 process.exitCode = (await runChecks(checks)) ? 0 : 1;

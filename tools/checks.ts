@@ -1,4 +1,4 @@
-/** The static checks, each a command. All of them run, and the output of those that fail is printed. */
+/** The static checks, each a command. All of them run, and the output of the failed ones is printed. */
 import { spawn } from 'node:child_process';
 import path from 'node:path';
 
@@ -6,7 +6,7 @@ export type Check = { readonly name: string; readonly args: readonly string[]; r
 
 const bin = (file: string): string => path.join('node_modules', file);
 
-/** Where the compiler keeps what it found last time, so that a check after a small change takes a fifth of the time. */
+/** The compiler's incremental cache, which makes a check after a small change five times faster. */
 export const TYPES_CACHE: string = bin('.cache/quorate/types.tsbuildinfo');
 
 export const checks: readonly Check[] = [
@@ -29,13 +29,13 @@ export const checks: readonly Check[] = [
   { name: 'chart and manifest', args: ['tools/manifests.ts', '--check'], mend: 'npm run manifests' },
 ];
 
-/** A short run of the simulation: it breaks at most of what a wrong change to the members breaks. */
+/** A short simulation run, which detects most regressions in the member code. */
 export const shortSimulation: Check = {
   name: 'simulation of 20 seeds',
   args: ['test/simulation/main.ts', '--seeds', '20'],
 };
 
-/** Runs the checks. True when all pass. */
+/** Runs the checks and returns whether all passed. */
 export async function runChecks(list: readonly Check[]): Promise<boolean> {
   const outcomes = await Promise.all(list.map(runCheck));
   return outcomes.every(Boolean);

@@ -11,18 +11,18 @@ const schema = (
   parse(crdPage()) as { spec: { versions: [{ schema: { openAPIV3Schema: { properties: Record<string, Schema> } } }] } }
 ).spec.versions[0].schema.openAPIV3Schema;
 
-test('the file is what the schemas say', () => {
+test('the CRD file matches the schemas', () => {
   assert.equal(readFileSync(crdFile, 'utf8'), crdPage());
 });
 
-test('kubectl explain explains every field, of the status too', () => {
+test('every field, including status fields, has a description for kubectl explain', () => {
   const silent = [...fieldsOf('spec', schema.properties['spec']!), ...fieldsOf('status', schema.properties['status']!)]
     .filter(([, field]) => typeof field['description'] !== 'string' || field['description'].length < 5)
     .map(([path]) => path);
   assert.deepEqual(silent, []);
 });
 
-test('every list and map of rules is bounded, so that the rules are', () => {
+test('every list and map with validation rules is bounded, which bounds the cost of the rules', () => {
   const unbounded = fieldsOf('spec', schema.properties['spec']!)
     .filter(([, field]) => field['x-kubernetes-validations'] !== undefined)
     .filter(([, field]) => (field['type'] === 'array' ? field['maxItems'] === undefined : false))
@@ -30,12 +30,12 @@ test('every list and map of rules is bounded, so that the rules are', () => {
   assert.deepEqual(unbounded, []);
 });
 
-test('what a structural schema cannot say is an error, and not left out', () => {
+test('a keyword that a structural schema cannot express is an error instead of being dropped', () => {
   assert.throws(() => structural({ type: 'array', items: { type: 'string' }, uniqueItems: true }), /uniqueItems/);
   assert.throws(() => structural({ anyOf: [{ type: 'string' }, { type: 'number' }] }), /no type/);
 });
 
-test('a default is whole', () => {
+test("an object's default includes the defaults of its fields", () => {
   const inner = {
     type: 'object',
     properties: { a: { type: 'integer', default: 1 }, b: { type: 'string' } },

@@ -1,4 +1,4 @@
-/** The CustomResourceDefinition of RaftCluster, made from the schemas that its TypeScript types come from. */
+/** The RaftCluster CRD, generated from the same schemas as its TypeScript types. */
 import { stringify } from 'yaml';
 import { z } from 'zod';
 import { raftClusterRules, raftClusterSpec } from '../operator/api/spec.ts';

@@ -1,6 +1,7 @@
 /**
- * Gives Windows' cmd the command `exec`, which other shells have: `npm start` ends its shell's part by it, so that Ctrl-C and the end of npm
- * reach the cluster itself. npm runs this after each `npm ci`, and finds commands in this folder first.
+ * Provides `exec` for Windows' cmd, which lacks it. `npm start` uses `exec` to replace its shell, so that Ctrl-C and
+ * the termination of npm reach the cluster directly. npm runs this after each `npm ci`, and searches node_modules/.bin
+ * for commands first.
  */
 'use strict';
 

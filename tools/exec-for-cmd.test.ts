@@ -11,7 +11,7 @@ const { scripts } = JSON.parse(readFileSync(join(ROOT, 'package.json'), 'utf8'))
   scripts: Readonly<Record<string, string>>;
 };
 
-test('each script begins with a command that Windows has after npm ci', (t) => {
+test('every npm script starts with a command that exists on Windows after npm ci', (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-cmd-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const commands = join(directory, 'node_modules/.bin');

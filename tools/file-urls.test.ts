@@ -5,7 +5,7 @@ import { test } from 'node:test';
 
 const root = path.join(import.meta.dirname, '..');
 
-test('no path is taken from a URL as it stands: spaces and accents are encoded there, and no such file exists', () => {
+test('no URL pathname is used as a file path, since it encodes spaces and accents', () => {
   const files = globSync(
     '{node,operator,client,cli,backup,kubectl,test,examples,bench,tools,bin,monitoring}/**/*.{ts,cjs,js}',
     {

@@ -5,7 +5,7 @@ import { importCircles } from './import-circles.ts';
 const circlesIn = (sources: Readonly<Record<string, string>>): string[] =>
   importCircles(new Map(Object.entries(sources))).map((problem) => problem.split(': ')[0]!);
 
-test('files that import each other are shown as a circle, and what to do is said', () => {
+test('an import cycle is reported with advice on how to fix it', () => {
   const problems = importCircles(
     new Map([
       ['node/a.ts', `import { b } from './deep/b.ts';`],
@@ -17,13 +17,13 @@ test('files that import each other are shown as a circle, and what to do is said
   assert.match(problems[0]!, /^node\/a\.ts -> node\/deep\/b\.ts -> node\/c\.ts -> node\/a\.ts: .*Move what they share/);
 });
 
-test('an import of a type closes a circle too', () => {
+test('a type import also forms a cycle', () => {
   assert.deepEqual(circlesIn({ 'a.ts': `import type { B } from './b.ts';`, 'b.ts': `import { a } from './a.ts';` }), [
     'a.ts -> b.ts -> a.ts',
   ]);
 });
 
-test('of circles that hang together only the shortest through their first file is shown', () => {
+test('for connected cycles, only the shortest one through their first file is reported', () => {
   const sources = {
     'a.ts': `import './b.ts';\nimport './c.ts';`,
     'b.ts': `import './c.ts';`,
@@ -34,7 +34,7 @@ test('of circles that hang together only the shortest through their first file i
   assert.deepEqual(circlesIn(sources), ['a.ts -> c.ts -> a.ts', 'd.ts -> e.ts -> d.ts']);
 });
 
-test('files that share what they import are no circle', () => {
+test('files with a shared import do not form a cycle', () => {
   const sources = {
     'a.ts': `import './b.ts';\nimport './c.ts';`,
     'b.ts': `import './c.ts';`,

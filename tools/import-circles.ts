@@ -1,14 +1,13 @@
 /**
- * Finds files that import each other in a circle: they cannot be read one after the other, nor understood or tested
- * alone. An import of types counts: whoever reads the one file has to open the other.
+ * Finds import cycles. Files in a cycle cannot be read in order, or understood or tested in isolation. Type imports
+ * count too, because the reader must still open the other file.
  */
 import path from 'node:path';
 import { importsOf } from './imports-of.ts';
 
 /**
- * A sentence for each group of files that reach each other through imports; it shows the shortest circle among them.
- *
- * @param sources each file's text by its path, relative to the root of the tree, with slashes
+ * Returns one message for each strongly connected group of files, showing the shortest cycle through its first file.
+ * @param sources the text of each file by its path, relative to the repository root and separated by slashes
  */
 export function importCircles(sources: ReadonlyMap<string, string>): string[] {
   const imports = new Map([...sources].map(([file, source]) => [file, importedFiles(file, source, sources)]));
@@ -18,7 +17,7 @@ export function importCircles(sources: ReadonlyMap<string, string>): string[] {
     if (explained.has(file)) continue;
     const circle = shortestCircle(file, imports);
     if (circle === null) continue;
-    // Mending one circle often mends the others of its group, so these are not told at once.
+    // Fixing one cycle often fixes the others in its group, so report only one per group.
     for (const member of filesInCirclesWith(file, imports)) explained.add(member);
     problems.push(
       `${[...circle, file].join(' -> ')}: these files import each other in a circle. ` +
@@ -35,7 +34,7 @@ function importedFiles(file: string, source: string, sources: ReadonlyMap<string
   return [...new Set(targets)].filter((target) => sources.has(target));
 }
 
-/** The files of the shortest way from a file back to itself, or null when there is none. */
+/** The files on the shortest import path from a file back to itself, or null if there is none. */
 function shortestCircle(start: string, imports: ReadonlyMap<string, readonly string[]>): string[] | null {
   const importerOf = reachedFrom(start, imports);
   let at = importerOf.get(start);
@@ -49,7 +48,9 @@ function filesInCirclesWith(file: string, imports: ReadonlyMap<string, readonly 
   return [...reachedFrom(file, imports).keys()].filter((other) => reachedFrom(other, imports).has(file));
 }
 
-/** Every file that a file imports, directly or through others, nearest first, with the file through which it was reached. */
+/**
+ * Maps every direct or transitive import of a file to the file through which it was reached, in breadth-first order.
+ */
 function reachedFrom(start: string, imports: ReadonlyMap<string, readonly string[]>): Map<string, string> {
   const importerOf = new Map<string, string>();
   const queue = [start];

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { forbiddenImports } from './import-rooms.ts';
 
-test('the core may not import the store', () => {
+test('the Raft core may not import the store', () => {
   const problems = forbiddenImports(
     'node/raft/raft.ts',
     `import { x } from './log.ts';\nimport { y } from '../store/types.ts';\n`,
@@ -11,14 +11,14 @@ test('the core may not import the store', () => {
   assert.match(problems[0]!, /^node\/raft\/raft\.ts:2: node\/raft\/ may not import node\/store\/types\.ts/);
 });
 
-test('the core may not import even a module of Node', () => {
+test('the Raft core may not import even a Node built-in', () => {
   assert.match(
     forbiddenImports('node/raft/raft.ts', `import assert from 'node:assert';`)[0]!,
     /may not import node:assert/,
   );
 });
 
-test('types, re-exports, side effects and dynamic imports count as well', () => {
+test('type imports, re-exports, side-effect imports and dynamic imports are checked', () => {
   const source = [
     `import type { A } from '../server/types.ts';`,
     `export * from '../server/types.ts';`,
@@ -32,14 +32,14 @@ test('types, re-exports, side effects and dynamic imports count as well', () => 
   assert.deepEqual(lines, ['1', '2', '3', '4', '5']);
 });
 
-test('a comment imports nothing', () => {
+test('an import in a comment is ignored', () => {
   assert.deepEqual(
     forbiddenImports('node/raft/raft.ts', `/**\n * import x from '../store/types.ts';\n */\n// import '../a.ts';`),
     [],
   );
 });
 
-test('storage may import the types of the core, but not the core', () => {
+test('storage may import the types of the Raft core, but not its code', () => {
   assert.deepEqual(forbiddenImports('node/storage/log.ts', `import type { Entry } from '../raft/types.ts';`), []);
   assert.equal(forbiddenImports('node/storage/log.ts', `import { Raft } from '../raft/raft.ts';`).length, 1);
 });
@@ -48,7 +48,7 @@ test('a test may import anything', () => {
   assert.deepEqual(forbiddenImports('node/raft/raft.test.ts', `import { y } from '../store/types.ts';`), []);
 });
 
-test('what supports tests may import anything, and the product may not import it', () => {
+test('test support code may import anything, and product code may not import it', () => {
   assert.deepEqual(forbiddenImports('node/raft/testing/cluster.ts', `import '../../store/types.ts';`), []);
   assert.match(
     forbiddenImports('node/raft/raft.ts', `import './testing/cluster.ts';`)[0]!,
@@ -56,6 +56,6 @@ test('what supports tests may import anything, and the product may not import it
   );
 });
 
-test('a file outside of every room is found', () => {
+test('a file outside all modules is reported', () => {
   assert.match(forbiddenImports('lib/x.ts', '')[0]!, /lies in no room/);
 });

@@ -1,15 +1,15 @@
 /**
- * Imports point one way: which room of the tree may import which. A file belongs to the longest room that is a
- * prefix of its path; everything inside a room may import everything else there. Tests, what lies in a folder
- * `testing/` to support them, and benchmarks may import anything; the product may import nothing of these.
+ * The allowed dependencies between modules ("rooms" in the code). A file belongs to the module with the longest prefix
+ * of its path, and files within a module may import each other. Tests, test support code in `testing/` directories, and
+ * benchmarks may import anything; product code may not import them.
  */
 import path from 'node:path';
 import { importsOf } from './imports-of.ts';
 
 type Room = {
-  /** The rooms that this one may import, as prefixes of paths: a folder with its slash, or one file. */
+  /** The modules that this one may import, as path prefixes: a directory with a trailing slash, or a single file. */
   readonly may: readonly string[];
-  /** The packages, and Node's own modules, that this room may import; absent means any. */
+  /** The packages and Node built-ins that this module may import. If absent, all are allowed. */
   readonly packages?: readonly string[];
 };
 
@@ -24,7 +24,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   'node/server/': {
     may: ['node/raft/', 'node/store/', 'node/storage/', 'node/transport/', 'client/types.ts'],
   },
-  // The protocol alone. Whoever answers requests gets them from here, so this room knows none of the APIs.
+  // Only the protocol. Request handlers are its consumers, so this module depends on none of the APIs.
   'node/http2/': { may: ['node/server/response-budget.ts'] },
   'node/api/': {
     may: [
@@ -48,7 +48,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       'node/server/auth/authorized-member.ts',
       'node/server/auth/certificate-name.ts',
       'node/server/auth/user-tokens.ts',
-      // All answers on the client port that wait for their clients are counted together.
+      // All buffered responses on the client port share one budget.
       'node/server/response-budget.ts',
       'node/store/',
       'node/utf8.ts',
@@ -103,7 +103,8 @@ export const rooms: Readonly<Record<string, Room>> = {
       'operator/api/',
       'operator/observe/types.ts',
       'operator/decide/types.ts',
-      // Users read of the same things that the operator acts on: who leads, who is lost, which version is refused.
+      // The status reports the same facts that the operator acts on, such as the leader, lost members and rejected
+      // versions.
       'operator/decide/cluster-view.ts',
       'operator/decide/authentication.ts',
       'operator/decide/begin-upgrade.ts',
@@ -133,7 +134,7 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
   // The rest of operator/ assembles the parts.
   'operator/': { may: ['operator/', 'client/', 'node/config/', 'node/process/logging.ts', 'node/process/version.ts'] },
-  // Nothing here may know of a running member but through the client.
+  // This module may access a running member only through the client.
   'backup/': { may: ['client/', 'node/raft/types.ts', 'node/storage/', 'node/store/'] },
   'follow/': { may: ['client/', 'node/etcd/grpc/', 'node/etcd/proto/', 'node/etcd/snapshot-file/', 'node/store/'] },
   'cli/': {
@@ -158,7 +159,7 @@ export const rooms: Readonly<Record<string, Room>> = {
       'operator/main.ts',
     ],
   },
-  // The plugin observes and decides as the operator does, from a laptop.
+  // The plugin runs the operator's observation and decision logic on the user's machine.
   'kubectl/': {
     may: [
       'client/',
@@ -192,7 +193,7 @@ export const rooms: Readonly<Record<string, Room>> = {
     ],
   },
   'examples/': { may: ['client/'] },
-  // Alerts are data alone, so that the operator may give them to a cluster; the dashboards' SDK is no part of the
+  // Alerts are plain data, so that the operator can install them for a cluster. The dashboard SDK is not part of the
   // product.
   'monitoring/alerts/': { may: ['monitoring/labels.ts'], packages: [] },
   'monitoring/': { may: ['monitoring/'] },
@@ -208,7 +209,10 @@ export const rooms: Readonly<Record<string, Room>> = {
   },
 };
 
-/** Sentences, one for each forbidden import in the file; paths are relative to the root of the tree, with slashes. */
+/**
+ * Returns one message for each forbidden import in the file. Paths are relative to the repository root and separated by
+ * slashes.
+ */
 export function forbiddenImports(file: string, source: string): string[] {
   if (isOutsideProduct(file)) return [];
   const home = roomOf(file);

@@ -1,8 +1,8 @@
-/** Finds what a source file imports, without compiling it. */
+/** Finds the imports of a source file without compiling it. */
 
 export type Import = { readonly specifier: string; readonly line: number };
 
-/** Static imports (of types, too), re-exports and `import('…')`, in the order of the source. */
+/** Returns static imports (including type imports), re-exports and `import('…')` calls, in source order. */
 export function importsOf(source: string): Import[] {
   const code = source.replace(/\/\*[\s\S]*?\*\/|^\s*\/\/.*$/gm, (comment) => comment.replace(/[^\n]/g, ' '));
   const pattern =

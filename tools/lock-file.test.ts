@@ -7,27 +7,27 @@ import { choosyPackages, type LockFile, mended, missingPackages, scriptedPackage
 const hint = 'run: node tools/run.cjs tools/mend-lock.ts';
 const text = readFileSync(path.join(import.meta.dirname, '../package-lock.json'), 'utf8');
 
-test('the lock file holds the builds for every platform, so that npm ci runs with every registry', () => {
+test('the lock file lists the builds for every platform, so that npm ci works with any registry', () => {
   const missing = missingPackages(JSON.parse(text) as LockFile).map(({ name }) => name);
   assert.deepEqual(missing, [], hint);
 });
 
-test('no optional package asks for a Node, so that an older one installs the tools that the pinned one runs', () => {
+test('no optional package requires a Node version, so that an older Node installs the tools that the pinned one runs', () => {
   assert.deepEqual(choosyPackages(JSON.parse(text) as LockFile), [], hint);
 });
 
-test('no package runs a script when it is installed', () => {
+test('no package runs an install script', () => {
   assert.deepEqual(scriptedPackages(JSON.parse(text) as LockFile), [], hint);
 });
 
-/** Yarn installs nothing where one package asks for a newer Node than there is. */
-test('what users install runs on the oldest Node that package.json names', () => {
+/** Yarn refuses to install anything if one package requires a newer Node than the installed one. */
+test('the runtime dependencies support the oldest Node that package.json allows', () => {
   const { packages } = JSON.parse(text) as LockFile;
   const oldest = /^>=(\d+)\.(\d+)$/.exec((packages['']!.engines as { readonly node: string }).node)!;
   const rankOf = (major: string, minor = '0'): number => Number(major) * 1000 + Number(minor);
   const choosy = Object.entries(packages).filter(([, { dev, engines }]) => {
     const wanted = (engines as { readonly node?: string } | undefined)?.node ?? '*';
-    // Ranges such as `^18.17 || >=20.5`: one whose lower end is not above the oldest has to be open to it.
+    // In a range such as `^18.17 || >=20.5`, one alternative must have a lower bound at or below the oldest version.
     const lowest = [...wanted.matchAll(/(\d+)(?:\.(\d+))?[^|]*/g)].map(([, major, minor]) => rankOf(major!, minor));
     return dev !== true && lowest.length > 0 && Math.min(...lowest) > rankOf(oldest[1]!, oldest[2]);
   });
@@ -41,7 +41,7 @@ test('the lock file names no registry', () => {
   assert.doesNotMatch(text, /"resolved": "http/);
 });
 
-test('a package that the registry did not have is added with its platform', () => {
+test('a package that the registry lacked is added with its platform', () => {
   const lock = {
     packages: { 'node_modules/a': { dev: true, optionalDependencies: { '@a/linux-arm64-musl': '1.2.3' } } },
   };
@@ -55,12 +55,12 @@ test('a package that the registry did not have is added with its platform', () =
   });
 });
 
-test('a package with a script is installed without it', () => {
+test('the install script of a package is disabled', () => {
   const lock = { packages: { a: { version: '1.0.0', hasInstallScript: true } } };
   assert.deepEqual(mended(lock).packages, { a: { version: '1.0.0' } });
 });
 
-test('an optional package no longer asks for a Node, others still do', () => {
+test('the Node requirement is removed from optional packages only', () => {
   const lock = {
     packages: { a: { version: '1.0.0', optional: true, engines: { node: '>=22' } }, b: { engines: { node: '>=22' } } },
   };

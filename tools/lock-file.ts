@@ -1,13 +1,12 @@
 /**
- * Finds and mends entries in package-lock.json that npm would trip over.
- *
- * Optional packages for other platforms, which a registry did not have when the lock file was written, are left out of
- * it, and every later `npm ci` refuses to run: "Missing: … from lock file". And optional packages that name a newer
- * Node than the one npm runs with are silently not installed, though here the pinned Node runs them.
- *
- * No package runs a script when it is installed, which npm does where the lock file says that it has one. Those that have one work
- * without, and a script of theirs may be the first to need a library that the system lacks: the installation would end in the words
- * of a package that the user has never heard of.
+ * Finds and fixes entries in package-lock.json that would break an installation:
+ * - npm omits optional packages for other platforms if the registry lacked them when the lock file was written. Every
+ *   later `npm ci` then fails with "Missing: … from lock file".
+ * - npm silently skips optional packages that require a newer Node than npm runs on, although the pinned Node will run
+ *   them.
+ * - npm runs a package's install script if the lock file says that it has one. Our dependencies work without their
+ *   scripts. A script could be the first to need a missing system library, and the installation would then fail with an
+ *   error from a package that the user has never heard of.
  */
 
 type Package = {
@@ -32,7 +31,7 @@ export function missingPackages(lock: LockFile): Missing[] {
   );
 }
 
-/** Places of packages that an older Node's npm would leave out. */
+/** The locations of the packages that npm would skip under an older Node. */
 export function choosyPackages(lock: LockFile): string[] {
   return Object.keys(lock.packages).filter((place) => {
     const { optional, engines } = lock.packages[place]!;
@@ -45,8 +44,8 @@ export function scriptedPackages(lock: LockFile): string[] {
 }
 
 /**
- * The lock file with an entry for each missing package, which says for which platform it is, without any demand for a
- * Node, and without scripts.
+ * Returns the lock file with a platform-specific entry for each missing package, no Node requirements on optional
+ * packages, and no install scripts.
  */
 export function mended(lock: LockFile): LockFile {
   const added = missingPackages(lock).map(({ name, version, dev }): [string, Package] => [
@@ -65,7 +64,7 @@ export function mended(lock: LockFile): LockFile {
 
 const systems = ['android', 'darwin', 'freebsd', 'linux', 'openharmony', 'win32'];
 
-/** The platform of a package, by its name: SYSTEM-CPU or SYSTEM-CPU-ABI. */
+/** Derives a package's platform from its name: SYSTEM-CPU or SYSTEM-CPU-ABI. */
 function platformIn(name: string): { cpu: string[]; os: string[]; libc?: string[] } {
   const words = name.split(/[/-]/);
   const system = words.findIndex((word) => systems.includes(word));

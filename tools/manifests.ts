@@ -1,7 +1,7 @@
 /**
- * `npm run manifests`: writes the chart's versions, which are that of package.json, its copies of the CRDs, and
- * deploy/operator.yaml, which is the chart's own output for those who do without Helm. With `--check` it only says
- * whether they are up to date, the last one only where `helm` is installed.
+ * `npm run manifests`: generates the chart's version fields from package.json, the chart's copies of the CRDs, and
+ * deploy/operator.yaml, which is the rendered chart for users without Helm. `--check` only verifies them, and skips
+ * deploy/operator.yaml if `helm` is not installed.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -39,7 +39,9 @@ function versionedFacts(): string {
   return document.toString({ lineWidth: 0, flowCollectionPadding: false });
 }
 
-/** The CRD, marked to be kept: uninstalling the chart must not take the kind away, and every cluster with it. */
+/**
+ * The CRD with Helm's keep policy. Otherwise, uninstalling the chart would delete the CRD and every cluster with it.
+ */
 function keptCrd(file: string): string {
   const document = parseDocument(readFileSync(file, { encoding: 'utf8' }));
   document.setIn(['metadata', 'annotations', 'helm.sh/resource-policy'], 'keep');

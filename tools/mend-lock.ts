@@ -1,4 +1,4 @@
-/** Mends package-lock.json after `npm install`: see lock-file.ts. */
+/** Fixes package-lock.json after `npm install`; see lock-file.ts. */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { type LockFile, mended } from './lock-file.ts';
 

@@ -1,7 +1,4 @@
-/**
- * `npm run monitoring`: writes the chart's alerts and dashboards from monitoring/. With `--check` it only says whether
- * they are up to date.
- */
+/** `npm run monitoring`: generates the chart's alerts and dashboards from monitoring/. `--check` only verifies them. */
 import { existsSync, readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';
 import { monitoringOutputs } from '../monitoring/outputs.ts';

@@ -1,11 +1,8 @@
-/**
- * Makes the operator's manifest for those who do without Helm: the chart's output, without what is true of a release of
- * Helm only.
- */
+/** Generates the operator's manifest for users without Helm: the rendered chart without the Helm-specific labels. */
 import { spawnSync } from 'node:child_process';
 
 const NAMESPACE = 'quorate-system';
-/** The version that Helm is to assume: without a cluster it would take an old one. */
+/** The Kubernetes version that Helm assumes. Without a cluster, it would default to an old one. */
 const KUBERNETES = '1.33.0';
 
 export const namespaceObject = `apiVersion: v1
@@ -19,10 +16,9 @@ metadata:
 const OF_HELM = /^ *(?:app\.kubernetes\.io\/managed-by: Helm|helm\.sh\/chart: .*)\n/gm;
 
 /**
- * All objects but the namespace and the kind RaftCluster; each begins with a line `---`.
- *
- * @param chart a folder
- * @returns null where there is no helm
+ * Renders all objects except the namespace and the CRDs. Each starts with a `---` line.
+ * @param chart the chart directory
+ * @returns null if helm is not installed
  */
 export function operatorObjects(chart: string): string | null {
   const args = ['template', 'quorate', chart, '--namespace', NAMESPACE, '--kube-version', KUBERNETES];

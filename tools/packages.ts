@@ -1,4 +1,6 @@
-/** `npm run packages -- FOLDER`: writes the tarballs of `quorate` and `quorate-client` there, and prints their names. */
+/**
+ * `npm run packages -- FOLDER`: writes the tarballs of `quorate` and `quorate-client` to FOLDER and prints their names.
+ */
 import { packPackages } from './package/pack.ts';
 
 const [directory] = process.argv.slice(2);

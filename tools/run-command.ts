@@ -1,4 +1,4 @@
-/** Runs another program to its end, and says in a sentence what went wrong with it. */
+/** Runs an external program to completion, and reports a failure with a readable message. */
 import { spawnSync } from 'node:child_process';
 import { accessSync, constants } from 'node:fs';
 import path from 'node:path';
@@ -6,8 +6,8 @@ import path from 'node:path';
 type Options = { readonly cwd?: string; readonly env?: Readonly<Record<string, string>>; readonly input?: string };
 
 /**
- * @returns what the program wrote to its standard output
- * @throws {Error} with the program's own words when it fails
+ * @returns the program's standard output
+ * @throws {Error} with the program's output if it fails
  */
 export function runCommand(program: string, args: readonly string[], { cwd, env, input }: Options = {}): string {
   const { status, signal, stdout, stderr, error } = spawnSync(program, args, {
@@ -24,7 +24,7 @@ export function runCommand(program: string, args: readonly string[], { cwd, env,
   return stdout;
 }
 
-/** @param program a name that is looked for on PATH, or an absolute path */
+/** @param program a name to look up on PATH, or an absolute path */
 export function isInstalled(program: string): boolean {
   const directories = path.isAbsolute(program) ? [''] : (process.env['PATH'] ?? '').split(path.delimiter);
   return directories.some((directory) => {

@@ -1,7 +1,6 @@
 /**
- * Turns a JSON Schema, as zod writes it, into a structural schema, as a CRD must have it: no `$ref`, no
- * `additionalProperties` beside `properties`, a type everywhere, and formats from which kubectl and CEL know the size
- * of a number.
+ * Converts a JSON Schema from zod into the structural schema that a CRD requires: no `$ref`, no `additionalProperties`
+ * next to `properties`, a type everywhere, and formats that tell kubectl and CEL the size of each number.
  */
 
 type Schema = { readonly [key: string]: unknown };
@@ -24,7 +23,10 @@ export function structural(schema: Schema): Schema {
   return made;
 }
 
-/** A default completed with the defaults of its fields: rules are asked of it before those are filled in. */
+/**
+ * Fills in a default with the defaults of its fields, because validation rules are evaluated against it before those
+ * are applied.
+ */
 function completed(value: unknown, { properties }: Schema): unknown {
   if (properties === undefined) return value;
   const made: Record<string, unknown> = { ...(value as Schema) };
@@ -67,7 +69,7 @@ const known: ReadonlySet<string> = new Set([
 
 function kept(schema: Schema): Schema {
   const unknown = Object.keys(schema).filter((key) => !known.has(key));
-  // If such a keyword were left out silently, zod would check a rule that the API server does not know.
+  // Silently dropping a keyword would leave zod enforcing a rule that the API server does not.
   if (unknown.length > 0) throw new Error(`a structural schema cannot say ${unknown.join(', ')}`);
   return Object.fromEntries(keptKeys.filter((key) => schema[key] !== undefined).map((key) => [key, schema[key]]));
 }
@@ -75,7 +77,7 @@ function kept(schema: Schema): Schema {
 function typeOf(schema: Schema): Schema {
   const { type, pattern, format } = schema;
   if (schema['x-kubernetes-int-or-string'] === true) return { 'x-kubernetes-int-or-string': true, pattern };
-  // The format is enough; the pattern that zod writes beside it is for programs that do not know the format.
+  // The format is sufficient. zod adds the pattern only for validators that do not support the format.
   if (format !== undefined) return { type, format };
   if (type === 'integer') return integer(schema as { minimum?: number; maximum?: number });
   if (type === undefined) throw new Error(`no type in ${JSON.stringify(schema)}`);
@@ -92,7 +94,7 @@ function integer({ minimum, maximum }: { readonly minimum?: number; readonly max
   };
 }
 
-/** Whether any additional fields are allowed, which `{}` says. */
+/** Whether arbitrary additional fields are allowed, which is written as `{}`. */
 function isOpen(additionalProperties: unknown): boolean {
   return (
     typeof additionalProperties === 'object' &&

@@ -7,7 +7,7 @@ import { test } from 'node:test';
 
 type Outcome = { readonly status: number | null; readonly lines: readonly string[]; readonly last: string };
 
-/** The output of `npm test -- node` in a tree that holds these test files. */
+/** Returns the output of `npm test -- node` in a tree that contains these test files. */
 function runTestsOf(
   files: Record<string, string>,
   env: Record<string, string> = {},
@@ -19,7 +19,7 @@ function runTestsOf(
       mkdirSync(path.join(directory, path.dirname(file)), { recursive: true });
       writeFileSync(path.join(directory, file), `import { test, describe } from 'node:test';\n${content}`);
     }
-    // The variable is left out: NODE_TEST_CONTEXT would tell the inner run that it is a part of this one.
+    // Remove NODE_TEST_CONTEXT, which would make the inner run act as part of this one.
     const { NODE_TEST_CONTEXT: _, CI: __, ...outer } = process.env;
     const { status, stdout, stderr } = spawnSync(
       process.execPath,
@@ -37,7 +37,7 @@ function runTestsOf(
   }
 }
 
-test('passed tests are summed up over files in one plain line', () => {
+test('passed tests of all files are totaled in one plain line', () => {
   const { status, last } = runTestsOf({
     'node/a.test.ts': `test('one', () => {}); describe('suite', () => { test('two', () => {}); });`,
     'node/deep/b.test.ts': `test('three', () => {});`,
@@ -46,7 +46,7 @@ test('passed tests are summed up over files in one plain line', () => {
   assert.equal(status, 0);
 });
 
-test('a failed test is named with its file and its error, once, and fails the run', () => {
+test('a failed test is reported once with its file and error, and fails the run', () => {
   const { status, lines, last } = runTestsOf({
     'node/a.test.ts': `
       test('fine', () => {});
@@ -60,7 +60,7 @@ test('a failed test is named with its file and its error, once, and fails the ru
   assert.equal(status, 1);
 });
 
-test('a file that cannot be loaded, ends its process or holds no test fails the run', () => {
+test('a file that fails to load, exits its process or contains no test fails the run', () => {
   const { status, lines, last } = runTestsOf({
     'node/a.test.ts': `test('fine', () => {});`,
     'node/ends.test.ts': `test('one', () => {}); test('two', () => process.kill(process.pid, 'SIGKILL'));`,
@@ -77,7 +77,7 @@ test('a file that cannot be loaded, ends its process or holds no test fails the 
   assert.equal(status, 1);
 });
 
-test('the files are named with their times, and what each has said stands together', () => {
+test('each file is listed with its duration, and its output is not interleaved', () => {
   const { lines } = runTestsOf({
     'node/a.test.ts': `test('one', () => {}); test('two', () => {});`,
     'node/b.test.ts': `test('three', () => {});`,
@@ -109,7 +109,7 @@ test('a missing prerequisite fails the run before any test, with its install com
   assert.equal(status, 1);
 });
 
-test('--no-e2e leaves out the tests on Kubernetes, and nothing else', () => {
+test('--no-e2e excludes only the Kubernetes tests', () => {
   const files = {
     'test/cli/a.test.ts': `test('one', () => {});`,
     'test/e2e/b.test.ts': `test('two', () => {});`,
@@ -118,7 +118,7 @@ test('--no-e2e leaves out the tests on Kubernetes, and nothing else', () => {
   assert.equal(runTestsOf(files, {}, ['test', '--no-e2e']).last, '1 passed, 0 failed, 0 skipped');
 });
 
-test('a run that finds no test fails', () => {
+test('a run that finds no tests fails', () => {
   const { status, last } = runTestsOf({ 'cli/a.test.ts': `test('elsewhere', () => {});` });
   assert.equal(last, 'no test found below node');
   assert.equal(status, 1);

@@ -1,4 +1,4 @@
-/** The CustomResourceDefinition of RaftUser, made from the schemas that its TypeScript types come from. */
+/** The RaftUser CRD, generated from the same schemas as its TypeScript types. */
 import { group } from '../operator/api/types.ts';
 import { raftUserRules, raftUserSpec, raftUserStatus, userKindName, userPlural } from '../operator/api/user.ts';
 import { column, pageOf, schemaOf } from './crd.ts';

@@ -1,22 +1,21 @@
-/** The entries of an archive, in the same order whatever the order in which they were found. */
+/** Lists the entries of an archive in a deterministic order. */
 import { readdirSync, statSync } from 'node:fs';
 import path from 'node:path';
 
 export type ArchiveEntry = {
-  /** Path in the archive, with slashes, and without one at either end. */
+  /** The path in the archive, separated by slashes, with no leading or trailing slash. */
   readonly path: string;
   readonly content: { readonly copyOf: string } | { readonly text: string } | 'Folder';
-  /** Permissions; 0o644 when absent, 0o755 for folders. */
+  /** The permissions. Defaults to 0o644 for files and 0o755 for directories. */
   readonly mode?: number;
-  /** Number of the user and of the group; 0 when absent. */
+  /** The user and group ID. Defaults to 0. */
   readonly owner?: number;
 };
 
 /**
- * Every file below a folder. Of its permissions only the one to run it is kept: the others come from whoever unpacked
- * it.
- *
- * @param isWanted is given the path below `directory`; a folder that is not wanted is not looked into
+ * Lists every file below a directory. Only the executable bit is kept, because the other permissions depend on who
+ * unpacked the file.
+ * @param isWanted receives the path relative to `directory`; unwanted directories are not traversed
  */
 export function filesBelow(
   directory: string,
@@ -34,7 +33,7 @@ export function filesBelow(
   });
 }
 
-/** The entries sorted, and with each folder that only the files in it speak of. */
+/** Sorts the entries and adds any missing parent directories. */
 export function completed(entries: readonly ArchiveEntry[]): readonly ArchiveEntry[] {
   const byPath = new Map<string, ArchiveEntry>();
   for (const entry of entries) {

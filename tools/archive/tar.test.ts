@@ -10,7 +10,7 @@ import { tarOf } from './tar.ts';
 
 const modifiedAt = new Date('2026-01-02T03:04:05Z');
 
-test('the same files give the same archive, whatever their order, times and owners', async (t) => {
+test('the same files produce the same archive, regardless of their order, times and owners', async (t) => {
   const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-tar-'));
   t.after(() => rmSync(directory, { recursive: true }));
   mkdirSync(path.join(directory, 'deep/deeper'), { recursive: true });
@@ -52,7 +52,7 @@ test('the same files give the same archive, whatever their order, times and owne
   );
 });
 
-test('a file that is there twice, or no longer, fails the archive', async () => {
+test('a duplicate or missing file fails the archive', async () => {
   const entry: ArchiveEntry = { path: 'a', content: { copyOf: '/absent' } };
   assert.throws(() => tarOf([entry, entry], modifiedAt), /a is in the archive twice/);
   await assert.rejects(buffer(tarOf([entry], modifiedAt)), /ENOENT.*\/absent/);

@@ -1,10 +1,10 @@
-/** A tar archive whose bytes follow from what is in it: the same entries and time give the same archive anywhere. */
+/** Creates reproducible tar archives: the same entries and time produce the same bytes on any machine. */
 import { createReadStream, statSync } from 'node:fs';
 import { pipeline } from 'node:stream/promises';
 import { type Pack, pack } from 'tar-stream';
 import { type ArchiveEntry, completed } from './entries.ts';
 
-/** @param modifiedAt the time of every entry, to the second */
+/** @param modifiedAt the modification time of every entry, with one-second precision */
 export function tarOf(entries: readonly ArchiveEntry[], modifiedAt: Date): AsyncIterable<Uint8Array> {
   const archive = pack();
   writeEntries(archive, completed(entries), modifiedAt).then(

@@ -1,13 +1,13 @@
-/** Reads from apt where packages are: `apt-get --print-uris` prints lines like `'URI' FILE SIZE HASH`. */
+/** Gets package locations from apt: `apt-get --print-uris` prints lines like `'URI' FILE SIZE HASH`. */
 import { runCommand } from '../run-command.ts';
 import type { DebianPackage } from './pinned-packages.ts';
 
-/** The release of Debian that the packages are of. The Dockerfile's base image is made of it, too. */
+/** The Debian release of the packages. The Dockerfile's base image uses the same release. */
 export const SUITE = 'bookworm';
 
 /**
- * The addresses of this machine's mirrors without a slash at the end, in apt's order. Only apt's configuration is read,
- * so that no list has to be there.
+ * The URLs of this machine's mirrors, in apt's order and without a trailing slash. Only apt's configuration is read, so
+ * the package lists need not be present.
  */
 export function configuredMirrors(): readonly string[] {
   return mirrorsIn(runCommand('apt-get', ['update', '--print-uris']));
@@ -18,7 +18,7 @@ export function mirrorsIn(uris: string): readonly string[] {
   return [...new Set([...uris.matchAll(ofSuite)].map(([, mirror]) => mirror!))];
 }
 
-/** The packages that apt's lines name, each once, sorted. */
+/** The packages in apt's output, sorted and deduplicated. */
 export function packagesIn(uris: string, mirrors: readonly string[]): readonly DebianPackage[] {
   const lines = [...uris.matchAll(/^'(\S+)' (\S+)_(\S+)_(\S+)\.deb \d+ SHA256:([0-9a-f]{64})$/gm)];
   const packages = lines.map(([, uri, name, version, architecture, sha256]) => {
@@ -32,7 +32,7 @@ export function packagesIn(uris: string, mirrors: readonly string[]): readonly D
       sha256: sha256!,
     };
   });
-  // A package for all architectures is named once for each of them, but wanted only once.
+  // An architecture-independent package is listed once per architecture.
   const byPath = new Map(packages.map((one) => [one.path, one]));
   return [...byPath.keys()].sort().map((path) => byPath.get(path)!);
 }

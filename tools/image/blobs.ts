@@ -1,9 +1,9 @@
-/** Content of an OCI image layout: files that are named after the SHA-256 of what they hold. */
+/** The blobs of an OCI image layout: files named after the SHA-256 of their content. */
 import { createHash } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import path from 'node:path';
 
-/** How one blob names another: https://github.com/opencontainers/image-spec/blob/main/descriptor.md */
+/** A reference from one blob to another: https://github.com/opencontainers/image-spec/blob/main/descriptor.md */
 export type Descriptor = {
   readonly mediaType: string;
   readonly digest: `sha256:${string}`;

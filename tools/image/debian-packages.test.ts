@@ -7,12 +7,12 @@ import { unpackDebianPackages } from './debian-packages.ts';
 import { packagesOf, readPins } from './pinned-packages.ts';
 import { platforms } from './platforms.ts';
 
-test('every platform has the same packages pinned', () => {
+test('the same packages are pinned for every platform', () => {
   const [first, ...others] = platforms.map((one) => packagesOf(one, readPins()).map(({ name }) => name));
   for (const names of others) assert.deepEqual(names, first);
 });
 
-test('a mirror that no longer has a package is named, with both ways out', (t) => {
+test('the error for a package that a mirror has dropped names the mirror and both remedies', (t) => {
   const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-debian-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const unpack = (): void =>

@@ -5,13 +5,12 @@ import { configuredMirrors, SUITE } from './apt-addresses.ts';
 import { type DebianPackage, packagesOf, readPins } from './pinned-packages.ts';
 import type { Platform } from './platforms.ts';
 
-/** apt's own program for downloads: it knows the machine's proxies and passwords, and compares the hash. */
+/** apt's download helper, which uses the machine's proxies and credentials and verifies the hash. */
 export const APT_HELPER = '/usr/lib/apt/apt-helper';
 
 /**
- * Unpacks a platform's packages below `directory`; none of their programs is run.
- *
- * @param mirrors addresses to try, in this order; empty means those of this machine's apt
+ * Unpacks a platform's packages into `directory` without running any of their programs.
+ * @param mirrors the URLs to try, in order; if empty, the mirrors of this machine's apt are used
  */
 export function unpackDebianPackages(platform: Platform, directory: string, mirrors: readonly string[]): void {
   const pins = readPins();
@@ -42,7 +41,7 @@ function download(wanted: DebianPackage, file: string, mirrors: readonly string[
   throw new Error(goneMessage(wanted, mirrors, asOf, refusals));
 }
 
-/** The lines of apt's message that tell why; all of it where there are none. */
+/** The error lines of apt's message, or the whole message if it has none. */
 function reasonsIn(message: string): readonly string[] {
   const reasons = [...message.matchAll(/^E: (.+)$/gm)].map(([, reason]) => reason!);
   return reasons.length === 0 ? [message] : reasons.filter((reason) => reason !== 'Download Failed');

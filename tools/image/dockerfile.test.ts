@@ -7,11 +7,11 @@ import { importsOf } from '../imports-of.ts';
 const root = path.join(import.meta.dirname, '../..');
 const linesOf = (file: string): string[] => readFileSync(path.join(root, file), 'utf8').split('\n');
 
-test('the Dockerfile is given every folder that the program imports from', () => {
+test('the Dockerfile copies every directory that the program imports from', () => {
   const project = path.join(root, 'tools/package/tsconfig.json');
   const { files } = JSON.parse(readFileSync(project, 'utf8')) as { files: string[] };
   const compiled = new Set(files.map((file) => path.join(path.dirname(project), file)));
-  // The set grows while it is gone through.
+  // The set grows during the iteration.
   for (const file of compiled) {
     for (const { specifier } of importsOf(readFileSync(file, 'utf8')))
       if (/^\..*\.ts$/.test(specifier)) compiled.add(path.join(path.dirname(file), specifier));

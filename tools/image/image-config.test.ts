@@ -1,4 +1,4 @@
-/** Tests that the image of a release is run in the same way as the one that the Dockerfile builds. */
+/** Tests that the release image has the same runtime configuration as the image that the Dockerfile builds. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -8,14 +8,14 @@ import { imageConfig, imageLabels } from './image-config.ts';
 const dockerfile = readFileSync(path.join(import.meta.dirname, '../../Dockerfile'), 'utf8');
 const lastStage = dockerfile.slice(dockerfile.lastIndexOf('\nFROM ')).replaceAll(/\\\n\s*/g, '');
 
-/** The rest of the one line of the Dockerfile that begins with this instruction. */
+/** The arguments of the only Dockerfile line that starts with this instruction. */
 function said(instruction: string): string {
   const lines = [...lastStage.matchAll(new RegExp(`^${instruction} (.*)$`, 'gm'))];
   assert.equal(lines.length, 1, instruction);
   return lines[0]![1]!;
 }
 
-test('user, folder, variables, ports and commands are those of the Dockerfile', () => {
+test('the user, working directory, environment, ports and commands match the Dockerfile', () => {
   assert.deepEqual(imageConfig, {
     User: said('USER'),
     WorkingDir: said('WORKDIR'),
@@ -30,7 +30,7 @@ test('user, folder, variables, ports and commands are those of the Dockerfile', 
   });
 });
 
-test('labels are those of the Dockerfile, but for its base image', () => {
+test('the labels match the Dockerfile, except for its base image label', () => {
   const labels = Object.fromEntries(
     [...said('LABEL').matchAll(/(\S+)="([^"]*)"/g)].map(([, name, value]) => [name!, value!]),
   );

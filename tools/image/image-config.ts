@@ -1,4 +1,4 @@
-/** How the image is run: as the Dockerfile says after its last FROM. A test compares the two. */
+/** The image's runtime configuration. It matches the last stage of the Dockerfile, which a test verifies. */
 
 export const imageConfig = {
   User: '65532:65532',
@@ -10,8 +10,8 @@ export const imageConfig = {
     'SSL_CERT_FILE=/etc/ssl/certs/ca-certificates.crt',
     'QUORATE_DATA_DIR=/data',
   ],
-  // tini is process 1. If it were Node, a SIGTERM before its first line has run would do nothing, and the process would
-  // be waited for in vain.
+  // tini is PID 1. If Node were PID 1, it would ignore a SIGTERM that arrives before its first line runs, and would not
+  // stop.
   Entrypoint: ['/usr/local/bin/tini', '--', '/usr/local/bin/node', '/app/cli/main.js'],
   Cmd: ['node'],
   WorkingDir: '/data',

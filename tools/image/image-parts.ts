@@ -1,4 +1,4 @@
-/** Fetches and compiles what the image is made of. Programs of another platform are unpacked, never run. */
+/** Fetches and compiles the parts of the image. Binaries for other platforms are unpacked but never run. */
 import path from 'node:path';
 import { compileProduct } from '../package/compile.ts';
 import { unpackDebianPackages } from './debian-packages.ts';
@@ -7,8 +7,8 @@ import { fetchNode, installModules, pinnedNodeVersion } from './npm-packages.ts'
 import { type Platform, platforms } from './platforms.ts';
 
 /**
- * @param directory is made, and filled
- * @param mirrors addresses of Debian's mirrors; empty means those of this machine's apt
+ * @param directory the output directory, which is created
+ * @param mirrors the URLs of Debian mirrors; if empty, the mirrors of this machine's apt are used
  */
 export function fetchImageParts(directory: string, mirrors: readonly string[]): ImageParts {
   const program = path.join(directory, 'program');

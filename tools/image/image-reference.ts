@@ -1,6 +1,8 @@
-/** Names of images, such as `quorate:1.2.3` or `registry.example:5000/team/quorate:1.2.3`. */
+/** Image references, such as `quorate:1.2.3` or `registry.example:5000/team/quorate:1.2.3`. */
 
-/** The name as containerd, and so Kubernetes, keeps it: one without a registry belongs to Docker's. */
+/**
+ * The fully qualified reference that containerd, and therefore Kubernetes, uses. The default registry is Docker Hub.
+ */
 export function fullReference(repository: string, tag: string): string {
   const [first = '', ...rest] = repository.split('/');
   const isRegistry = rest.length > 0 && (/[.:]/.test(first) || first === 'localhost');
@@ -8,7 +10,7 @@ export function fullReference(repository: string, tag: string): string {
   return `docker.io/${rest.length === 0 ? 'library/' : ''}${repository}:${tag}`;
 }
 
-/** Whether a registry would take this name, which has no tag. */
+/** Whether `text` is a valid repository name, without a tag. */
 export function isRepository(text: string): boolean {
   const registry = '(?:[A-Za-z0-9.-]+(?::\\d+)?/)?';
   const name = '[a-z0-9]+(?:(?:\\.|__?|-+)[a-z0-9]+)*';

@@ -1,4 +1,7 @@
-/** The image of members and operator, for all platforms in one archive. Both are put together by the same lines. */
+/**
+ * Builds the image for members and the operator as one multi-platform archive. All platforms are assembled by the same
+ * code.
+ */
 import { createWriteStream, mkdirSync } from 'node:fs';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -11,22 +14,22 @@ import { type ImageFacts, layoutFiles, type PlatformImage, writeIndex, writeMani
 import type { Platform } from './platforms.ts';
 import { systemFiles } from './system-files.ts';
 
-/** The folders and files that the image is made of; all of them were fetched or compiled before. */
+/** The directories and files of the image, already fetched or compiled. */
 export type ImageParts = {
   /** The compiled program. */
   readonly program: string;
   /** The program's `node_modules`, for all platforms. */
   readonly modules: string;
   readonly nodeVersion: string;
-  /** The parts of each platform alone: its Node, and its Debian packages unpacked. */
+  /** The platform-specific parts: the Node binary and the unpacked Debian packages. */
   readonly platforms: readonly { readonly platform: Platform; readonly node: string; readonly debian: string }[];
 };
 
 /**
  * @param archive the file to write
- * @param work an empty folder for what is needed meanwhile
- * @param gzipLevel from 1, which is quick, to 9, which is small
- * @returns the digest that the image has in a registry
+ * @param work an empty scratch directory
+ * @param gzipLevel from 1 (fastest) to 9 (smallest)
+ * @returns the digest of the image in a registry
  */
 export async function writeImage(
   archive: string,
@@ -57,8 +60,8 @@ async function writePlatform(
 ): Promise<PlatformImage> {
   const { platform } = own;
   const isWanted = (file: string): boolean => isModuleFileWanted(file, platform.npm);
-  // Files that change least come first, in a layer of their own: a node that runs the last release fetches only the
-  // rest.
+  // The files that change least come first, in their own layer, so that a node running the previous release pulls only
+  // the rest.
   const layers = [
     systemFiles(platform, { ...own, modules }),
     filesBelow(modules, 'app/node_modules', isWanted),

@@ -9,11 +9,13 @@ import { type Descriptor, writeBlob } from './blobs.ts';
 
 export type Layer = {
   readonly blob: Descriptor;
-  /** Hash of the archive before its compression: by it a machine knows whether it has the layer unpacked. */
+  /**
+   * The hash of the uncompressed archive, by which a container runtime recognizes a layer that it has already unpacked.
+   */
   readonly diffId: `sha256:${string}`;
 };
 
-/** @param gzipLevel from 1, which is quick, to 9, which is small */
+/** @param gzipLevel from 1 (fastest) to 9 (smallest) */
 export async function writeLayer(
   blobs: string,
   entries: readonly ArchiveEntry[],

@@ -1,19 +1,20 @@
-/** Tells which libraries a program is linked to. It reads that from the program, which may be for another platform. */
+/**
+ * Finds the shared libraries that a binary links to. It reads the binary instead of running it, so any platform works.
+ */
 import { existsSync } from 'node:fs';
 import path from 'node:path';
 import { runCommand } from '../run-command.ts';
 
-/** The names of the libraries' files, such as `libc.so.6`. */
+/** The file names of the libraries, such as `libc.so.6`. */
 export function linkedLibraries(program: string): readonly string[] {
   const output = runCommand('readelf', ['--dynamic', '--wide', program], { env: { LC_ALL: 'C' } });
   return [...output.matchAll(/\(NEEDED\)\s+Shared library: \[(.+)\]/g)].map(([, name]) => name!);
 }
 
 /**
- * The libraries that these programs are linked to, and those that the libraries are linked to, by name.
- *
- * @param folders where they are looked for, in this order
- * @throws {Error} when one lies in none of them
+ * The libraries that these programs link to, directly or transitively, by name.
+ * @param directories the search path, in order
+ * @throws {Error} if a library is in none of the directories
  */
 export function librariesOf(programs: readonly string[], directories: readonly string[]): ReadonlyMap<string, string> {
   const found = new Map<string, string>();

@@ -5,8 +5,8 @@ import { test } from 'node:test';
 
 const root = path.join(import.meta.dirname, '../..');
 
-/** Nothing else notices one that has moved, before a cluster runs the image. */
-test('each program of the image that is named as text has a source', () => {
+/** Without this test, a moved file would go unnoticed until a cluster runs the image. */
+test('every program path in the image that is referenced as a string has a source file', () => {
   const named = globSync(['README.md', '{docs,test,operator}/**/*.{md,ts}'], { cwd: root }).flatMap((file) =>
     [...readFileSync(path.join(root, file), 'utf8').matchAll(/(?<!\w)\/app\/([\w/-]+)\.js\b/g)].map(([, module]) => ({
       file,

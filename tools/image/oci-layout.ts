@@ -1,6 +1,6 @@
 /**
- * One image for all platforms as an OCI image layout (https://github.com/opencontainers/image-spec): a manifest for each
- * platform, an index that names them, and the file index.json, which gives the index its reference.
+ * Writes a multi-platform OCI image layout (https://github.com/opencontainers/image-spec): a manifest per platform, an
+ * index that lists them, and index.json, which assigns the image reference to the index.
  */
 import { blobPath, type Descriptor, writeJsonBlob } from './blobs.ts';
 import { imageConfig, imageLabels } from './image-config.ts';
@@ -15,7 +15,7 @@ const CONFIG = 'application/vnd.oci.image.config.v1+json';
 export type ImageFacts = {
   readonly repository: string;
   readonly version: string;
-  /** The commit that the image is made from. */
+  /** The commit that the image is built from. */
   readonly revision: string;
   readonly createdAt: Date;
 };
@@ -57,13 +57,13 @@ export function writeManifest(
   return { platform, config, layers, manifest: { ...manifest, platform: target } };
 }
 
-/** @returns the index of all platforms: its digest is that of the image */
+/** @returns the multi-platform index, whose digest is the image digest */
 export function writeIndex(blobs: string, images: readonly PlatformImage[]): Descriptor {
   const manifests = images.map(({ manifest }) => manifest);
   return writeJsonBlob(blobs, INDEX, { schemaVersion: 2, mediaType: INDEX, manifests });
 }
 
-/** The files beside the blobs, by name. */
+/** The layout's metadata files, by name. */
 export function layoutFiles(
   index: Descriptor,
   images: readonly PlatformImage[],
@@ -82,8 +82,8 @@ export function layoutFiles(
 }
 
 /**
- * The entry for `docker load` where Docker does not keep its images in containerd: it reads no index, and has one
- * platform under a name. The plain name is that of x64; each platform has one of its own.
+ * The entry for `docker load` without the containerd image store. That Docker ignores the index and allows one platform
+ * per tag. Each platform gets its own tag, and the plain tag refers to x64.
  */
 function dockerEntry({ platform, config, layers }: PlatformImage, reference: string): object {
   const own = `${reference}-${platform.debian}`;

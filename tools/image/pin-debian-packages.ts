@@ -1,6 +1,6 @@
 /**
- * `npm run pin-debian`: writes debian-packages.json anew, with the newest versions that the mirrors of this machine's apt
- * have for the image's Debian. The lists and packages of the machine itself stay as they are.
+ * `npm run pin-debian`: updates debian-packages.json to the newest versions that this machine's apt mirrors offer for
+ * the image's Debian release. The machine's own package lists and packages are not changed.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import os from 'node:os';
@@ -10,7 +10,7 @@ import { configuredMirrors, packagesIn, SUITE } from './apt-addresses.ts';
 import { type PinnedPackages, pinsFile } from './pinned-packages.ts';
 import { platforms } from './platforms.ts';
 
-/** The packages with process 1, and with the libraries that Node and RocksDB's binding are linked to. */
+/** The packages with the init process and with the libraries that Node and the RocksDB binding link to. */
 const ofEachPlatform = ['libatomic1', 'libc6', 'libgcc-s1', 'libstdc++6', 'tini'];
 const ofAllPlatforms = ['ca-certificates'];
 

@@ -1,6 +1,6 @@
 /**
- * The Debian packages that the image's libraries come from: pinned in debian-packages.json, which
- * `npm run pin-debian` renews.
+ * The Debian packages that provide the image's libraries. They are pinned in debian-packages.json, which `npm run
+ * pin-debian` updates.
  */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -10,13 +10,13 @@ export type DebianPackage = {
   readonly name: string;
   readonly version: string;
   readonly architecture: string;
-  /** The package's path below the address of a mirror. */
+  /** The package's path, relative to a mirror's URL. */
   readonly path: string;
   readonly sha256: string;
 };
 
 export type PinnedPackages = {
-  /** A time at which a mirror had all of these versions, written as Debian's archive of old versions writes times. */
+  /** A time at which a mirror had all these versions, in the timestamp format of snapshot.debian.org. */
   readonly asOf: string;
   readonly packages: readonly DebianPackage[];
 };

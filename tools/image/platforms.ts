@@ -1,15 +1,15 @@
-/** The platforms that the image is made for, under the names that each of its sources gives them. */
+/** The image's platforms, with the name that each package source uses for them. */
 
 export type Platform = {
-  /** The name in Node's packages in the npm registry, and in the native binding's builds. */
+  /** The name in Node's npm packages and in the native binding's prebuilds. */
   readonly npm: 'x64' | 'arm64';
-  /** The name in Debian's packages; the OCI specification uses the same word. */
+  /** The name in Debian packages and in the OCI specification. */
   readonly debian: 'amd64' | 'arm64';
-  /** The name of the folder that the platform's libraries lie in. */
+  /** The name of the platform's library directory. */
   readonly triplet: string;
-  /** The program that loads the libraries of others: its path is written into each executable. */
+  /** The dynamic loader, whose path is embedded in each executable. */
   readonly loader: string;
-  /** The processor as `readelf --file-header` names it. */
+  /** The machine name in the output of `readelf --file-header`. */
   readonly machine: string;
 };
 

@@ -1,6 +1,6 @@
 /**
- * `node tools/image/prune-modules.ts FOLDER`: removes from a `node_modules` what the image does not need on this
- * platform.
+ * `node tools/image/prune-modules.ts FOLDER`: removes the files that the image does not need on this platform from a
+ * `node_modules` directory.
  */
 import { readdirSync, rmSync } from 'node:fs';
 import path from 'node:path';

@@ -1,20 +1,20 @@
-/** The files of the image beneath the program: Node, process 1, their libraries, and a few lines that these read. */
+/** The image's system files: Node, the init process, their libraries, and a few configuration files. */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { type ArchiveEntry, filesBelow } from '../archive/entries.ts';
 import { librariesOf } from './libraries.ts';
 import type { Platform } from './platforms.ts';
 
-/** A folder with files for the image's root, which the Dockerfile uses, too. */
+/** A directory with files for the image's root. The Dockerfile also uses it. */
 const ROOT = path.join(import.meta.dirname, 'root');
 
-/** The user of distroless images, whom the operator's pods name too. */
+/** The user ID of distroless images. The operator's pod specs use the same ID. */
 const USER = 65532;
 
 /**
- * @param node the platform's Node
- * @param debian folder with the platform's Debian packages, unpacked
- * @param modules folder `node_modules` with RocksDB's binding
+ * @param node the platform's Node binary
+ * @param debian the directory with the platform's unpacked Debian packages
+ * @param modules the `node_modules` directory that contains the RocksDB binding
  */
 export function systemFiles(
   { triplet, loader, npm }: Platform,
@@ -24,8 +24,8 @@ export function systemFiles(
   const binding = path.join(modules, `rocksdb-native/prebuilds/linux-${npm}/rocksdb-native.node`);
   const directories = ['lib', 'usr/lib'].map((directory) => path.join(debian, directory, triplet));
   const libraries = [...librariesOf([node, tini, binding], directories)]
-    // Programs name the loader by its path, so it is not looked for by name; libraries that name it again get the same
-    // one.
+    // Executables refer to the loader by path, so it is added separately below. Libraries that refer to it by name get
+    // the same instance.
     .filter(([name]) => name !== path.basename(loader))
     .map(([name, copyOf]) => ({ path: `lib/${triplet}/${name}`, content: { copyOf }, mode: 0o644 }));
   return [
@@ -40,7 +40,7 @@ export function systemFiles(
   ];
 }
 
-/** The certificates of authorities in one file, as `update-ca-certificates` writes it. */
+/** The CA bundle, in the format that `update-ca-certificates` writes. */
 function authorities(debian: string): string {
   const directory = path.join(debian, 'usr/share/ca-certificates/mozilla');
   return readdirSync(directory)

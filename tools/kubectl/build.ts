@@ -1,6 +1,6 @@
 /**
- * Makes the plugin `kubectl quorate` for those who install no npm package: for Linux one file each that has Node in it, for
- * macOS one that needs Node, since npm has no program of the pinned Node for it; and the manifest for krew.
+ * Builds the standalone `kubectl quorate` plugin and its krew manifest. Each Linux build is a single executable that
+ * includes Node. The macOS build requires an installed Node, because npm has no macOS binary of the pinned version.
  */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -18,23 +18,25 @@ import { nodeFor } from './node-binary.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 
-/** The platforms by the names of npm's packages with Node, and by those that krew selects them by. */
+/** The platforms, with their names in Node's npm packages and in krew's selectors. */
 const platforms = [
   { node: 'linux-x64', os: 'linux', arch: 'amd64' },
   { node: 'linux-arm64', os: 'linux', arch: 'arm64' },
 ] as const;
 
-/** Name of the bundle, which lies beside the program that is made of it. */
+/** The file name of the bundle, which is written next to the executable built from it. */
 const SCRIPT = 'kubectl-quorate.cjs';
 
 export type KubectlOptions = {
-  /** Time of every file in the archives, so that the same commit gives the same bytes. */
+  /** The modification time of every file in the archives, so that the same commit produces the same bytes. */
   readonly modifiedAt: Date;
-  /** Where the archives will be published, without a slash at the end; empty when that is not known. */
+  /** The URL where the archives will be published, without a trailing slash. Empty if unknown. */
   readonly url?: string;
 };
 
-/** Writes `kubectl-quorate-VERSION-PLATFORM.tar.gz` and `quorate.krew.yaml` into the folder. @returns their names */
+/**
+ * Writes `kubectl-quorate-VERSION-PLATFORM.tar.gz` and `quorate.krew.yaml` to the directory. @returns the file names
+ */
 export async function buildKubectl(
   directory: string,
   { modifiedAt, url = '' }: KubectlOptions,
@@ -75,9 +77,8 @@ export async function buildKubectl(
 }
 
 /**
- * One program that holds Node and the bundle. The Node that runs this puts it together, so `program` may be one for another
- * processor.
- *
+ * Builds a single executable from Node and the bundle. The current Node process assembles it, so `program` may be for
+ * another architecture.
  * @returns its path in `directory`
  */
 export function singleFile({ code }: Bundle, program: string, directory: string): string {
@@ -91,11 +92,11 @@ export function singleFile({ code }: Bundle, program: string, directory: string)
       output,
       executable: path.resolve(program),
       disableExperimentalSEAWarning: true,
-      // kubectl trusts the authorities of the system, too.
+      // Trust the system CAs, as kubectl does.
       execArgv: ['--use-system-ca'],
     }),
   );
-  // These names end up in the program, so they are short: with the folder in them, no two builds would be the same.
+  // These names are embedded in the executable. Absolute paths would make the build irreproducible.
   execFileSync(process.execPath, ['--build-sea', 'sea.json'], { cwd: directory, stdio: 'pipe' });
   return path.join(directory, output);
 }

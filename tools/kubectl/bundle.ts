@@ -1,4 +1,4 @@
-/** `kubectl-quorate` as one file of JavaScript, with the licences of what is in it. */
+/** Bundles `kubectl-quorate` into one JavaScript file, and collects the licenses of the bundled packages. */
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
 import { build } from 'esbuild';
@@ -15,8 +15,8 @@ export async function bundle(): Promise<Bundle> {
     write: false,
     metafile: true,
     platform: 'node',
-    // A single executable has no files that a module could import; in the format `cjs` only Node's own modules are left
-    // to load.
+    // A single executable cannot import files. With the `cjs` format, only Node's built-in modules are loaded at run
+    // time.
     format: 'cjs',
     target: 'node24',
     minifySyntax: true,
@@ -27,7 +27,7 @@ export async function bundle(): Promise<Bundle> {
   return { code: outputFiles[0]!.text, licences: licencesOf(packagesIn(Object.keys(metafile.inputs))) };
 }
 
-/** The folders of the packages that these files are from, sorted, relative to the root of the tree. */
+/** The directories of the packages that contain these files, sorted and relative to the repository root. */
 export function packagesIn(files: readonly string[]): readonly string[] {
   const directories = files.flatMap((file) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(file)?.[0] ?? []);
   return [...new Set(directories)].sort();

@@ -1,15 +1,18 @@
-/** Writes the manifest by which krew, the package manager of kubectl, installs the plugin. Pure. */
+/** Generates the plugin manifest for krew, the kubectl plugin manager. Pure. */
 import { stringify } from 'yaml';
 
 export type PluginArchive = {
   readonly file: string;
   readonly sha256: string;
   readonly os: 'linux' | 'darwin';
-  /** The processor in Go's words; null for any. */
+  /** The architecture as Go names it, or null for any. */
   readonly arch: 'amd64' | 'arm64' | null;
 };
 
-/** @param url where the archives will be, without a slash at the end; empty: krew is given each by hand */
+/**
+ * @param url where the archives will be published, without a trailing slash; if empty, each archive must be passed to
+ * krew manually
+ */
 export function krewManifest(version: string, url: string, archives: readonly PluginArchive[]): string {
   return stringify({
     apiVersion: 'krew.googlecontainertools.github.com/v1alpha2',

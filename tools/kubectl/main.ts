@@ -1,4 +1,4 @@
-/** `npm run kubectl -- FOLDER [URL]`: makes the plugin for kubectl; URL is where its files will be published. */
+/** `npm run kubectl -- FOLDER [URL]`: builds the kubectl plugin. URL is where its files will be published. */
 import { execFileSync } from 'node:child_process';
 import { buildKubectl } from './build.ts';
 

@@ -1,4 +1,7 @@
-/** The pinned Node for a platform: its program lies in an npm package, also for platforms that this machine cannot run. */
+/**
+ * Provides the pinned Node binary for a platform. It comes from an npm package, even for platforms that this machine
+ * cannot run.
+ */
 import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
@@ -8,7 +11,7 @@ const root = path.join(import.meta.dirname, '../..');
 
 export type NodeFiles = { readonly program: string; readonly licence: string };
 
-/** @param directory for a Node that has to be fetched */
+/** @param directory where to download Node if it is not installed */
 export function nodeFor(platform: string, directory: string): NodeFiles {
   const name = `node-${platform}`;
   const own = path.join(root, 'node_modules', name);
@@ -16,7 +19,7 @@ export function nodeFor(platform: string, directory: string): NodeFiles {
   return { program: path.join(home, 'bin/node'), licence: path.join(home, 'LICENSE') };
 }
 
-/** Fetches a package. It is compared with the hash in package-lock.json, as `npm ci` would do. */
+/** Downloads a package and verifies it against the hash in package-lock.json, as `npm ci` does. */
 function fetched(name: string, directory: string): string {
   const lock = JSON.parse(readFileSync(path.join(root, 'package-lock.json'), 'utf8'));
   const { version, integrity } = lock.packages[`node_modules/${name}`] as { version: string; integrity?: string };

@@ -1,4 +1,4 @@
-/** Makes the package.json of `quorate-client`. Fields that it shares with that of `quorate` are written there alone. */
+/** Generates the package.json of `quorate-client`. Shared fields come from the package.json of `quorate`. */
 
 export type ProductManifest = {
   readonly version: string;
@@ -18,8 +18,8 @@ export function clientManifest({ version, license, engines, dependencies }: Prod
     type: 'module',
     engines,
     sideEffects: false,
-    // Versions of Node that know `module-sync` take the module for both `import` and `require()`, so that a program has
-    // only one copy.
+    // Node versions that support `module-sync` use the ES module for both `import` and `require()`, so that a program
+    // loads only one copy.
     exports: {
       '.': { 'module-sync': './index.js', require: './commonjs/index.js', default: './index.js' },
       './tls': { 'module-sync': './tls.js', require: './commonjs/tls.js', default: './tls.js' },
@@ -34,8 +34,8 @@ export function clientManifest({ version, license, engines, dependencies }: Prod
 }
 
 /**
- * The range of versions of a dependency. A library leaves the choice to the program that it is part of: one copy for
- * all, and mended ones at once.
+ * The version range of a dependency. A library lets the application choose the version, so that the application has a
+ * single copy and gets fixes immediately.
  */
 function compatible(version: string | undefined): string {
   if (version === undefined) throw new Error('package.json has no version for what the client depends on');

@@ -1,7 +1,7 @@
 /**
- * Compiles the product, which the checkout runs from its sources, to JavaScript: for the image, the npm packages and
- * whatever else is shipped. `node tools/package/compile.ts FOLDER` does the same from a shell. It imports nothing but
- * Node's own modules, and runs before anything but the dependencies is there.
+ * Compiles the product to JavaScript for the image, the npm packages and other artifacts; a checkout runs the sources
+ * directly. From a shell, run `node tools/package/compile.ts FOLDER`. This file imports only Node built-ins, so it can
+ * run as soon as the dependencies are installed.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -9,21 +9,20 @@ import path from 'node:path';
 
 const root = path.join(import.meta.dirname, '../..');
 
-/** Files that the program reads at run time beside its code. */
+/** The non-code files that the program reads at run time. */
 const assets = [
   { directory: 'node/api/ui', isWanted: (name: string) => name !== 'tsconfig.json' },
   { directory: 'node/etcd/proto', isWanted: (name: string) => name.endsWith('.proto') },
 ];
 
 /**
- * Writes what `quorate` and its client need to run, and nothing else: what tsconfig.json beside this file names, with
- * everything imported from there. The program is `cli/main.js`; packages are looked for in a `node_modules` above it.
- *
- * @param directory is made where it is missing; what it holds under other names stays
- * @throws {Error} with the compiler's words when it fails
+ * Writes only the files that `quorate` and its client need to run: those listed in the tsconfig.json in this directory,
+ * and their imports. The entry point is `cli/main.js`, and packages are resolved from a `node_modules` above it.
+ * @param directory created if missing; existing files with other names are kept
+ * @throws {Error} with the compiler's output if it fails
  */
 export function compileProduct(directory: string): void {
-  // Types are not checked: `npm run check` has done that, and doing it here would take four times as long.
+  // Skip type checking: `npm run check` covers it, and it would make this step four times slower.
   runCompiler(['--project', import.meta.dirname, '--outDir', path.resolve(directory), '--noCheck']);
   for (const asset of assets) {
     const target = path.join(directory, asset.directory);
@@ -32,17 +31,16 @@ export function compileProduct(directory: string): void {
       cpSync(path.join(root, asset.directory, name), path.join(target, name));
     }
   }
-  // This file says that the code is made of modules, and of which version.
+  // This package.json declares the module type and the version.
   const { name, version, license, type } = JSON.parse(readFileSync(path.join(root, 'package.json'), 'utf8'));
   writeFileSync(path.join(directory, 'package.json'), `${JSON.stringify({ name, version, license, type }, null, 2)}\n`);
   cpSync(path.join(root, 'LICENSE'), path.join(directory, 'LICENSE'));
 }
 
 /**
- * Writes the client as others import it: modules with declarations, and the same for `require` in `commonjs/`, for
- * tools that cannot give it a module.
- *
- * @throws {Error} with the compiler's words when it fails
+ * Compiles the client library: ES modules with declarations, and a copy in `commonjs/` for tools that cannot `require`
+ * an ES module.
+ * @throws {Error} with the compiler's output if it fails
  */
 export function compileClient(directory: string): void {
   const commonJs = path.join(directory, 'commonjs');

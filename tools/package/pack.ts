@@ -1,4 +1,4 @@
-/** Makes both npm packages: `quorate`, as `npm pack` makes it, and `quorate-client`, the client by itself. */
+/** Builds both npm packages: `quorate`, using `npm pack`, and the standalone client, `quorate-client`. */
 import { execFileSync } from 'node:child_process';
 import { cpSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -11,9 +11,9 @@ const root = path.join(import.meta.dirname, '../..');
 export type Tarballs = { readonly quorate: string; readonly client: string };
 
 /**
- * @param directory is made where it is missing
- * @returns the files, with `directory` before their names
- * @throws {Error} when the compiler or npm fails
+ * @param directory created if missing
+ * @returns the paths of the tarballs, prefixed with `directory`
+ * @throws {Error} if the compiler or npm fails
  */
 export function packPackages(directory: string): Tarballs {
   mkdirSync(directory, { recursive: true });

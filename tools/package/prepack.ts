@@ -1,4 +1,4 @@
-/** Fills `dist/`, which the npm package holds and the checkout does not use. */
+/** Builds `dist/`, which the npm package contains and a checkout does not use. */
 import { rmSync } from 'node:fs';
 import { compileClient, compileProduct } from './compile.ts';
 

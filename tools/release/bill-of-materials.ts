@@ -1,7 +1,4 @@
-/**
- * Lists everything in the image that others have made, as a CycloneDX document: scanners compare it with known
- * vulnerabilities.
- */
+/** Lists the third-party components of the image as a CycloneDX SBOM, for vulnerability scanners. */
 import { readFileSync } from 'node:fs';
 import path from 'node:path';
 import { Enums, Models, Serialize, Spec } from '@cyclonedx/cyclonedx-library';
@@ -10,11 +7,11 @@ import type { DebianPackage } from '../image/pinned-packages.ts';
 
 const DISTRIBUTION = 'debian-12';
 
-/** The parts of an image that its bill of materials names. */
+/** The parts of an image that its bill of materials lists. */
 export type ImageContent = {
   readonly digest: string;
   readonly nodeVersion: string;
-  /** The folder `node_modules` that the image is made of. */
+  /** The `node_modules` directory that the image is built from. */
   readonly modules: string;
 };
 
@@ -30,7 +27,7 @@ export function billOfMaterials(
     bomRef: 'image',
     purl: `pkg:oci/${encodeURIComponent(path.posix.basename(repository))}@${encodeURIComponent(digest)}`,
   });
-  // This is the list that npm leaves of what it has installed.
+  // npm's record of the installed packages.
   const { packages } = JSON.parse(readFileSync(path.join(modules, '.package-lock.json'), 'utf8')) as {
     readonly packages: Readonly<Record<string, Installed>>;
   };
@@ -40,7 +37,7 @@ export function billOfMaterials(
     ...debian.map(debianComponent),
     ...Object.entries(packages).map(([directory, installed]) => npmComponent(directory, installed)),
   ];
-  // One version of a package may be installed in two places, and is listed once.
+  // The same package version may be installed in two places; list it once.
   for (const component of new Map(components.map((one) => [one.purl, one])).values()) bom.components.add(component);
   const serializer = new Serialize.JsonSerializer(new Serialize.JSON.Normalize.Factory(Spec.Spec1dot6));
   return `${serializer.serialize(bom, { sortLists: true, space: 2 })}\n`;

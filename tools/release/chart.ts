@@ -1,7 +1,4 @@
-/**
- * Makes the Helm chart as it is published: with the release's image as its default, and with bytes that follow from its
- * content.
- */
+/** Builds the published Helm chart as a reproducible archive, with the release's image as the default. */
 import { cpSync, createWriteStream, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { pipeline } from 'node:stream/promises';
@@ -13,12 +10,12 @@ import { runCommand } from '../run-command.ts';
 
 const CHART = path.join(import.meta.dirname, '../../charts/quorate');
 
-/** Name of the image, without its tag, that the chart installs when nobody says otherwise. */
+/** The chart's default image repository, without a tag. */
 export function defaultRepository(): string {
   return parse(readFileSync(path.join(CHART, 'values.yaml'), 'utf8')).image.repository;
 }
 
-/** Copies the chart, and gives the copy this image. */
+/** Copies the chart and sets the image repository in the copy. */
 export function copyChart(directory: string, repository: string): void {
   cpSync(CHART, directory, { recursive: true });
   const file = path.join(directory, 'values.yaml');
@@ -28,13 +25,12 @@ export function copyChart(directory: string, repository: string): void {
 }
 
 /**
- * @param chart a folder
- * @param work an empty folder for what is needed meanwhile
+ * @param chart the chart directory
+ * @param work an empty scratch directory
  */
 export async function packChart(chart: string, work: string, archive: string, modifiedAt: Date): Promise<void> {
   runCommand('helm', ['lint', '--strict', chart]);
-  // Helm decides which files belong to a package. But it writes the time of day into the archive, so the archive is
-  // made anew.
+  // Helm selects the files of the package, but writes the current time into the archive, so repack it.
   runCommand('helm', ['package', chart, '--destination', work]);
   const [packed] = readdirSync(work);
   const unpacked = path.join(work, 'unpacked');

@@ -1,4 +1,4 @@
-/** Writes SHA256SUMS, as `sha256sum --check` reads it, and its signature. */
+/** Writes SHA256SUMS, in the format of `sha256sum --check`, and its signature. */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
@@ -6,7 +6,7 @@ import { runCommand } from '../run-command.ts';
 
 export const CHECKSUMS = 'SHA256SUMS';
 
-/** Writes the checksum of every file in the folder. */
+/** Writes the checksum of every file in the directory. */
 export function writeChecksums(directory: string): void {
   const lines = readdirSync(directory)
     .sort()
@@ -20,12 +20,12 @@ export function writeChecksums(directory: string): void {
 }
 
 /**
- * Signs with ssh-keygen, which reads the key itself, asks for its password, or leaves it to an agent or a token. Whoever
- * releases has such a key for git, and whoever verifies has ssh-keygen, on every system: docs/internals/releasing.md has the command.
- *
- * @param key file of a private key, or of a public one whose private one an agent holds
+ * Signs with ssh-keygen, which reads the key, prompts for its passphrase, or delegates to an agent or a hardware token.
+ * Maintainers already have such a key for git, and ssh-keygen is available for verification on every system;
+ * docs/internals/releasing.md has the command.
+ * @param key a private key file, or a public key file whose private key is in an agent
  */
 export function signChecksums(directory: string, key: string): void {
-  // With the namespace `file` a signature cannot be passed off as one of a commit.
+  // The `file` namespace prevents the signature from being reused as a commit signature.
   runCommand('ssh-keygen', ['-Y', 'sign', '-f', key, '-n', 'file', path.join(directory, CHECKSUMS)]);
 }

@@ -1,4 +1,4 @@
-/** The commit that a release is made from. */
+/** The commit that a release is built from. */
 import path from 'node:path';
 import { runCommand } from '../run-command.ts';
 
@@ -15,7 +15,7 @@ export function readCommit(): Commit {
   return { hash, committedAt: new Date(Number(seconds) * 1000) };
 }
 
-/** Files of the work tree that differ from the commit, or that it does not have. */
+/** The modified and untracked files in the work tree. */
 export function changedFiles(): readonly string[] {
   return git('status', '--porcelain')
     .split('\n')
@@ -31,7 +31,7 @@ export function isCommitKnown(hash: string): boolean {
   }
 }
 
-/** Lays the commit's files into an empty folder. */
+/** Extracts the commit's files into an empty directory. */
 export function unpackCommit(hash: string, directory: string): void {
   const archive = `${directory}.tar`;
   git('archive', '--output', archive, hash);

@@ -1,4 +1,4 @@
-/** Tests what the command says to those who cannot release yet. */
+/** Tests the errors that the command prints when a release cannot be built yet. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -6,14 +6,14 @@ import os from 'node:os';
 import path from 'node:path';
 import { test } from 'node:test';
 
-test('everything that is in the way is said at once, in sentences, and nothing is made', (t) => {
+test('all release blockers are reported at once as plain messages, and nothing is built', (t) => {
   const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-out-'));
   t.after(() => rmSync(directory, { recursive: true }));
   writeFileSync(path.join(directory, 'photo'), '');
   const args = ['--out', directory, '--image', 'Quorate:latest', '--sign-with', path.join(directory, 'key')];
   const { status, stderr } = spawnSync(process.execPath, [path.join(import.meta.dirname, 'main.ts'), ...args], {
     encoding: 'utf8',
-    // Only git is left on PATH: it is asked about the work tree.
+    // Leave only git on PATH, which is needed to inspect the work tree.
     env: { PATH: gitDirectory() },
   });
   assert.equal(status, 1);

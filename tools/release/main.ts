@@ -1,4 +1,4 @@
-/** `npm run release -- --out FOLDER` makes everything that a release consists of: docs/internals/releasing.md. */
+/** `npm run release -- --out FOLDER` builds all release artifacts; see docs/internals/releasing.md. */
 import { readdirSync, readFileSync, statSync } from 'node:fs';
 import path from 'node:path';
 import { Command } from 'commander';
@@ -41,12 +41,12 @@ try {
     console.log(`${(statSync(path.join(options.out, name)).size / 1e6).toFixed(1).padStart(7)} MB  ${name}`);
   }
 } catch (error) {
-  // Only the message is printed: it says what stops the release; where in this program that was noticed helps nobody.
+  // The message says what blocks the release; a stack trace would not help.
   console.error((error as Error).message);
   process.exitCode = 1;
 }
 
-/** Makes npm run under the pinned Node, too: another one may compress differently. */
+/** Makes npm also run under the pinned Node, because another version may compress differently. */
 function preferPinnedNode(): void {
   process.env['PATH'] = `${path.dirname(process.execPath)}${path.delimiter}${process.env['PATH']}`;
 }

@@ -1,12 +1,12 @@
-/** The options of a release, as the command line gives them. */
+/** The command-line options of a release. */
 
 export type ReleaseOptions = {
-  /** The folder that is made for the release. */
+  /** The output directory, which is created. */
   readonly out: string;
-  /** Name of the image without its tag. */
+  /** The image name, without a tag. */
   readonly repository: string;
   /** The key file for ssh-keygen, or null. */
   readonly signingKey: string | null;
-  /** Addresses of Debian's mirrors; empty means those of this machine's apt. */
+  /** The URLs of Debian mirrors. If empty, the mirrors of this machine's apt are used. */
   readonly mirrors: readonly string[];
 };

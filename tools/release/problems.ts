@@ -1,4 +1,4 @@
-/** Finds everything that keeps a release from being made, all at once and before anything takes time. */
+/** Finds all problems that block a release at once, before any slow step starts. */
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { APT_HELPER } from '../image/debian-packages.ts';
 import { isRepository } from '../image/image-reference.ts';
@@ -19,7 +19,7 @@ const programs = [
 
 const signer = { program: 'ssh-keygen', source: 'apt-get install openssh-client' };
 
-/** The problems as sentences; none when the release can be made. */
+/** Returns one message per problem, or none if the release can be built. */
 export function problemsOf(version: string, options: ReleaseOptions): readonly string[] {
   const { out, repository, signingKey } = options;
   return [
@@ -56,10 +56,7 @@ function problemsOfWorkTree(): readonly string[] {
   ];
 }
 
-/**
- * Problems with the version: nodes keep an image that they have under the same name, so two releases of one version
- * would leave them with the old one.
- */
+/** Rejects a version that is already released: nodes cache images by name, so they would keep running the old image. */
 function problemsOfVersion(version: string): readonly string[] {
   const same = releases.findLast((release) => release.version === version);
   if (same !== undefined) {

@@ -1,4 +1,4 @@
-/** The files of a release, side by side in one folder. */
+/** Writes the files of a release into one directory. */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import path from 'node:path';
 import { backupCrdFile } from '../backup-crd.ts';
@@ -17,9 +17,8 @@ import { isPodTemplateChangedSince } from './restarts.ts';
 const root = path.join(import.meta.dirname, '../..');
 
 /**
- * Writes all files but the image and the checksums.
- *
- * @param work a folder for what is needed meanwhile
+ * Writes all files except the image and the checksums.
+ * @param work a scratch directory
  */
 export async function writeReleaseFiles(
   directory: string,
@@ -40,7 +39,7 @@ export async function writeReleaseFiles(
 
   const chart = path.join(workDirectory('chart'), 'quorate');
   copyChart(chart, repository);
-  // The chart's archive has `chart` in its name, because npm would give its package of the program the same one.
+  // The archive name includes `chart`, because it would otherwise collide with the npm tarball.
   await packChart(
     chart,
     workDirectory('packed-chart'),

@@ -7,7 +7,7 @@ import { haveOtherTemplates } from './restarts.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 
-test('a pod template that the operator makes otherwise restarts members, and one that it makes as before does not', async (t) => {
+test('members restart only if the operator generates a different pod template', async (t) => {
   const copy = mkdtempSync(path.join(os.tmpdir(), 'quorate-templates-'));
   t.after(() => rmSync(copy, { recursive: true }));
   const parts = ['operator', 'client', 'monitoring', 'charts', 'examples', 'package.json'];

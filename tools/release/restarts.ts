@@ -1,7 +1,7 @@
 /**
- * Finds out whether members restart when the operator is upgraded though their image stays. The operator restarts a pod
- * when the template that its code makes of the RaftCluster has another hash than the pod: so the code of the last
- * release and that of this one are asked for the hashes of the same clusters.
+ * Determines whether an operator upgrade restarts members even if their image stays the same. The operator restarts a
+ * pod whose hash differs from that of the template generated from the RaftCluster. This file therefore compares the
+ * hashes that the previous release's code and the current code compute for the same clusters.
  */
 import { globSync, readFileSync, symlinkSync } from 'node:fs';
 import path from 'node:path';
@@ -11,7 +11,7 @@ import { unpackCommit } from './commit.ts';
 
 const root = path.join(import.meta.dirname, '../..');
 
-/** @param work an empty folder for what is needed meanwhile */
+/** @param work an empty scratch directory */
 export async function isPodTemplateChangedSince(commit: string, work: string): Promise<boolean> {
   unpackCommit(commit, work);
   symlinkSync(path.join(root, 'node_modules'), path.join(work, 'node_modules'));
@@ -19,8 +19,8 @@ export async function isPodTemplateChangedSince(commit: string, work: string): P
 }
 
 /**
- * @param before a checkout of the last release
- * @param now a checkout of this one
+ * @param before a checkout of the previous release
+ * @param now a checkout of this release
  */
 export async function haveOtherTemplates(before: string, now: string): Promise<boolean> {
   const clusters = globSync('examples/kubernetes/*.yaml', { cwd: before })
@@ -34,7 +34,7 @@ export async function haveOtherTemplates(before: string, now: string): Promise<b
 
 type Manifest = { readonly metadata: object; readonly spec: object };
 
-/** @param tree a checkout: its own code is loaded */
+/** @param tree the checkout whose code is loaded */
 async function templateHashes(tree: string, clusters: readonly Manifest[]): Promise<readonly string[]> {
   const load = (file: string) => import(pathToFileURL(path.join(tree, file)).href);
   const { raftClusterSpec } = await load('operator/api/spec.ts');

@@ -5,7 +5,7 @@ import path from 'node:path';
 import { test } from 'node:test';
 import { makeWhole } from './whole-directory.ts';
 
-test('a release that is broken off leaves nothing, and one that is not is there whole', async (t) => {
+test('an interrupted release leaves no files, and a finished one is complete', async (t) => {
   const directory = mkdtempSync(path.join(os.tmpdir(), 'quorate-whole-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const target = path.join(directory, 'deep/release');

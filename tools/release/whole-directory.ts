@@ -1,11 +1,11 @@
-/** Makes a folder that is there whole or not at all: one that was broken off must not look like a release. */
+/** Creates a directory atomically, so that an interrupted build cannot be mistaken for a release. */
 import { chmodSync, existsSync, mkdirSync, mkdtempSync, renameSync, rmdirSync, rmSync } from 'node:fs';
 import os from 'node:os';
 import path from 'node:path';
 
 /**
  * @param directory must be absent or empty
- * @param fill is given the folder to fill, and another one for what it needs meanwhile
+ * @param fill receives the directory to fill and a scratch directory
  */
 export async function makeWhole(
   directory: string,
@@ -13,12 +13,12 @@ export async function makeWhole(
 ): Promise<void> {
   const target = path.resolve(directory);
   mkdirSync(path.dirname(target), { recursive: true });
-  // The unfinished folder lies beside the target: only within one file system is a folder renamed at once.
+  // Create the unfinished directory next to the target, because a rename is atomic only within one file system.
   const unfinished = mkdtempSync(`${target}.unfinished-`);
   const work = mkdtempSync(path.join(os.tmpdir(), 'quorate-release-'));
   try {
     await fill(unfinished, work);
-    // Only its owner may read a temporary folder, and a web server is somebody else.
+    // A temporary directory is readable only by its owner, but a web server runs as another user.
     chmodSync(unfinished, 0o755);
     if (existsSync(target)) rmdirSync(target);
     renameSync(unfinished, target);

@@ -1,17 +1,17 @@
-/** Tells how much work the processes were that this one has started. */
+/** Measures the CPU time of this process's children. */
 import { readFileSync } from 'node:fs';
 
-/** Linux counts in hundredths of a second here, whatever the processor. */
+/** Linux reports these times in hundredths of a second on every architecture. */
 const TICKS_PER_SECOND = 100;
 
 /**
- * Processor time of all ended children, with that of every process that they had waited for. Null but on Linux, where
- * no system call is needed for it.
+ * The CPU time of all exited children, including the descendants that they waited for. Returns null except on Linux,
+ * where /proc provides it without a system call.
  */
 export function cpuSecondsOfChildren(): number | null {
   if (process.platform !== 'linux') return null;
   const stat = readFileSync('/proc/self/stat', 'utf8');
-  // The second field is the program's name, which may hold spaces and brackets; the sixteenth and seventeenth are the times.
+  // Field 2 is the program name, which may contain spaces and parentheses. Fields 16 and 17 are the times.
   const afterName = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
   return (Number(afterName[13]) + Number(afterName[14])) / TICKS_PER_SECOND;
 }

@@ -1,4 +1,4 @@
-/** Runs test files, each in a process of its own, prints what happened in each when it has ended, and counts. */
+/** Runs each test file in its own process, prints its output when it finishes, and counts the results. */
 import path from 'node:path';
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
@@ -9,7 +9,7 @@ import { cpuSecondsOfChildren } from './cpu-time.ts';
 type FileTime = {
   readonly file: string;
   readonly seconds: number;
-  /** Processor time of the file's process and of all that it has started and waited for; null where it is not known. */
+  /** The CPU time of the file's process and of the descendants that it waited for, or null if unknown. */
   readonly cpuSeconds: number | null;
 };
 
@@ -20,10 +20,10 @@ export type Totals = {
   readonly skipped: { readonly name: string; readonly file: string; readonly reason: string }[];
 };
 
-/** How much is printed of what a failed test says: enough for a seed, what was expected, and what came. */
+/** The limits on a failed test's printed error: enough for a seed and the expected and actual values. */
 const WHY_LINES = 40;
 const WHY_CHARACTERS = 4_000;
-/** A file that takes longer than this hangs, and is ended. */
+/** A file that takes longer than this is considered hung and is killed. */
 const FILE_TIMEOUT_MS = 15 * 60_000;
 const WHOLE_RUN_TIMEOUT_MS = 80 * 60_000;
 const deadline = AbortSignal.timeout(WHOLE_RUN_TIMEOUT_MS);
@@ -40,19 +40,19 @@ type Event = {
     readonly error?: {
       readonly failureType?: string;
       readonly cause?: unknown;
-      /** How the process of a file has ended. */
+      /** How the file's process exited. */
       readonly exitCode?: number | null;
       readonly signal?: string | null;
     };
   };
 };
 
-/** Takes the files from the queue and runs them, one after the other, until none is left. Others may take from it, too. */
+/** Runs files from the queue one at a time until it is empty. Several workers may share the queue. */
 export async function runTests(queue: string[], totals: Totals): Promise<void> {
   for (let file = queue.shift(); file !== undefined; file = queue.shift()) await runFile(file, totals);
 }
 
-/** Runs one file. What it says is printed in one piece, since others run beside it. */
+/** Runs one file. Its output is printed in one piece, because other files run concurrently. */
 async function runFile(file: string, totals: Totals): Promise<void> {
   const beganMs = performance.now();
   const stream = run({ files: [file], timeout: FILE_TIMEOUT_MS, signal: deadline });
@@ -71,7 +71,7 @@ async function runFile(file: string, totals: Totals): Promise<void> {
 
 let countedCpuSeconds = 0;
 
-/** Processor time of the children that have ended since the last call: the process of the file that was just run. */
+/** The CPU time of the children that exited since the last call, which is the process of the file that just ran. */
 function countCpuSeconds(): number | null {
   const seconds = cpuSecondsOfChildren();
   if (seconds === null) return null;
@@ -87,7 +87,7 @@ export function describeTime({ file, seconds, cpuSeconds }: FileTime): string {
 
 type TestEvent = { readonly type: string; readonly data: { readonly file?: string } };
 
-/** Leaves out the runner's own sums, which it makes for each file: one line at the end of the whole run has them. */
+/** Drops the Node test runner's per-file summary. One line at the end of the run reports the totals. */
 async function* withoutSums(events: AsyncIterable<TestEvent>): AsyncGenerator<TestEvent> {
   for await (const event of events) {
     if (event.type !== 'test:diagnostic' || event.data.file !== undefined) yield event;
@@ -95,8 +95,8 @@ async function* withoutSums(events: AsyncIterable<TestEvent>): AsyncGenerator<Te
 }
 
 /**
- * Runs what a module exports as `globalSetup`, then the tests, then its `globalTeardown`. If one of the two throws,
- * that counts as a failed test: what the others have shown is still told.
+ * Runs a module's `globalSetup`, then the tests, then its `globalTeardown`. If either hook throws, it counts as a
+ * failed test, and the other results are still reported.
  */
 export async function withSetup(file: string, totals: Totals, tests: () => Promise<void>): Promise<void> {
   const { globalSetup, globalTeardown } = (await import(pathToFileURL(path.resolve(file)).href)) as Setup;
@@ -116,7 +116,7 @@ async function succeeds(name: string, step: () => Promise<void>, file: string, t
 }
 
 function countPassed(event: Event, totals: Totals): void {
-  // The runner reports a file under its own name only when nothing in it was a test.
+  // The runner reports a file under its own name only if it contains no tests.
   if (event.name === fileOf(event)) {
     totals.failed.push({ name: 'holds no test', file: event.name, why: '' });
     return;
@@ -134,7 +134,7 @@ function countPassed(event: Event, totals: Totals): void {
 }
 
 function countFailed(event: Event, totals: Totals, lastOutput: LastOutput): void {
-  // A test around failed subtests fails with them: only what failed itself is counted, not what holds it.
+  // A parent test fails with its subtests. Count only the subtests.
   const { error } = event.details;
   if (error?.failureType === 'subtestsFailed') return;
   const file = fileOf(event);
@@ -147,7 +147,7 @@ function countFailed(event: Event, totals: Totals, lastOutput: LastOutput): void
 }
 
 /**
- * How a file's process ended, if it ended without the report of a failed test: the runner says of that only "test
+ * How a file's process exited, if it did so without reporting a failed test. In that case the runner only says "test
  * failed".
  */
 function endingOf(error: Event['details']['error']): string | null {
@@ -163,7 +163,7 @@ function whyOf(error: unknown): string {
   return text.slice(0, WHY_CHARACTERS).split('\n').slice(0, WHY_LINES).join('\n');
 }
 
-/** Keeps the end of what each file has printed. */
+/** Keeps the tail of each file's output. */
 class LastOutput {
   readonly #tails = new Map<string, string>();
 
