@@ -1,6 +1,6 @@
 /**
- * Counts what this member is working on and refuses more before memory grows: requests, the bytes of their bodies,
- * event streams, snapshots, readers of the log. Large answers are counted in the member's `ResponseBudget`.
+ * Admission control: counts in-flight requests, body bytes, event streams, snapshots and log readers, and rejects new
+ * ones at the limit to bound memory. Large responses are counted in the member's `ResponseBudget`.
  */
 import { RequestError } from '../server/request-error.ts';
 import type { ApiLimits } from './limits.ts';
@@ -29,7 +29,7 @@ export class Admission {
     this.bufferedBytes -= bytes;
   }
 
-  /** Counts bytes that are about to be held; `leaveRequest` gives them back. */
+  /** Reserves bytes for a request body. `leaveRequest` releases them. */
   reserveBytes(bytes: number): void {
     if (this.bufferedBytes + bytes > this.#limits.maxBufferedBytes) {
       throw overloaded(`requests of ${this.bufferedBytes} bytes are in flight`);

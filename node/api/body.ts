@@ -1,4 +1,7 @@
-/** Collects request bodies by hand: their limits hold before bytes are read, and nothing is copied needlessly. */
+/**
+ * Reads request bodies without middleware, so that limits apply before any bytes are read and needless copies are
+ * avoided.
+ */
 import type { z } from 'zod';
 import { RequestError } from '../server/request-error.ts';
 import { documentText, NotUtf8 } from '../utf8.ts';
@@ -54,12 +57,12 @@ function collect(exchange: Exchange, maxBytes: number, mustHold: boolean): Promi
     request.on('close', () => {
       if (!request.complete) reject(new ClientGone());
     });
-    // An error means that the client is gone; 'close' follows and is handled above.
+    // An error means that the client disconnected. A 'close' event follows and is handled above.
     request.on('error', () => undefined);
   });
 }
 
-/** @param ifEmpty what a request without a body means; if undefined, it is an error */
+/** @param ifEmpty the value to use for an empty body; if undefined, an empty body is an error */
 export async function readJson(
   exchange: Exchange,
   ifEmpty?: unknown,
@@ -78,7 +81,7 @@ export async function readJson(
   }
 }
 
-/** Reads a JSON body as `readJson` does, and names each field that is wrong. */
+/** Reads a JSON body and validates it against a schema. The error names every invalid field. */
 export async function readBodyAs<T>(
   exchange: Exchange,
   schema: z.ZodType<T>,

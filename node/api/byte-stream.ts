@@ -1,11 +1,11 @@
-/** Sends the body of an answer in chunks, each when the client has taken those before. */
+/** Streams a response body in chunks, with backpressure. */
 import { once } from 'node:events';
 import type { ServerResponse } from 'node:http';
 
 /**
- * @param signal ends the wait for a client that takes nothing
- * @param maxStallMs after this time without room for more the answer is broken off: what it is read from stays open with
- *   it, and for others there is no place
+ * @param signal cancels the wait for a client that is not reading
+ * @param maxStallMs aborts the response if the client stalls for this long, because a stalled response keeps its source
+ * open and occupies a limited slot
  */
 export async function sendBytes(
   response: ServerResponse,
@@ -17,7 +17,7 @@ export async function sendBytes(
     if (signal.aborted) break;
     if (response.write(chunk)) continue;
     const timer = setTimeout(() => response.destroy(), maxStallMs);
-    // The answer's end ends this wait, too.
+    // Closing the response also ends this wait.
     await once(response, 'drain', { signal }).catch(() => undefined);
     clearTimeout(timer);
     if (signal.aborted) break;

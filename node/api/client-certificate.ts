@@ -1,4 +1,4 @@
-/** The certificate that a client has shown with TLS, and why it counts for nothing where it does. */
+/** The TLS certificate that a client presented or, if it was rejected, the reason. */
 import { type PeerCertificate, TLSSocket } from 'node:tls';
 
 export type ShownCertificate =
@@ -6,11 +6,11 @@ export type ShownCertificate =
   | { readonly kind: 'Valid'; readonly certificate: PeerCertificate }
   | { readonly kind: 'Refused'; readonly why: string };
 
-/** @param socket the connection by which the client reaches us */
+/** @param socket the client's connection */
 export function shownCertificate(socket: unknown): ShownCertificate {
   if (!(socket instanceof TLSSocket)) return { kind: 'None' };
   const certificate = socket.getPeerCertificate();
-  // Where the client has shown none, Node gives an object without fields.
+  // Node returns an empty object if the client presented no certificate.
   if (certificate?.subject === undefined) return { kind: 'None' };
   return socket.authorized ? { kind: 'Valid', certificate } : { kind: 'Refused', why: refusalOf(socket) };
 }
@@ -20,8 +20,9 @@ export function commonNames({ subject }: PeerCertificate): readonly string[] {
 }
 
 /**
- * The organizational unit by which a certificate says that it only lets in the user of its common name. It is in the
- * certificate, since that outlives its user: without the user, it must not become an administrator's.
+ * The organizational unit that marks a user certificate, which only authenticates the user in its common name. The
+ * marker is in the certificate because a certificate outlives its user, and must not become an administrator's when the
+ * user is deleted.
  */
 const USERS_UNIT = 'quorate-user';
 
@@ -42,7 +43,7 @@ const WORDS: Readonly<Record<string, string>> = {
   UNABLE_TO_VERIFY_LEAF_SIGNATURE: UNKNOWN_ISSUER,
 };
 
-/** Why the certificate of this connection is refused, in words where OpenSSL's name for it says little. */
+/** Explains why the connection's certificate was rejected, translating obscure OpenSSL error codes. */
 export function refusalOf({ authorizationError }: TLSSocket): string {
   const code = String(authorizationError);
   return WORDS[code] ?? code;

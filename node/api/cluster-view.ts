@@ -1,17 +1,14 @@
 /**
- * Every member as this one sees it, for the page at /ui. This member asks the others for their status, so that the page
- * needs to reach only the member that served it (through a proxy, say, or kubectl port-forward), and no member has to
- * let pages of other origins read from it. The others are asked only while someone looks, once for all viewers.
+ * Collects the status of all members for the console at /ui. This member polls the others, so the browser needs to
+ * reach only one member (for example through a proxy or kubectl port-forward) and no member has to allow cross-origin
+ * reads. Polling runs only while there are viewers, and is shared among them.
  */
 import { setTimeout } from 'node:timers/promises';
 import type { ApiClusterView, ApiMemberView, ApiStatus } from '../../client/types.ts';
 import type { Member } from '../server/types.ts';
 import { statusToJson } from './status-json.ts';
 
-/**
- * How long a member may take for its status. That is longer than the interval between views: a member that is slow to
- * answer is not yet one that is gone.
- */
+/** Timeout of a status request. It exceeds the view interval so that a slow member is not reported as unreachable. */
 const statusTimeoutMs = 1500;
 
 export class ClusterView {
@@ -19,7 +16,7 @@ export class ClusterView {
   readonly #statusOf: (clientUrl: string, timeoutMs: number) => Promise<ApiStatus>;
   readonly #intervalMs: number;
   readonly #viewers = new Set<(view: ApiClusterView) => void>();
-  /** The last answer or error of each other member, by its client URL. */
+  /** The last response or error from each other member, keyed by client URL. */
   readonly #heard = new Map<string, { status: ApiStatus } | { error: string }>();
   readonly #asking = new Map<string, Promise<void>>();
   /** Client URLs of the other members, from this member's last status. */
@@ -37,7 +34,7 @@ export class ClusterView {
     this.#intervalMs = intervalMs;
   }
 
-  /** Calls the viewer soon and then at each interval. Returns a function that ends this. */
+  /** Calls `viewer` with a first view and then at every interval. Returns a function that unsubscribes. */
   watch(viewer: (view: ApiClusterView) => void): () => void {
     this.#viewers.add(viewer);
     this.#timer ??= setInterval(() => void this.look(), this.#intervalMs);
@@ -51,19 +48,19 @@ export class ClusterView {
     };
   }
 
-  /** Makes a view out of turn, because something has happened. */
+  /** Refreshes the view now instead of at the next interval. */
   async look(): Promise<void> {
     if (this.#isLooking || this.#viewers.size === 0) return;
     this.#isLooking = true;
     try {
-      // All members are asked at the same time, or this one would always seem to be ahead of the others.
+      // Query all members concurrently. Otherwise this member would always appear to be ahead.
       const answers = Promise.all(this.#others.map((clientUrl) => this.#ask(clientUrl)));
       const own = statusToJson(await this.#member.status());
       await Promise.race([answers, setTimeout(this.#intervalMs / 2, undefined, { ref: false })]);
       const view: ApiClusterView = { time_ms: Date.now(), members: this.#membersOf(own) };
       for (const viewer of [...this.#viewers]) viewer(view);
     } catch {
-      // A member that cannot tell its own status is on its way out; its viewers see the stream end.
+      // A member that cannot report its own status is shutting down. Its viewers will see the stream end.
     } finally {
       this.#isLooking = false;
     }
@@ -82,7 +79,7 @@ export class ClusterView {
     return [self, ...views].sort((a, b) => (a.id ?? 0) - (b.id ?? 0));
   }
 
-  /** Asks a member for its status, with one question at a time: a member that is slow to answer is not asked more. */
+  /** Requests a member's status, with at most one request in flight per member. */
   #ask(clientUrl: string): Promise<void> {
     const underWay = this.#asking.get(clientUrl);
     if (underWay !== undefined) return underWay;

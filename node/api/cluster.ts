@@ -1,4 +1,4 @@
-/** Status, forming, membership and leadership: the calls of the operator and of `quorate member`. */
+/** Routes for status, bootstrap, membership and leadership, used by the operator and `quorate member`. */
 import { z } from 'zod';
 import type {
   ApiAddMember,
@@ -131,7 +131,7 @@ export async function recover(exchange: Exchange): Promise<void> {
   exchange.json(200, ok);
 }
 
-/** Prepares for a stop of all members. It is answered in every state: a parked member is stopped with the others. */
+/** Prepares for a shutdown of all members. Works in every state, because parked members are stopped too. */
 export async function stopTogether(exchange: Exchange): Promise<void> {
   exchange.query(noParameters);
   await readBodyAs(exchange, bodies.nothing, {});

@@ -1,4 +1,4 @@
-/** What the routes are given: the member, the limits, and what watches over the requests. */
+/** The dependencies of the route handlers: the member, limits, metrics and admission control. */
 import type { ApiStatus, ApiVersion } from '../../client/types.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
 import type { Member } from '../server/types.ts';
@@ -13,7 +13,7 @@ import type { MemberEvents } from './member-events.ts';
 import type { OpenStreams } from './open-streams.ts';
 import type { OptionDefaults } from './request-options.ts';
 
-/** The part of node/metrics that the API fills and shows. */
+/** The part of node/metrics that the API records and exposes. */
 export type HttpMetrics = {
   /** Counts a request. `route` is a template such as `/v1/kv/:key`, so that the number of series stays bounded. */
   observeRequest(method: string, route: string, status: number, seconds: number): void;
@@ -30,9 +30,9 @@ export type HttpApiOptions = {
   readonly logger: ApiLogger;
   readonly version: ApiVersion;
   readonly drain: Drain;
-  /** The size and the free space of the file system that holds the data folder; null where it cannot be measured. */
+  /** Size and free space of the file system that holds the data directory, or null if unavailable. */
   readonly disk: () => { readonly freeBytes: number; readonly sizeBytes: number } | null;
-  /** Reads another member's status from its client port, for the page that shows them all. */
+  /** Fetches another member's status from its client port, for the console. */
   readonly statusOf: (clientUrl: string, timeoutMs: number) => Promise<ApiStatus>;
   /** Converts the store's rows to an etcd snapshot file, for `GET /v1/snapshot?format=etcd`. */
   readonly etcdSnapshotOf: (rows: EngineReader) => AsyncIterable<Buffer>;

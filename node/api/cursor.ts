@@ -1,6 +1,6 @@
 /**
- * Where the next page of a range begins. It pins the revision of the first page, so that all pages together are one
- * consistent picture, and carries all that the next request needs. Opaque to clients.
+ * The position of the next page of a range, opaque to clients. It pins the revision of the first page, so that all
+ * pages form a consistent snapshot, and holds everything that the next request needs.
  */
 import type { PlainRange } from '../store/reads/range-of.ts';
 import type { Keys } from '../store/types.ts';
@@ -9,15 +9,15 @@ import { isOpenEnd } from './requested-keys.ts';
 
 export type Cursor = {
   readonly revision: number;
-  /** How many items the pages before have had. */
+  /** The number of items in the previous pages. */
   readonly delivered: number;
   readonly keys: Keys;
 };
 
 /**
- * A range that is read page by page: in the order of its keys, and without bounds on revisions. A cursor carries neither, so the
- * next page would forget them, and its count, which is `delivered` and the keys that are left, would be wrong. A parameter that
- * chooses among the keys therefore needs a place in `Cursor`, and so does the count of the first page.
+ * A paginated range: sorted by key and without revision filters. A cursor stores neither sort order nor filters, so
+ * later pages would lose them and report a wrong count (`delivered` plus the remaining keys). To support a filter,
+ * store it and the first page's count in `Cursor`.
  */
 export type PagedRange = PlainRange;
 
@@ -35,7 +35,7 @@ export function decodeCursor(text: string): Cursor {
   return { revision, delivered, keys: { key: Buffer.from(key, 'base64'), rangeEnd: Buffer.from(rangeEnd, 'base64') } };
 }
 
-/** Refuses a range that is given beside its cursor and is not the one that the cursor came from. */
+/** Rejects a request whose range differs from the range that produced its cursor. */
 export function assertWithin({ keys }: Cursor, range: Keys): void {
   const isSameEnd = range.rangeEnd !== null && keys.rangeEnd!.equals(range.rangeEnd);
   const isPastStart = Buffer.compare(keys.key, range.key) >= 0;

@@ -1,12 +1,12 @@
 /**
- * Lets a member that is about to stop say so first: it is no longer ready, so that a Service sends nobody new, and each
- * answer closes its connection, so that its clients go elsewhere between two requests and lose none.
+ * Drains a member before it stops. The member reports not ready, so that Services send it no new clients. Every
+ * response closes its connection, so that existing clients switch members between requests without losing any.
  */
 import type { ApiReadiness } from '../../client/types.ts';
 
 /**
- * How long the announcement of a stop of all members holds. That stop follows within seconds or not at all; then every
- * stop waits for the quorum again.
+ * How long an announced shutdown of all members stays in effect. The shutdown follows within seconds or not at all.
+ * After this time, stopping waits for quorum again.
  */
 const STOP_TOGETHER_MS = 60_000;
 
@@ -18,7 +18,7 @@ export class Drain {
     return this.#asked > 0;
   }
 
-  /** Whether an administrator is stopping all members: there is no quorum to wait for then. */
+  /** Whether an administrator is stopping all members, in which case there is no quorum to wait for. */
   get isTogether(): boolean {
     return performance.now() < this.#togetherUntilMs;
   }
@@ -27,7 +27,7 @@ export class Drain {
     this.#togetherUntilMs = performance.now() + STOP_TOGETHER_MS;
   }
 
-  /** Announces a stop. Returns a function that takes this back, for a stop that did not come. */
+  /** Starts draining. Returns a function that cancels the drain if the member is not stopped after all. */
   begin(): () => void {
     this.#asked += 1;
     let isOver = false;

@@ -1,16 +1,16 @@
-/** Lists of entity tags, as conditional headers have them (RFC 9110, sections 5.6.1 and 8.8.3). */
+/** Parses the entity tag lists of conditional headers (RFC 9110, sections 5.6.1 and 8.8.3). */
 
 /** The text between the quotes of each tag, or `Any` for `*`. */
 export type EntityTags = 'Any' | readonly string[];
 
-/** An element, which may be missing, and the comma or the end behind it. A tag itself may hold commas. */
+/** Matches an optional list element followed by a comma or the end. A tag may itself contain commas. */
 const ELEMENT = /[ \t]*(?:(?:W\/)?"([\x21\x23-\x7e\x80-\xff]*)"[ \t]*)?(,|$)/y;
 
 /**
- * Reads a list of tags. Weak tags count as strong ones: a proxy that compresses an answer weakens its tag, and the
- * revision in it still says everything.
+ * Parses a list of tags. Weak tags are treated as strong: a compressing proxy weakens the tag, but the revision in it
+ * still identifies the value.
  *
- * @returns null when the text is no list, or an empty one
+ * @returns null if the list is malformed or empty
  */
 export function parseEntityTags(text: string): EntityTags | null {
   if (text.trim() === '*') return 'Any';

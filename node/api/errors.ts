@@ -1,10 +1,10 @@
-/** Every error of the API in one table: its HTTP status, and the sentence that documents it. */
+/** The table of all API errors, with their HTTP status and documentation. */
 import type { ApiErrorBody, ApiErrorCode } from '../../client/types.ts';
 import { RequestError } from '../server/request-error.ts';
 
 type ErrorEntry = { readonly status: number; readonly meaning: string };
 
-/** The errors by their code. docs/reference/http-api.md carries this table; a test compares the two. */
+/** Errors by code. A test checks that docs/reference/http-api.md matches this table. */
 export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
   invalid_request: {
     status: 400,
@@ -165,12 +165,12 @@ export const errorTable: Readonly<Record<ApiErrorCode, ErrorEntry>> = {
   },
 };
 
-/** The HTTP status of an error. A newer leader may have told this member of one that its table lacks. */
+/** The HTTP status of an error code. A leader on a newer version may return a code that this member does not know. */
 export function httpStatusOf(code: ApiErrorCode): number {
   return errorTable[Object.hasOwn(errorTable, code) ? code : 'internal'].status;
 }
 
-/** Codes after which the same request may succeed soon: their answers carry `Retry-After`. */
+/** Transient errors. Their responses carry `Retry-After`. */
 const passing: ReadonlySet<ApiErrorCode> = new Set<ApiErrorCode>([
   'overloaded',
   'too_many_idempotency_keys',
@@ -188,7 +188,7 @@ export function errorBody(code: ApiErrorCode, message: string, detail: RequestEr
   return { error: { code, message, ...detail } };
 }
 
-/** The error for a caller's mistake, in a sentence that says what was wrong and what is allowed. */
+/** Creates an `invalid_request` error. The message should say what is wrong and what is allowed. */
 export function invalid(message: string): RequestError {
   return new RequestError('invalid_request', message);
 }
@@ -201,5 +201,5 @@ export function errorTableMarkdown(): string {
   return ['| status | code | meaning |', '|---|---|---|', ...rows].join('\n');
 }
 
-/** Thrown when the client has closed its connection before it had sent everything: nobody waits for an answer. */
+/** Thrown when the client disconnects before it has sent the whole request, so no response is needed. */
 export class ClientGone extends Error {}

@@ -8,12 +8,12 @@ import type { OpenStream } from './open-streams.ts';
 const headers: readonly string[] = [
   'Content-Type',
   'text/event-stream; charset=utf-8',
-  // A proxy that compresses would hold events back until it has a block of them.
+  // A compressing proxy would buffer events until it has a full block.
   'Cache-Control',
   'no-store, no-transform',
   'X-Content-Type-Options',
   'nosniff',
-  // nginx would otherwise hold events back.
+  // Disables response buffering in nginx.
   'X-Accel-Buffering',
   'no',
 ];
@@ -24,9 +24,9 @@ export function eventFrame(name: string, data: unknown, id: number | null): stri
 }
 
 export type StreamListener = {
-  /** Whether the stream fails once the member has lost its leader: what it tells would be old. */
+  /** Whether the stream fails when the member loses its leader, because its data would be stale. */
   readonly needsLeader: boolean;
-  /** Called once when the stream has ended, whoever ended it: the client, the member, or `end`. */
+  /** Called once when the stream ends, whether through the client, the member or `end`. */
   ended(): void;
   /** Called at each heartbeat while the client keeps up. */
   quiet?(): void;
@@ -38,7 +38,7 @@ export class EventStream implements OpenStream {
   #wake: (() => void) | null = null;
   /** Whether nothing was sent since the last heartbeat. */
   #isSilent = false;
-  /** Whether the last text that was sent has left its event open. */
+  /** Whether the last write left an event unfinished. */
   isWithinEvent = false;
   isOpen = true;
 
@@ -57,11 +57,14 @@ export class EventStream implements OpenStream {
     response.on('drain', () => this.#resume());
     exchange.beginStream(200, [...headers]);
     if (exchange.request.method === 'HEAD') this.end();
-    // The line tells a browser how soon to try again.
+    // Sets the browser's reconnection delay.
     else response.write('retry: 1000\n\n');
   }
 
-  /** Sends a frame, or a part of one. Resolves when the client is ready for more; the frame is not held twice meanwhile. */
+  /**
+   * Sends a frame or part of one. Resolves when the client is ready for more, without keeping a second copy of the
+   * frame.
+   */
   send(frame: string): Promise<void> | undefined {
     this.isWithinEvent = !frame.endsWith('\n\n');
     this.#isSilent = false;
@@ -71,7 +74,7 @@ export class EventStream implements OpenStream {
     });
   }
 
-  /** Whether the client is behind, so that whatever is sent only lies in memory. */
+  /** Whether the client is behind, so that further writes would only be buffered. */
   get isBlocked(): boolean {
     return this.#response.writableNeedDrain;
   }
@@ -88,9 +91,10 @@ export class EventStream implements OpenStream {
     if (this.#listener.needsLeader) this.fail(why);
   }
 
-  /** Ends the stream with an event that says why, so that the client goes on elsewhere or gives up. */
+  /** Ends the stream with a `failure` event, so that the client can switch members or give up. */
   fail({ code, message, detail }: RequestError): void {
-    // Within an event the text would become a part of that. The client comes back for the revision, and is told then.
+    // Inside an unfinished event, the failure would become part of that event. The client gets the error when it
+    // reconnects.
     if (this.isOpen && !this.isWithinEvent)
       this.#response.write(eventFrame('failure', errorBody(code, message, detail), null));
     this.end();

@@ -1,4 +1,4 @@
-/** `GET /v1/events`: what happens to the cluster, live, as Server-Sent Events; the page at /ui is fed by it. */
+/** `GET /v1/events`: live cluster events as Server-Sent Events, used by the console at /ui. */
 import { EventStream, eventFrame } from './event-stream.ts';
 import type { Exchange } from './exchange.ts';
 
@@ -9,7 +9,7 @@ export async function events(exchange: Exchange): Promise<void> {
   const { member, clusterView, memberEvents } = exchange.api;
   const stops: (() => void)[] = [];
   const stream = new EventStream(exchange, {
-    // What a member without a leader sees of its cluster is what whoever looks for the fault wants to know.
+    // The view from a member without a leader is exactly what is needed for troubleshooting.
     needsLeader: false,
     ended: () => {
       for (const stop of stops) stop();
@@ -23,7 +23,7 @@ export async function events(exchange: Exchange): Promise<void> {
       void clusterView.look();
     }),
     clusterView.watch((view) => {
-      // A viewer that is behind may miss this view: each one is complete.
+      // A slow viewer can skip this view, because every view is complete.
       if (!stream.isBlocked) void stream.send(eventFrame('cluster', view, null));
     }),
   );

@@ -1,6 +1,6 @@
 /**
- * One request and its answer. Every answer leaves by this path, whatever the route: here it gives back what it was
- * admitted with, and is measured.
+ * One request and its response. Every response goes through this class, which releases the request's admission and
+ * records its metrics.
  */
 import { randomUUID } from 'node:crypto';
 import type { IncomingMessage, ServerResponse } from 'node:http';
@@ -18,7 +18,7 @@ import { parseQuery, type Query } from './query.ts';
 import { assertSameOrigin } from './same-origin.ts';
 import { awaitsContinue, DRAINABLE_BYTES } from './unread-body.ts';
 
-/** Up to this size of body it costs less to join head and body into one text than to have Node write two pieces. */
+/** Up to this body size, joining headers and body into one string is cheaper than two writes. */
 const oneWriteBytes = 8 * 1024;
 
 const ADMIN_TOKEN_IS_NO_USER =
@@ -28,7 +28,7 @@ export class Exchange {
   readonly api: ApiContext;
   readonly request: IncomingMessage;
   readonly response: ServerResponse;
-  /** The path as a template, which is the label of its metrics. */
+  /** The route template, used as the metrics label. */
   readonly route: string;
   readonly path: string;
   readonly #queryText: string | null;
@@ -48,7 +48,7 @@ export class Exchange {
     this.#queryText = mark < 0 ? null : url.slice(mark + 1);
   }
 
-  /** The member, with the rights of whoever has sent this request. */
+  /** The member, restricted to the caller's permissions. */
   get member(): Member {
     this.#member ??= new AuthorizedMember(this.api.member, {
       token: () => bearerToken(this.request.headers.authorization) ?? undefined,
@@ -59,20 +59,20 @@ export class Exchange {
     return this.#member;
   }
 
-  /** Notes that an administrator of the cluster has sent this request: the rights of users do not bind that caller. */
+  /** Marks the caller as a cluster administrator, to whom user permissions do not apply. */
   isOfAdministrator(): void {
     this.#member = this.api.member;
   }
 
   /**
-   * Checks for the role root, for calls that ask nothing of the member. @throws RequestError where the cluster has
-   * users, and the caller is not root
+   * Requires the root role, for calls that do not go through the member's own permission checks.
+   * @throws RequestError if authentication is enabled and the caller is not root
    */
   assertRoot(): void {
     if (this.member instanceof AuthorizedMember) this.member.assertRoot();
   }
 
-  /** Whether the request shows who has sent it, where the cluster has users. */
+  /** Whether the request identifies a user, if authentication is enabled. */
   get showsUser(): boolean {
     try {
       if (this.member instanceof AuthorizedMember) this.member.assertUser();
@@ -90,7 +90,7 @@ export class Exchange {
     return this.request.method === 'GET' || this.request.method === 'HEAD';
   }
 
-  /** Admits the request, before anything of its body is read. Throws `overloaded` or `permission_denied`. */
+  /** Admits the request before its body is read. Throws `overloaded` or `permission_denied`. */
   admit(): void {
     if (!this.isRead) assertSameOrigin(this.request.headers);
     this.api.admission.enterRequest();
@@ -106,7 +106,7 @@ export class Exchange {
     this.send(status, ['Content-Type', 'application/json'], JSON.stringify(body));
   }
 
-  /** Sends an answer. `headers` alternates names and values; more are added to it. */
+  /** Sends a response. `headers` alternates names and values, and is modified in place. */
   send(status: number, headers: string[], body: string | Buffer): void {
     const { response } = this;
     const sizeBytes = typeof body === 'string' ? Buffer.byteLength(body) : body.length;
@@ -129,7 +129,7 @@ export class Exchange {
     this.#observe(status);
   }
 
-  /** Sends an answer without a body. */
+  /** Sends a response without a body. */
   sendEmpty(status: 204 | 304, headers: string[]): void {
     if (!this.response.destroyed) {
       this.writeHead(status, headers);
@@ -139,7 +139,7 @@ export class Exchange {
     this.#observe(status);
   }
 
-  /** Begins an answer that streams. The request is over then as far as its admission and its metrics go. */
+  /** Starts a streaming response. For admission control and metrics, the request ends here. */
   beginStream(status: number, headers: string[]): void {
     this.writeHead(status, headers);
     this.response.flushHeaders();
@@ -149,7 +149,7 @@ export class Exchange {
 
   refuse(code: ApiErrorCode, message: string, detail: RequestError['detail'] = {}, headers: string[] = []): void {
     if (this.response.headersSent) {
-      // It is too late for a status: only a broken connection tells that the answer is not whole.
+      // The status is already sent, so only a broken connection can signal that the response is incomplete.
       this.response.destroy();
       return;
     }
@@ -191,7 +191,7 @@ export class Exchange {
     this.response.writeHead(status, headers);
   }
 
-  /** Whether what is left of the request's body is not worth reading just to keep the connection. */
+  /** Whether closing the connection is better than draining the rest of the request body. */
   #cannotDrain(): boolean {
     const { request } = this;
     if (request.complete || this.isRead) return false;
@@ -212,8 +212,8 @@ export class Exchange {
 }
 
 /**
- * Sends the body. Node sends the head together with a text, in one write; with bytes it takes two. Latin-1 is the
- * cheapest text for it.
+ * Sends the body. Node writes the headers and a string body in one write, but needs two for a buffer. Latin-1 is the
+ * cheapest encoding.
  */
 function endWith(response: ServerResponse, body: string | Buffer, sizeBytes: number): void {
   if (typeof body === 'string') response.end(body, sizeBytes === body.length ? 'latin1' : 'utf8');

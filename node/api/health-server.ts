@@ -1,6 +1,6 @@
 /**
- * A port of its own for supervisors and monitoring, which is always plain HTTP: the kubelet and Prometheus have no
- * client certificate to show, and they ask even while the member is still reading its log.
+ * A separate port for supervisors and monitoring. It always uses plain HTTP, because the kubelet and Prometheus have no
+ * client certificate. It responds even while the member is still loading its log.
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
@@ -11,7 +11,7 @@ import type { HttpMetrics } from './context.ts';
 import type { Drain } from './drain.ts';
 import { prestop } from './prestop.ts';
 
-/** The member and its metrics, which can be asked once the member has opened its folder. */
+/** The member and its metrics, available once the member has opened its data directory. */
 export type Watched = { readonly member: Member; readonly metrics: HttpMetrics };
 
 export type HealthServerOptions = {
@@ -19,11 +19,11 @@ export type HealthServerOptions = {
   readonly drain: Drain;
   readonly prestopTimeoutMs: number;
   /**
-   * The path `/prestop/KEY` must end with this key, because it takes the member out of Services. Null: `/prestop`, for
-   * anybody.
+   * The secret in `/prestop/KEY`, needed because that call removes the member from Services. If null, `/prestop` is
+   * open to any caller.
    */
   readonly prestopKey: string | null;
-  /** The shortest wait of `/prestop`, see `PrestopOptions.drainMs`. */
+  /** The minimum wait of `/prestop`. See `PrestopOptions.drainMs`. */
   readonly drainMs: number;
   readonly onPrestop: (answer: object) => void;
 };
@@ -31,7 +31,7 @@ export type HealthServerOptions = {
 export type HealthServer = {
   readonly address: AddressInfo;
   watch(watched: Watched): void;
-  /** Closes the port without waiting for answers: whoever asks at that moment learns enough from being refused. */
+  /** Closes the port without finishing pending responses. For a probe, the connection error is informative enough. */
   close(): Promise<void>;
 };
 
@@ -74,7 +74,7 @@ function callsOf(options: HealthServerOptions): Map<string, Call> {
     const isVerbose = request.url!.endsWith('?verbose');
     sendJson(response, ready ? 200 : 503, {
       ready,
-      // This tells a supervisor that a long replay is going on, and that the member is not lost.
+      // Lets a supervisor distinguish a long log replay from a failed member.
       ...(watched === null ? { opening: true } : {}),
       checks: isVerbose ? checks : checks.filter(({ ok }) => !ok),
     });
@@ -103,8 +103,8 @@ function callsOf(options: HealthServerOptions): Map<string, Call> {
 }
 
 /**
- * Leaves out the standby's copy, which concerns the whole cluster. A supervisor must still be able to restart or replace members one at
- * a time while the copy is incomplete.
+ * Readiness without the standby check, which concerns the whole cluster. A supervisor must still be able to restart or
+ * replace members one at a time while the standby's copy is incomplete.
  */
 function ownReadiness(member: Member): ApiReadiness {
   const readiness = member.readiness();

@@ -1,4 +1,4 @@
-/** The calls of supervisors and monitoring: alive, ready, metrics, version. None of them needs a quorum to answer. */
+/** Routes for liveness, readiness, metrics and version. None of them needs a quorum. */
 import type { ApiReadiness } from '../../client/types.ts';
 import type { Exchange } from './exchange.ts';
 
@@ -6,7 +6,7 @@ const noParameters: ReadonlySet<string> = new Set();
 const readyParameters: ReadonlySet<string> = new Set(['verbose']);
 
 /**
- * Tells only that the event loop turns: a liveness probe that wanted more would turn a short outage into a restart
+ * Checks only that the event loop is responsive. A stricter liveness probe would turn a short outage into a restart
  * storm.
  */
 export async function livez(exchange: Exchange): Promise<void> {

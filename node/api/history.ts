@@ -1,4 +1,4 @@
-/** `GET /v1/history`: what was done to a key, by whom and when. */
+/** `GET /v1/history`: the changes to a key, with user and time. */
 import type { ApiHistory, ApiKeyChange } from '../../client/types.ts';
 import type { KeyChange } from '../store/reads/key-history.ts';
 import type { Position } from '../store/rows/row-values.ts';
@@ -11,7 +11,7 @@ import { oneKey } from './requested-keys.ts';
 const parameters: ReadonlySet<string> = new Set(['key', 'key_base64', 'limit', 'cursor', ...readParameters]);
 const mostChanges = 1000;
 const defaultChanges = 100;
-/** Each change brings its value. */
+/** Pages are limited by size because every change includes its value. */
 const pageBytes = 1 << 20;
 
 export async function history(exchange: Exchange): Promise<void> {

@@ -1,4 +1,4 @@
-/** The HTTP API of one member: express with the routes of routes.ts, and a short way for single keys. */
+/** The HTTP API of a member: Express with the routes of routes.ts, plus a fast path for single keys. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import express, { type ErrorRequestHandler, type Request, type Response } from 'express';
 import { assertAdmin, bearerToken, hasAdminToken } from './admin-auth.ts';
@@ -16,7 +16,7 @@ import { type Method, type Route, routes } from './routes.ts';
 export type HttpApi = {
   /** The listener for `http.createServer`. */
   readonly listener: (request: IncomingMessage, response: ServerResponse) => void;
-  /** Ends watches and event streams, and lets every later answer close its connection. */
+  /** Ends watches and event streams, and makes all later responses close their connections. */
   endStreams(): void;
 };
 
@@ -52,9 +52,9 @@ export function createHttpApi(options: HttpApiOptions): HttpApi {
   app.use(onError);
   return {
     listener: (request, response) => {
-      // As etcd does on every path: balancers ask with it whether a member lives, HAProxy if not told otherwise.
+      // Like etcd, accept OPTIONS on every path. Load balancers use it as a health check, HAProxy by default.
       if (request.method === 'OPTIONS') return new Exchange(api, request, response, unknownRoute).send(200, [], '');
-      // Single keys go past express, which makes a request cost almost half as much again: 58 us of CPU, not 40.
+      // Single-key requests bypass Express, which would raise their CPU time from 40 us to 58 us.
       if (request.url!.startsWith(keyPathPrefix)) void serveKeyInPath(new Exchange(api, request, response, keyRoute));
       else
         app(request as Request, response as Response, () =>
@@ -66,7 +66,7 @@ export function createHttpApi(options: HttpApiOptions): HttpApi {
 }
 
 const keyRoute = '/v1/kv/:key';
-/** One label serves all paths that do not exist, because their number has no bound. */
+/** All unknown paths share one metrics label, to bound cardinality. */
 const unknownRoute = 'unknown';
 
 async function serve(exchange: Exchange, route: Route, parameters: Readonly<Record<string, string>>): Promise<void> {
@@ -93,8 +93,9 @@ async function serve(exchange: Exchange, route: Route, parameters: Readonly<Reco
 }
 
 /**
- * Lets pass who shows what the administrators of this member have, or, where the cluster has users, the token of one with
- * the role root, as gRPC does. @throws RequestError
+ * Accepts administrator credentials or, if authentication is enabled, the token of a user with the root role, as gRPC
+ * does.
+ * @throws RequestError
  */
 async function assertAdministrator(exchange: Exchange): Promise<void> {
   const { api, request } = exchange;
@@ -107,7 +108,10 @@ async function assertAdministrator(exchange: Exchange): Promise<void> {
   }
 }
 
-/** Whoever may take a snapshot may list keys and leases, too: `quorate follow` does. Tokens of users are known without a look at the file. */
+/**
+ * A caller that may take a snapshot may also list keys and leases, which `quorate follow` needs. User tokens are
+ * recognized without reading the token file.
+ */
 async function recognizeAdministrator(exchange: Exchange): Promise<void> {
   const { api, request } = exchange;
   const { authorization } = request.headers;
@@ -115,15 +119,12 @@ async function recognizeAdministrator(exchange: Exchange): Promise<void> {
   if (await hasAdminToken(authorization, api.adminAuth.tokenFile, api.logger)) exchange.isOfAdministrator();
 }
 
-/**
- * Refuses a target that is a malformed URL, such as `http://[::1`: express finds no path in it, and then asks none of
- * the routes.
- */
+/** Rejects a malformed request target such as `http://[::1`. Express finds no path in it and calls no route. */
 function refuseTarget(exchange: Exchange): void {
   exchange.fail(invalid('the request target is not a valid path or URL'));
 }
 
-/** Whether express has thrown this because it could not decode a parameter of a path. */
+/** Whether Express threw this error because it could not decode a path parameter. */
 function isBadPath(error: unknown): boolean {
   return error instanceof URIError || (error instanceof Error && 'status' in error && error.status === 400);
 }

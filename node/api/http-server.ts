@@ -1,4 +1,4 @@
-/** The client port: an HTTP or HTTPS server that can be stopped without breaking off what it has accepted. */
+/** The client port: an HTTP or HTTPS server with graceful shutdown. */
 import {
   createServer as createHttpServer,
   type IncomingMessage,
@@ -28,17 +28,17 @@ import { markAwaitingContinue } from './unread-body.ts';
 export type ServerTls = {
   readonly files: {
     serverOptions(clientCertificates: ClientCertificates): TlsOptions;
-    /** From its next connection on, the server uses the files as they are. */
+    /** Keeps the server's certificates in sync with the files. Changes apply to new connections. */
     keepFresh(server: HttpsServer): void;
   };
   readonly clientCertificates: ClientCertificates;
-  /** Told now and then of clients whose TLS is refused. */
+  /** Reports rejected TLS clients, rate-limited. */
   readonly onRefused?: (refusal: Refusal) => void;
 };
 
 /**
- * How clients show certificates. `Request`: they are asked for one, and a valid one gives more rights. `Require`:
- * without a valid one there is no connection.
+ * The client certificate policy. `Request`: a certificate is optional, and a valid one grants more permissions.
+ * `Require`: connections without a valid certificate are rejected.
  */
 export type ClientCertificates = 'None' | 'Request' | 'Require';
 
@@ -46,28 +46,28 @@ export type HttpServerOptions = {
   readonly api: HttpApi;
   readonly listen: { readonly host: string; readonly port: number };
   readonly tls: ServerTls | null;
-  /** Takes the connections of clients that speak HTTP/2; absent when none are served. */
+  /** Accepts HTTP/2 connections. Absent if HTTP/2 is not served. */
   readonly http2?: Http2Acceptor;
 };
 
 export type HttpServer = {
   readonly address: AddressInfo;
   /**
-   * Accepts nothing new, ends event streams, and resolves when every accepted request is answered; after
-   * `deadlineMs` it breaks off what is left.
+   * Stops accepting connections, ends event streams, and resolves when all accepted requests are complete. Aborts any
+   * that remain after `deadlineMs`.
    */
   close(deadlineMs: number): Promise<void>;
 };
 
 const settings = {
-  // An idle connection is kept longer than proxies and clients keep it: the server must not close first, since a
-  // request may be on its way to it.
+  // Keep idle connections longer than proxies and clients do. If the server closed first, it could race with an
+  // incoming request.
   keepAliveTimeout: 75_000,
   requestTimeout: 60_000,
   headersTimeout: 20_000,
-  // The head of a request must have room for a key, which is part of the path.
+  // The key is part of the path, so it counts toward the header size limit.
   maxHeaderSize: 64 * 1024,
-  // A request that says nothing of a body has none: it gets no stream that would have to be read to its end.
+  // A request without body headers has no body, so skip the stream that would have to be drained.
   optimizeEmptyRequests: true,
 } as const satisfies ServerOptions;
 
@@ -77,7 +77,7 @@ const idleCheckIntervalMs = 50;
 export async function startHttpServer({ api, listen, tls, http2 }: HttpServerOptions): Promise<HttpServer> {
   const shared = tls === null ? createPlainServer(api, http2) : createTlsServer(api, tls, http2);
   const { server } = shared;
-  // Node's own list leaves out who has not finished the TLS handshake, and whoever speaks HTTP/2.
+  // Node's own connection list omits unfinished TLS handshakes and HTTP/2 connections.
   const sockets = new Set<Socket>();
   server.on('connection', (socket: Socket) => {
     sockets.add(socket);
@@ -105,7 +105,7 @@ export async function startHttpServer({ api, listen, tls, http2 }: HttpServerOpt
 type SharedServer = {
   readonly server: Server | HttpsServer;
   readonly undecided: Undecided | null;
-  /** Connections that are served HTTP/1.1, those in memory too, each with its last answer; null before the first request. */
+  /** HTTP/1.1 connections, including in-memory ones, each with its latest response (null before the first request). */
   readonly connections: ReadonlyMap<Duplex, ServerResponse | null>;
 };
 
@@ -156,8 +156,8 @@ async function closeServer(
   http2: Http2Acceptor | undefined,
   deadlineMs: number,
 ): Promise<void> {
-  // The close of Node's HTTP servers, and `closeIdleConnections`, also break off an answer that is whole and still on its way to
-  // a slow reader.
+  // Node's HTTP `close` and `closeIdleConnections` would also abort a finished response that a slow client is still
+  // receiving.
   const closed = new Promise<void>((resolve) => Listener.prototype.close.call(server, () => resolve()));
   api.endStreams();
   http2?.close();
@@ -165,14 +165,13 @@ async function closeServer(
   const closeIdle = (): void => {
     const isSending = [...connections.keys()].some(({ writableLength }) => writableLength > 0);
     if (!isSending) return server.closeIdleConnections();
-    // Clients that keep a connection for later must see it end before they send a request to a member that has stopped.
+    // Close keep-alive connections, so that clients do not send their next request to a stopped member.
     for (const [connection, answer] of connections) {
       if (connection.writableLength === 0 && answer?.closed === true) connection.destroy();
     }
   };
   closeIdle();
-  // Idle connections are closed repeatedly: an answer that was begun before the stop may leave its connection open for
-  // a next request.
+  // Repeat, because a response that started before the shutdown may leave its connection open.
   const idle = setInterval(closeIdle, idleCheckIntervalMs);
   const deadline = setTimeout(() => {
     for (const socket of sockets) socket.destroy();
@@ -182,17 +181,14 @@ async function closeServer(
   clearTimeout(deadline);
 }
 
-/** Refuses a header `Expect` of anything but 100-continue. The body may never come, so the connection is closed. */
+/** Rejects any `Expect` header other than 100-continue. Closes the connection, because the body may never arrive. */
 function refuseExpectation(_: IncomingMessage, response: ServerResponse): void {
   const body = JSON.stringify(errorBody('invalid_request', 'the Expect header supports only 100-continue', {}));
   response.writeHead(errorTable.invalid_request.status, { 'Content-Type': 'application/json', Connection: 'close' });
   response.end(body);
 }
 
-/**
- * Answers a request that Node's parser has refused. It never reaches a route, but gets the API's one shape of error all
- * the same.
- */
+/** Responds in the API's error format to a request that Node's parser rejected and that therefore reaches no route. */
 function answerUnreadable(error: Error & { code?: string }, socket: Socket): void {
   if (error.code === 'ECONNRESET' || !socket.writable) return void socket.destroy();
   const [status, code, message] = unreadable(error.code);

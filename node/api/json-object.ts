@@ -1,4 +1,4 @@
-/** Reads a JSON object from outside field by field, with errors that name the field. For requests on hot paths. */
+/** Reads an untrusted JSON object field by field, with errors that name the field. Used on hot paths. */
 import { invalid } from './errors.ts';
 import { decodeBase64 } from './query.ts';
 
@@ -17,7 +17,7 @@ export class JsonObject {
     return this.has(name) ? this.#fields[name] : undefined;
   }
 
-  /** Refuses fields other than these: most are misspelt. */
+  /** Rejects unknown fields, which are usually typos. */
   allow(at: string, names: readonly string[]): void {
     for (const name of Object.keys(this.#fields)) {
       if (!names.includes(name))
@@ -39,7 +39,7 @@ export class JsonObject {
     throw invalid(`${at}.${name} must be true or false`);
   }
 
-  /** Reads a whole number from 0, or null where it is absent. */
+  /** Reads a non-negative integer. Returns null if the field is absent. */
   count(name: string, at: string): number | null {
     const value = this.get(name);
     if (value === undefined) return null;
@@ -47,7 +47,7 @@ export class JsonObject {
     throw invalid(`${at}.${name} must be a non-negative integer`);
   }
 
-  /** Reads text in `name`, or bytes in `name_base64`; null where neither is given. */
+  /** Reads text from `name` or bytes from `name_base64`. Returns null if both are absent. */
   bytes(name: string, at: string): Buffer | null {
     const text = this.get(name);
     const base64 = this.get(`${name}_base64`);
@@ -59,8 +59,7 @@ export class JsonObject {
     }
     if (text === undefined) return null;
     if (typeof text !== 'string') throw invalid(`${at}.${name} must be a string`);
-    // Text that is not well-formed has half a surrogate pair, for which there is no UTF-8: an encoder would replace it
-    // and so address another key.
+    // A lone surrogate has no UTF-8 encoding. The encoder would replace it and so address a different key.
     if (!text.isWellFormed()) throw invalid(`${at}.${name} is not well-formed Unicode; send it as '${name}_base64'`);
     return Buffer.from(text, 'utf8');
   }

@@ -1,7 +1,4 @@
-/**
- * Turns the store's values into the JSON shapes of client/types.ts, and back. Nothing that comes from outside is
- * trusted.
- */
+/** Converts between the store's values and the JSON types of client/types.ts. All input is validated. */
 import { isUtf8 } from 'node:buffer';
 import type {
   ApiDeleteAnswer,
@@ -43,7 +40,7 @@ export function putToJson(result: PutResult): ApiPutAnswer {
   return json;
 }
 
-/** @param withPrevious whether the request asked for what was deleted */
+/** @param withPrevious whether the request asked for the deleted key-values */
 export function deleteToJson(result: DeleteRangeResult, withPrevious: boolean): ApiDeleteAnswer {
   const json: ApiDeleteAnswer = { revision: result.revision, deleted: result.deleted };
   if (withPrevious) json.previous = result.previous.map((item) => keyValueToJson(item, true));
@@ -59,7 +56,7 @@ export function rangeToJson(result: RangeResult, keysOnly: boolean): ApiRangeAns
   };
 }
 
-/** What is needed to show a transaction's results, and is not in them: which ranges wanted keys only, and so on. */
+/** The request details needed to format a transaction's results, such as which ranges were keys-only. */
 export type OperationShape =
   | { readonly kind: 'Put' }
   | { readonly kind: 'DeleteRange'; readonly returnPrevious: boolean }
@@ -107,7 +104,7 @@ export function watchBatchToJson(batch: WatchBatch): ApiWatchEvents {
 
 const maxLeaseId = 2n ** 63n - 1n;
 
-/** @param what names the field in an error */
+/** @param what the field name for error messages */
 export function parseLeaseId(text: unknown, what: string): LeaseId {
   if (typeof text === 'string' && /^[1-9]\d{0,18}$/.test(text)) {
     const id = BigInt(text);

@@ -1,4 +1,7 @@
-/** `/v1/kv/KEY`: one key, its value as raw bytes, its modification revision as ETag. The hottest path of the API. */
+/**
+ * `/v1/kv/KEY`: a single key, with its value as raw bytes and its modification revision as the ETag. This is the API's
+ * hottest path.
+ */
 import { apiHeaders } from '../../client/types.ts';
 import { RequestError } from '../server/request-error.ts';
 import { rangeOf } from '../store/reads/range-of.ts';
@@ -34,7 +37,10 @@ const inPath: Readonly<Record<Verb, ReadonlySet<string>>> = {
   delete: new Set(deleteParameters),
 };
 
-/** Parameters of `/v1/kv` when it names a single key, because a path cannot carry that key, such as `..`. */
+/**
+ * Parameters of `/v1/kv` when the query names a single key, as needed for keys such as `..` that cannot appear in a
+ * path.
+ */
 export const inQuery: Readonly<Record<Verb, ReadonlySet<string>>> = {
   get: new Set([...getParameters, ...keysParameters]),
   put: new Set([...putParameters, ...keysParameters]),
@@ -64,7 +70,7 @@ export async function serveKeyInPath(exchange: Exchange): Promise<void> {
   }
 }
 
-/** @param query with the parameters of `inQuery` */
+/** @param query may contain the parameters in `inQuery` */
 export async function getKey(exchange: Exchange, keys: Keys, query: Query): Promise<void> {
   const { api } = exchange;
   const revision = query.integer('revision', 1) ?? 0;
@@ -74,8 +80,8 @@ export async function getKey(exchange: Exchange, keys: Keys, query: Query): Prom
     readOptions(query, api),
   );
   const item = items[0];
-  // A missing key is answered before any condition: conditions are ignored where the answer would be an error without
-  // them (RFC 9110, section 13.2.1).
+  // Check for a missing key first: preconditions are ignored if the request would fail without them (RFC 9110, section
+  // 13.2.1).
   if (item === undefined) {
     const when = revision === 0 ? '' : ` at revision ${revision}`;
     return exchange.refuse('key_not_found', `the key does not exist${when}`, { revision: storeRevision });
@@ -123,7 +129,7 @@ export async function deleteKey(exchange: Exchange, keys: Keys, query: Query): P
   exchange.json(200, deleteToJson(result, command.returnPrevious));
 }
 
-/** @returns null where a condition was not met; the request is answered then */
+/** @returns null if a precondition failed, in which case the response has been sent */
 async function write(
   exchange: Exchange,
   command: Put | DeleteRange,
@@ -140,7 +146,7 @@ async function write(
   if (result.kind !== 'Txn') throw new Error(`unexpected result ${result.kind} for a transaction`);
   const outcome = outcomeOf(result);
   if (typeof outcome !== 'number') return outcome;
-  // The answer tells the present revision, for the caller's next attempt.
+  // The response includes the current revision, for the caller's next attempt.
   refusePrecondition(exchange, outcome);
   return null;
 }

@@ -1,4 +1,4 @@
-/** `/v1/kv`: many keys, page by page; and the one key that stands in the query instead of the path. */
+/** `/v1/kv`: paginated key ranges, and single keys that are given in the query instead of the path. */
 import type { ApiRangeAnswer } from '../../client/types.ts';
 import { rangeAfter } from '../store/key-range.ts';
 import { rangeOf } from '../store/reads/range-of.ts';
@@ -78,8 +78,7 @@ export async function deleteRange(exchange: Exchange): Promise<void> {
   }
   const query = exchange.query(deleteParameters);
   const given = keysOfQuery(query);
-  // Deleting all keys has to be asked for explicitly: a script whose variable was empty must not delete the whole
-  // store.
+  // Deleting all keys requires confirmation, so that a script with an empty variable cannot wipe the store.
   const isAll = given === null || (given.key.equals(allKeys.key) && given.rangeEnd!.equals(allKeys.rangeEnd!));
   if (isAll !== query.flag('all', false)) {
     throw invalid(

@@ -1,4 +1,4 @@
-/** `/v1/leases`: keys that go away unless someone keeps them alive. */
+/** `/v1/leases`: routes for leases, which delete their keys unless they are kept alive. */
 
 import { isUtf8 } from 'node:buffer';
 import type {
@@ -17,7 +17,7 @@ import { objectOf } from './json-object.ts';
 import { propose } from './propose.ts';
 import { readOptions, readParameters, requestOptions, requestParameters } from './request-options.ts';
 
-/** The longest time to live, which is etcd's. */
+/** The maximum TTL, the same as in etcd. */
 const maxTtlSeconds = 9_000_000_000;
 const CHOSEN_BY_MEMBER: LeaseId = 0n;
 

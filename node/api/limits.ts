@@ -1,31 +1,31 @@
-/** Limits of the API: how much it takes and keeps, and how long it waits. */
+/** Size, concurrency and time limits of the API. */
 export type ApiLimits = {
-  /** The most bytes of one value, and of all keys and values of one transaction together. */
+  /** Maximum size of one value, and of all keys and values in a transaction. */
   readonly maxRequestBytes: number;
   /**
-   * The most operations in a transaction, counted as etcd does: compares, and the operations of each branch with what
-   * they nest.
+   * Maximum number of operations in a transaction, counted as in etcd: the compares, and each branch including nested
+   * operations.
    */
   readonly maxTxnOperations: number;
-  /** The most bytes of a JSON body; more than `maxRequestBytes`, because base64 and escapes take room. */
+  /** Maximum size of a JSON body. Larger than `maxRequestBytes` to allow for base64 and escapes. */
   readonly maxJsonBytes: number;
   readonly maxRequestsInFlight: number;
-  /** The most bytes of all request bodies that are being worked on. */
+  /** Maximum total size of in-flight request bodies. */
   readonly maxBufferedBytes: number;
-  /** The most watches and event streams together. */
+  /** Maximum number of watches and event streams combined. */
   readonly maxStreams: number;
   readonly maxSnapshotStreams: number;
   readonly maxLogStreams: number;
-  /** How long the reader of a snapshot or of the log may take nothing. */
+  /** How long a client may stall while reading a snapshot or the log. */
   readonly maxStallMs: number;
   readonly maxPageItems: number;
-  /** A page of a range ends with the item that reaches this many bytes; its cursor goes on. */
+  /** A range page ends with the item that reaches this size. The cursor continues from there. */
   readonly maxPageBytes: number;
   readonly requestTimeoutMs: number;
   readonly maxTimeoutMs: number;
-  /** How often a comment is sent on a quiet event stream, so that proxies keep it and dead clients are found. */
+  /** Interval between comments on an idle event stream, which keep proxies from closing it and detect dead clients. */
   readonly heartbeatIntervalMs: number;
-  /** How often a viewer of /v1/events gets a new view of every member. */
+  /** Interval between cluster views on /v1/events. */
   readonly viewIntervalMs: number;
 };
 

@@ -1,4 +1,4 @@
-/** `GET /v1/log`: the committed entries of the log, for an archive that is to hold every moment. */
+/** `GET /v1/log`: streams committed log entries, for continuous archiving. */
 import { apiHeaders } from '../../client/types.ts';
 import { sendBytes } from './byte-stream.ts';
 import { ClientGone, invalid } from './errors.ts';
@@ -15,7 +15,8 @@ export async function log(exchange: Exchange): Promise<void> {
   const ended = new AbortController();
   const end = (): void => ended.abort();
   response.once('close', end);
-  // The log has every key. Whoever began to read it before the cluster had users, or as one who is gone, must not hear of later writes.
+  // The log exposes every key. A reader must not see further writes if authentication was enabled, or its user deleted,
+  // after it started.
   const endIfRefused = (): void => {
     try {
       exchange.assertRoot();
@@ -23,7 +24,7 @@ export async function log(exchange: Exchange): Promise<void> {
       end();
     }
   };
-  // The entries that were sent are the cluster's for good, so an end in good order tells the archive all it needs.
+  // All entries sent so far are committed, so a clean end of the stream is all that the archiver needs.
   const remove = api.streams.add({ end, leaderLost: end, heartbeat: endIfRefused });
   try {
     const pieces = await exchange.member.readLog(from, ended.signal);

@@ -1,2 +1,2 @@
-/** Writes lines of the member's log, each with the name of its event. */
+/** Writes named events to the member's log. */
 export type ApiLogger = { error(fields: object, event: string): void };

@@ -1,6 +1,6 @@
 /**
- * `POST /v1/compact` forgets history; `GET /v1/snapshot` streams a consistent backup, and `GET /v1/hash` tells what one
- * must be equal to.
+ * `POST /v1/compact` compacts history, `GET /v1/snapshot` streams a consistent backup, and `GET /v1/hash` returns the
+ * hash for verifying a backup.
  */
 import type { ApiCompactAnswer, ApiHash } from '../../client/types.ts';
 import type { SnapshotSource } from '../storage/types.ts';
@@ -45,7 +45,7 @@ export async function snapshot(exchange: Exchange): Promise<void> {
   const { admission } = exchange.api;
   admission.enterSnapshot();
   try {
-    // A backup that a member without a quorum gives is as old as its last contact, and nothing in it says so.
+    // Without a quorum, the backup would be only as recent as the member's last contact, with no sign that it is stale.
     if (options.consistency === 'linearizable') {
       exchange.member.assertLed();
       await exchange.member.readBarrier(options);

@@ -1,4 +1,4 @@
-/** What has happened to the member lately: whoever opens the page at /ui comes after the accident that they look for. */
+/** Keeps the member's recent events, because users usually open the console only after an incident. */
 import type { ApiMemberEvent } from '../../client/types.ts';
 import type { Member, MemberEvent } from '../server/types.ts';
 
@@ -14,7 +14,10 @@ export class MemberEvents {
     });
   }
 
-  /** The newest comes last. Listeners of the member that came later than this find there what they are told. */
+  /**
+   * Returns the events, oldest first. When a listener that was registered later is called, its event is already in the
+   * list.
+   */
   all(): readonly ApiMemberEvent[] {
     return this.#events;
   }

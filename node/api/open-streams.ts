@@ -1,6 +1,6 @@
 /**
- * All answers that go on for as long as their clients listen: sends their heartbeats, and ends them when the server stops, or
- * when the member has lost its leader.
+ * Tracks long-lived streaming responses. Sends their heartbeats, and ends them when the server stops or the member
+ * loses its leader.
  */
 import { setImmediate } from 'node:timers/promises';
 import { RequestError } from '../server/request-error.ts';
@@ -8,13 +8,13 @@ import { RequestError } from '../server/request-error.ts';
 export type OpenStream = {
   heartbeat(): void;
   end(): void;
-  /** Ends a stream whose client would take silence for a cluster in which nothing happens. The others go on. */
+  /** Ends the stream. Implemented only by streams whose clients would mistake silence for an idle cluster. */
   leaderLost?(why: RequestError): void;
 };
 
-/** Heartbeats are sent in this many turns, not all at once: thousands of writes would hold up everything else. */
+/** Heartbeats are staggered over this many groups, because thousands of writes at once would block the event loop. */
 const heartbeatTurns = 16;
-/** How many streams are ended at once, which takes some milliseconds: without a leader, elections must not wait for thousands. */
+/** Streams ended per batch. A batch takes a few milliseconds. Ending thousands at once would delay the election. */
 const endedAtOnce = 100;
 
 export class OpenStreams {
@@ -25,7 +25,7 @@ export class OpenStreams {
   #size = 0;
   #next = 0;
   #isEndingAll = false;
-  /** Set when the server stops: answers then close their connections. */
+  /** Set during shutdown, so that responses close their connections. */
   isClosing = false;
 
   /** @param assertLed throws a `RequestError` while the member has lost its leader */
@@ -34,9 +34,9 @@ export class OpenStreams {
     this.#assertLed = assertLed;
   }
 
-  /** Adds a stream. Returns a function that takes it out again. */
+  /** Adds a stream. Returns a function that removes it. */
   add(stream: OpenStream): () => void {
-    // The stream joins the group that has just had its turn, so that a full interval passes before its first heartbeat.
+    // Join the group that got the latest heartbeat, so that the stream's first heartbeat comes after a full interval.
     const turn = this.#turns[(this.#next + heartbeatTurns - 1) % heartbeatTurns]!;
     turn.add(stream);
     this.#size += 1;
@@ -50,7 +50,7 @@ export class OpenStreams {
     };
   }
 
-  /** Ends every stream in good order; clients see the end of the response and may go elsewhere. */
+  /** Ends all streams cleanly, so that clients can reconnect to another member. */
   close(): void {
     this.isClosing = true;
     for (const turn of this.#turns) for (const stream of [...turn]) stream.end();

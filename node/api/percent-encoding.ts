@@ -4,14 +4,14 @@ import { invalid } from './errors.ts';
 const percent = 0x25;
 const plus = 0x2b;
 
-/** @param what names the text in an error, such as `the key in the path` */
+/** @param what a description for error messages, such as `the key in the path` */
 export function decodePercent(text: string, what: string): Buffer {
-  // Node hands over the request line's bytes as Latin-1.
+  // Node decodes the request line as Latin-1.
   const bytes = Buffer.from(text, 'latin1');
   return text.includes('%') ? decodeInPlace(bytes, what) : bytes;
 }
 
-/** Decodes as `decodePercent`, but `+` is a space: that is what HTML forms and `URLSearchParams` write. */
+/** Like `decodePercent`, but decodes `+` as a space, as written by HTML forms and `URLSearchParams`. */
 export function decodeQueryValue(text: string, what: string): Buffer {
   const bytes = Buffer.from(text, 'latin1');
   if (text.includes('+')) {

@@ -1,7 +1,6 @@
 /**
- * Conditions `If-Match` and `If-None-Match` (RFC 9110, section 13) over ETags that are modification revisions. In those
- * of a write, `"0"`, which no key has, stands for a key that does not exist: the ETag of a refusal can be sent back as
- * it is.
+ * `If-Match` and `If-None-Match` (RFC 9110, section 13), with modification revisions as ETags. For writes, `"0"` means
+ * that the key does not exist, so the ETag from a failed precondition can be sent back unchanged.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { rangeOf } from '../store/reads/range-of.ts';
@@ -19,15 +18,15 @@ import type {
 import { parseEntityTags } from './entity-tags.ts';
 import { invalid } from './errors.ts';
 
-/** A header's demand on the modification revision: to be one of these, or `Any` of a key that exists. */
+/** The modification revisions that a header matches. `Any` matches any existing key. */
 type Revisions = 'Any' | readonly number[];
 
 export type Preconditions = { readonly match: Revisions | null; readonly noneMatch: Revisions | null };
 
-/** The most revisions in one condition: each is a comparison in the log. */
+/** Maximum number of revisions per condition. Each becomes a compare in the log entry. */
 const MAX_REVISIONS = 128;
 
-/** @returns null where the request sets no condition */
+/** @returns null if the request has no preconditions */
 export function preconditions(headers: IncomingHttpHeaders): Preconditions | null {
   const match = headers['if-match'];
   const noneMatch = headers['if-none-match'];
@@ -38,7 +37,7 @@ export function preconditions(headers: IncomingHttpHeaders): Preconditions | nul
   };
 }
 
-/** One transaction that writes where the conditions hold, and otherwise reads the key: nothing can come between. */
+/** Builds a transaction that atomically writes if the conditions hold, and otherwise reads the key. */
 export function conditionalWrite({ match, noneMatch }: Preconditions, write: Put | DeleteRange): Txn {
   const on: Keys = { key: write.key, rangeEnd: null };
   const look: TxnOperation = { ...rangeOf(on), keysOnly: true };
@@ -48,8 +47,8 @@ export function conditionalWrite({ match, noneMatch }: Preconditions, write: Put
   let wanted: TxnOperation = write;
   if (match === 'Any') compares.push({ ...on, comparison: 'NotEqual', target: 'Create', number: 0 });
   else if (match?.length === 1) compares.push(isAt(match[0]!));
-  // All compares of a transaction must hold, so "one of several revisions" is asked as the opposite: that it is none of
-  // them.
+  // Compares are combined with AND, so express "one of these revisions" by testing for "none of them" and swapping the
+  // branches.
   else if (match !== null) wanted = { kind: 'Txn', compares: match.map(isNotAt), success: [look], failure: [write] };
   if (noneMatch === 'Any') compares.push({ ...on, comparison: 'Equal', target: 'Create', number: 0 });
   else if (noneMatch !== null) compares.push(...noneMatch.map(isNotAt));
@@ -57,8 +56,8 @@ export function conditionalWrite({ match, noneMatch }: Preconditions, write: Put
 }
 
 /**
- * The outcome of a conditional write: its result, or the key's revision where the conditions did not hold, 0 when
- * absent.
+ * Returns the result of a conditional write or, if the conditions failed, the key's revision (0 if the key does not
+ * exist).
  */
 export function outcomeOf(result: TxnResult): PutResult | DeleteRangeResult | number {
   const [first] = result.results;
@@ -67,7 +66,7 @@ export function outcomeOf(result: TxnResult): PutResult | DeleteRangeResult | nu
   return first.kind === 'Range' ? (first.items[0]?.modRevision ?? 0) : first;
 }
 
-/** Judges the conditions of a read, for a key that was found. */
+/** Evaluates the preconditions of a read against an existing key. */
 export function evaluateReadPreconditions(
   { match, noneMatch }: Preconditions,
   modRevision: number,
@@ -81,7 +80,7 @@ function matches(revisions: Revisions, modRevision: number): boolean {
   return revisions === 'Any' || revisions.includes(modRevision);
 }
 
-/** The revisions in a header. Tags that are no revisions match nothing that we have, so they are left out. */
+/** Parses the revisions in a header. Other tags can never match and are dropped. */
 function parseRevisions(text: string, header: string): Revisions {
   const tags = parseEntityTags(text);
   if (tags === null) {

@@ -1,4 +1,4 @@
-/** `/v1/limits`: how many keys and bytes there may be below a prefix, and how often these keys may be put. */
+/** `/v1/limits`: per-prefix quotas on key count, size and write rate. */
 import { isUtf8 } from 'node:buffer';
 import { z } from 'zod';
 import type { ApiLimitAnswer, ApiLimitedPrefix, ApiLimitedPrefixes, ApiPrefixLimits } from '../../client/types.ts';
@@ -41,7 +41,7 @@ export async function removeLimit(exchange: Exchange): Promise<void> {
   const query = exchange.query(changeParameters);
   const prefix = prefixOf(query);
   await exchange.member.readBarrier(requestOptions(query, exchange.api));
-  // Where there is no limit, to take one away must not raise the format, from which there is no way back.
+  // If no quota exists, removing one must not raise the data format, which is irreversible.
   if (exchange.member.limits().length > 0)
     return change(exchange, query, { prefix, keys: null, bytes: null, writesPerSecond: null });
   const answer: ApiLimitAnswer = { had_limit: false };
@@ -50,7 +50,7 @@ export async function removeLimit(exchange: Exchange): Promise<void> {
 
 async function change(exchange: Exchange, query: Query, limits: PrefixLimit): Promise<void> {
   const command: SetLimit = { kind: 'SetLimit', ...limits };
-  // What is refused must not raise the format first.
+  // Validate first, so that a rejected request does not raise the data format.
   const refusal = validate(command);
   if (refusal !== null) throw refusalOf(refusal);
   await exchange.member.raiseFormat(firstFormatOf(command), requestOptions(query, exchange.api));

@@ -1,7 +1,6 @@
 /**
- * `GET /prestop`, for the kubelet's preStop hook: it is answered when the pod may be stopped. It only waits. That
- * leadership goes to another member first is the business of the stop itself (SIGTERM), which also comes where there is
- * no hook.
+ * `GET /prestop`, the kubelet's preStop hook, responds when the pod can be stopped. It only waits. Leadership transfer
+ * happens on SIGTERM, so that it also works without the hook.
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import type { MemberStatus } from '../server/member-status.ts';
@@ -10,19 +9,19 @@ import type { Drain } from './drain.ts';
 export type PrestopOptions = {
   readonly status: () => Promise<MemberStatus>;
   readonly drain: Drain;
-  /** The longest wait; 0 never waits. The pod's grace period must be longer, by the time that the stop takes. */
+  /** The maximum wait; 0 disables waiting. The pod's grace period must cover this plus the shutdown time. */
   readonly timeoutMs: number;
-  /** The shortest wait: a Service goes on sending requests until every node has heard that this pod is going. */
+  /** The minimum wait. A Service keeps sending requests until every node has seen that the pod is terminating. */
   readonly drainMs: number;
 };
 
 export type PrestopResponse = { readonly waited_ms: number; readonly quorum_critical: boolean };
 
-/** After this time the member is ready again: the stop follows at once or never, whoever it was that asked. */
+/** The member becomes ready again after this time, because the shutdown follows the hook immediately or not at all. */
 const takeBackAfterMs = 10_000;
 const lookEveryMs = 100;
 
-/** @param signal aborts when whoever asked has gone: there is no reason to wait then */
+/** @param signal aborts the wait when the caller disconnects */
 export async function prestop(options: PrestopOptions, signal: AbortSignal): Promise<PrestopResponse> {
   const { drain, timeoutMs, status } = options;
   const startedMs = performance.now();
@@ -43,8 +42,8 @@ export async function prestop(options: PrestopOptions, signal: AbortSignal): Pro
 }
 
 /**
- * Whether the cluster needs this member for its quorum at present, and others may come back and free it. Of one or two
- * voters each is needed at any time: to wait would only make every restart longer.
+ * Whether this member is currently needed for quorum and waiting can change that. With one or two voters, every voter
+ * is always needed, so waiting would only delay restarts.
  */
 export function mustWait(status: MemberStatus): boolean {
   if (status.state === 'Parked' || !status.isQuorumCritical || status.membership === null) return false;

@@ -1,4 +1,4 @@
-/** Proposes a command with the options of its request; refusals of the store become errors. */
+/** Proposes a command with the request's options, and throws if the store rejects it. */
 import { refusalOf } from '../server/store-errors.ts';
 import type { WriteOptions } from '../server/types.ts';
 import type { Command, Failed, Result } from '../store/types.ts';
@@ -37,8 +37,8 @@ export async function propose(
 }
 
 /**
- * An administrator need not be a user. Where there are users, an entry is refused that does not tell by which of their states it was
- * let in.
+ * An administrator need not be a user. With authentication enabled, however, the store rejects an entry that lacks the
+ * auth revision at which it was authorized.
  */
 export function adminPrivilege({ api, member }: Exchange): Pick<WriteOptions, 'authRevision'> {
   const { isEnabled, revision } = member.auth();

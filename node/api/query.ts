@@ -1,12 +1,12 @@
 /**
- * Reads the query of a request. Every parameter must be known and given once, or the request is refused: a misspelt
- * `prefx` that was ignored could delete more than was meant.
+ * Parses a request's query string. Unknown and repeated parameters are rejected: ignoring a misspelled `prefx` could
+ * delete more than intended.
  */
 import { NotUtf8, textOf } from '../utf8.ts';
 import { invalid } from './errors.ts';
 import { decodeQueryValue } from './percent-encoding.ts';
 
-/** Matches text that stands for itself, because nothing in it is encoded. */
+/** Matches text that needs no decoding. */
 const isPlain = /^[\w.~-]*$/;
 
 export class Query {
@@ -20,7 +20,7 @@ export class Query {
     return this.#values.has(name);
   }
 
-  /** The value as it came, still percent-encoded. */
+  /** The value, still percent-encoded. */
   raw(name: string): string | null {
     return this.#values.get(name) ?? null;
   }
@@ -35,7 +35,7 @@ export class Query {
     }
   }
 
-  /** Bytes from `name`, or in base64 from `name_base64`. */
+  /** Reads bytes from `name`, or from `name_base64` in base64. */
   bytes(name: string): Buffer | null {
     const base64 = this.text(`${name}_base64`);
     if (base64 === null) return this.#bytesOf(name);
@@ -43,7 +43,7 @@ export class Query {
     return decodeBase64(base64, `${name}_base64`);
   }
 
-  /** A whole number of at least `least`. */
+  /** Reads an integer no smaller than `least`. */
   integer(name: string, least: number): number | null {
     const text = this.text(name);
     if (text === null) return null;
@@ -52,7 +52,7 @@ export class Query {
     throw invalid(`'${name}' is '${text}'; it must be a whole number of at least ${least}`);
   }
 
-  /** A yes or no: `?name`, `?name=true` and `?name=false`. */
+  /** Reads a boolean: `?name`, `?name=true` or `?name=false`. */
   flag(name: string, ifAbsent: boolean): boolean {
     const text = this.text(name);
     if (text === null) return ifAbsent;
@@ -61,7 +61,7 @@ export class Query {
     throw invalid(`'${name}' is '${text}'; it must be true or false`);
   }
 
-  /** The parameters for which `keep` holds, as one text that does not depend on their order. */
+  /** Serializes the parameters selected by `keep`, independent of their order. */
   canonical(keep: (name: string) => boolean): string {
     return [...this.#values]
       .filter(([name]) => keep(name))
@@ -78,7 +78,7 @@ export class Query {
 
 export const emptyQuery: Query = new Query(new Map());
 
-/** @param text what follows the question mark, or null where there is none */
+/** @param text the text after the question mark, or null if there is none */
 export function parseQuery(text: string | null, known: ReadonlySet<string>): Query {
   if (text === null || text === '') return emptyQuery;
   const values = new Map<string, string>();
@@ -95,8 +95,8 @@ export function parseQuery(text: string | null, known: ReadonlySet<string>): Que
 }
 
 /**
- * Decodes base64 of the standard or URL-safe alphabet, padded or not. Node's own decoder skips what it does not
- * understand.
+ * Decodes standard or URL-safe base64, with or without padding. Validates first, because Node's decoder skips invalid
+ * characters.
  */
 export function decodeBase64(text: string, what: string): Buffer {
   if (!/^[A-Za-z0-9+/_-]*={0,2}$/.test(text) || text.replaceAll('=', '').length % 4 === 1) {

@@ -23,7 +23,7 @@ export function followedToJson(
   };
 }
 
-/** Empty for a cluster whose state is that of data format 5. */
+/** Returns no field if data format 5 can represent the replication state. */
 export function replicationField(replication: Replication): { readonly replication?: ApiReplication } {
   const { role, follower } = replication;
   const { epoch, activeMs, problem } = follower;

@@ -8,7 +8,7 @@ import { emptyQuery, type Query } from './query.ts';
 export const requestParameters: readonly string[] = ['timeout', 'forward'];
 export const readParameters: readonly string[] = [...requestParameters, 'consistency'];
 
-/** Options of requests that give none, which are most: they are made once. */
+/** Preallocated defaults for the common case of a request without options. */
 export type OptionDefaults = { readonly request: RequestOptions; readonly read: ReadOptions };
 
 /** The part of the API's context that these functions need. */
@@ -33,7 +33,7 @@ export function readOptions(query: Query, { limits, defaults }: Bounds): ReadOpt
   return { timeoutMs: timeoutMs(query, limits), mayForward: query.flag('forward', true), consistency };
 }
 
-/** The parts of a request that its idempotency key stands for: how long to wait and whom to ask are not among them. */
+/** The parts of a request that its idempotency key covers. Timeout and forwarding are excluded. */
 export type RequestIdentity = {
   readonly method: string;
   readonly path: string;
@@ -66,7 +66,7 @@ function fingerprintOf({ method, path, query, ifMatch, ifNoneMatch, body }: Requ
   return hash.digest();
 }
 
-/** A timeout in seconds, with an optional fraction; `500ms` and `5s` are understood too. */
+/** Parses a timeout in seconds, with an optional fraction. Also accepts units, as in `500ms` and `5s`. */
 function timeoutMs(query: Query, limits: ApiLimits): number {
   const text = query.text('timeout');
   if (text === null) return limits.requestTimeoutMs;

@@ -1,4 +1,4 @@
-/** Turns the keys that a request names (a key, a prefix, a range) into the store's half-open ranges. */
+/** Converts a request's key, prefix or range to the store's half-open range. */
 import { keysWithPrefix } from '../store/key-range.ts';
 import type { Keys } from '../store/types.ts';
 import { invalid } from './errors.ts';
@@ -6,7 +6,7 @@ import type { Query } from './query.ts';
 
 const zeroByte = Buffer.from([0]);
 
-/** All keys there can be: the empty key does not exist. */
+/** The range of all keys. The empty key is not valid. */
 export const allKeys: Keys = { key: zeroByte, rangeEnd: zeroByte };
 
 export function oneKey(key: Buffer): Keys {
@@ -20,9 +20,9 @@ export const keysParameters: readonly string[] = ['key', 'prefix', 'from', 'to']
 ]);
 
 /**
- * The keys of a query: `key` for one; `prefix`, `from` (included) and `to` (not included) in any combination for many.
+ * Parses the keys of a query: either `key`, or any combination of `prefix`, `from` (inclusive) and `to` (exclusive).
  *
- * @returns null where none of them is given
+ * @returns null if none of these is given
  */
 export function keysOfQuery(query: Query): Keys | null {
   const key = query.bytes('key');

@@ -1,4 +1,4 @@
-/** `GET /v1/revision`: which revision the store had at a time of day. */
+/** `GET /v1/revision`: the store's revision at a wall-clock time. */
 import type { ApiRevisionAt } from '../../client/types.ts';
 import { parseTimeMs } from '../time-of-day.ts';
 import { invalid } from './errors.ts';

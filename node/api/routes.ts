@@ -1,4 +1,4 @@
-/** Every call of the API in one table: its path, its methods, and which of them need an administrator. */
+/** The route table: path, methods and access level of every API call. */
 import {
   addMember,
   bootstrap,
@@ -32,18 +32,18 @@ export type Handler = (exchange: Exchange, parameters: Readonly<Record<string, s
 export type Method = 'GET' | 'PUT' | 'POST' | 'DELETE';
 
 export type Route = {
-  /** The path in express's notation, which is also the label of its metrics. */
+  /** The path in Express notation, also used as the metrics label. */
   readonly path: string;
-  /** A handler for each method; HEAD goes where GET goes. */
+  /** Handlers by method. HEAD uses the GET handler. */
   readonly methods: Readonly<Partial<Record<Method, Handler>>>;
   /**
-   * Who may call. `Open`: whoever reaches the port. `Administrator`: callers with that right, where one is configured.
-   * `Probe`: open, and answered even when the member is at its limit of requests, because that is when it is looked at.
+   * `Open`: any caller that can reach the port. `Administrator`: requires administrator credentials, if any are
+   * configured. `Probe`: open, and exempt from the request limit so that an overloaded member can still be monitored.
    */
   readonly access: 'Open' | 'Administrator' | 'Probe';
 };
 
-/** All routes but `/v1/kv/KEY`: see `serveKeyInPath`. */
+/** All routes except `/v1/kv/KEY`, which `serveKeyInPath` handles. */
 export const routes: readonly Route[] = [
   { path: '/v1/kv', methods: { GET: getRange, PUT: putKeyInQuery, DELETE: deleteRange }, access: 'Open' },
   { path: '/v1/txn', methods: { POST: txn }, access: 'Open' },

@@ -1,6 +1,6 @@
 /**
- * Keeps a page of another origin from writing through its visitor's browser: the client port is often reachable from a
- * browser and open to whoever reaches it. Only browsers send these headers, and pages cannot forge them.
+ * Protects against cross-site request forgery, because the client port is often unauthenticated and reachable from a
+ * browser. Only browsers send these headers, and pages cannot forge them.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { RequestError } from '../server/request-error.ts';
@@ -9,7 +9,7 @@ export function assertSameOrigin(headers: IncomingHttpHeaders): void {
   const { origin } = headers;
   if (origin === undefined) return;
   const site = headers['sec-fetch-site'];
-  // Where the browser sends `Sec-Fetch-Site`, that counts: it stays true behind a proxy that rewrites Host.
+  // Prefer `Sec-Fetch-Site`, which stays correct behind a proxy that rewrites Host.
   const isOwn = site === undefined ? hostOf(origin) === headers.host : site === 'same-origin' || site === 'none';
   if (!isOwn) throw new RequestError('permission_denied', `cross-origin writes from ${origin} are not allowed`);
 }

@@ -1,4 +1,4 @@
-/** Turns a member's status and its membership into the JSON shapes of client/types.ts. */
+/** Converts a member's status and membership to the JSON types of client/types.ts. */
 import type { ApiBootstrap, ApiCluster, ApiMember, ApiStatus } from '../../client/types.ts';
 import type {
   MemberStatus,

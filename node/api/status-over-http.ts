@@ -6,7 +6,10 @@ import type { ApiStatus } from '../../client/types.ts';
 
 const maxStatusBytes = 1024 * 1024;
 
-/** @param tls what to trust and to show, where the client ports speak TLS; asked at each call, since files change */
+/**
+ * @param tls returns the CA and client certificate if the client ports use TLS; called per request, because the files
+ * can change
+ */
 export function statusOverHttp(
   tls: () => SecureContextOptions | null,
 ): (clientUrl: string, timeoutMs: number) => Promise<ApiStatus> {

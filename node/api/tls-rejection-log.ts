@@ -1,6 +1,6 @@
 /**
- * Logs whose TLS the client port refuses, and why: the client itself is told little or nothing. It comes back at once, so it is
- * logged once a minute for each reason, and of a crowd only the first.
+ * Logs rejected TLS connections on the client port with the reason, which the client itself rarely learns. Clients
+ * retry immediately, so each client and reason is logged once per minute, and the total per minute is capped.
  */
 import type { Server } from 'node:https';
 import type { Socket } from 'node:net';
@@ -14,7 +14,7 @@ const MOST_A_MINUTE = 100;
 
 export class TlsRejectionLog {
   readonly #log: (refusal: Refusal) => void;
-  /** When each refusal was logged, the oldest first. */
+  /** When each rejection was logged, oldest first. */
   readonly #logged = new Map<string, number>();
 
   constructor(log: (refusal: Refusal) => void) {
@@ -22,12 +22,12 @@ export class TlsRejectionLog {
   }
 
   watch(server: Server): void {
-    // Node remembers an address that was asked for once; that of a connection which it has refused is gone.
+    // Read the address now so that Node caches it. It is no longer available after the connection is rejected.
     server.prependListener('connection', (socket: Socket) => void socket.remoteAddress);
     server.on('tlsClientError', (error: NodeJS.ErrnoException & { reason?: string }, socket: RefusedSocket) => {
       const address = socket.remoteAddress ?? socket.socket?.remoteAddress;
       if (socket.authorizationError) this.#refused(address, certificateRefused(socket));
-      // Balancers that only try whether the port is open leave like this all the time.
+      // TCP health checks from load balancers cause constant resets.
       else if (error.code !== 'ECONNRESET') this.#refused(address, error.reason ?? error.message);
     });
     server.on('secureConnection', (socket: TLSSocket) => {
@@ -49,7 +49,7 @@ export class TlsRejectionLog {
   }
 }
 
-/** @property socket the connection below TLS */
+/** @property socket the underlying TCP connection */
 type RefusedSocket = TLSSocket & { readonly socket?: Socket | null };
 
 function certificateRefused(socket: TLSSocket): string {

@@ -1,4 +1,4 @@
-/** `POST /v1/txn`: conditions, then one of two lists of operations, all or nothing. */
+/** `POST /v1/txn`: evaluates conditions, then atomically executes one of two operation lists. */
 
 import { RequestError } from '../server/request-error.ts';
 import { refusalOf } from '../server/store-errors.ts';
@@ -32,7 +32,7 @@ export async function txn(exchange: Exchange): Promise<void> {
   exchange.json(200, txnToJson(result, command));
 }
 
-/** Carries out a transaction. One that only reads needs no entry in the log, unless its answer is to be remembered. */
+/** Executes a transaction. A read-only transaction needs no log entry unless it has an idempotency key. */
 async function proposeOrRead(
   exchange: Exchange,
   command: Txn,
@@ -40,7 +40,8 @@ async function proposeOrRead(
   body: Buffer,
 ): Promise<Exclude<Result, Failed>> {
   const { api, request, response } = exchange;
-  // This API counts operations in its own way, in `decodeTxn`. A lower setting does not tighten etcd's count as well.
+  // `decodeTxn` enforces the configured limit with this API's own counting. A lower limit must not also tighten the
+  // etcd-style count.
   const refusal = validate(command, Math.max(DEFAULT_TXN_OPERATIONS, api.limits.maxTxnOperations));
   if (refusal !== null) throw refusalOf(refusal);
   if (!isReadOnly(command) || request.headers['idempotency-key'] !== undefined) {

@@ -1,4 +1,4 @@
-/** `GET /ui`: a page, its style and its scripts, which are read once at start and sent as they are. */
+/** `GET /ui`: the console's static files, loaded once at startup. */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync } from 'node:fs';
 import path from 'node:path';
@@ -17,8 +17,8 @@ const types: Readonly<Record<string, string>> = {
 };
 
 /**
- * Allows the page nothing but this member's own files and answers: a stored value that reached the page could still not
- * run.
+ * Restricts the page to this member's own origin, so that a stored value injected into the page still could not
+ * execute.
  */
 const contentSecurityPolicy = [
   "default-src 'none'",

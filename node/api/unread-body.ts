@@ -1,18 +1,15 @@
-/**
- * Bodies that nobody has read yet: whether their client waits to be told to send, and how much of a refused one is
- * dropped.
- */
+/** Handles unread request bodies: tracks `Expect: 100-continue`, and limits how much of a rejected body is drained. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 
 /**
- * How much of a refused body is read and dropped, so that the client gets to see the answer. After that the connection
+ * How much of a rejected body is drained so that the client can receive the response. Beyond this size, the connection
  * is closed.
  */
 export const DRAINABLE_BYTES: number = 8 * 1024 * 1024;
 
 const awaiting = new WeakSet<IncomingMessage>();
 
-/** Notes that the client has sent `Expect: 100-continue`, so that it sends its body only when it is told to. */
+/** Records that the client sent `Expect: 100-continue` and is waiting before it sends the body. */
 export function markAwaitingContinue(request: IncomingMessage): void {
   awaiting.add(request);
 }

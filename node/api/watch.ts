@@ -1,4 +1,4 @@
-/** `GET /v1/watch`: changes as Server-Sent Events, which a browser's EventSource resumes without gap or repeat. */
+/** `GET /v1/watch`: changes as Server-Sent Events. A browser's EventSource can resume without gaps or duplicates. */
 import { setImmediate } from 'node:timers/promises';
 import { RequestError } from '../server/request-error.ts';
 import type { WatchBatch } from '../server/types.ts';
@@ -33,18 +33,18 @@ export async function watch(exchange: Exchange): Promise<void> {
   const source = await exchange.member.watch(options);
   const batches = source[Symbol.asyncIterator]();
   let next = batches.next();
-  // The promise may reject before it is awaited below: without this, that would be an unhandled rejection.
+  // Avoid an unhandled rejection if the promise rejects before it is awaited below.
   next.catch(() => undefined);
   let stream: EventStream;
   try {
-    // Compacted history is refused in the first step, without I/O. That is worth waiting for: a status says so better
-    // than an event.
+    // A compacted start revision fails in the first step, without I/O. Wait for that step, so that the error is an HTTP
+    // status instead of an event.
     if (startRevision <= source.revision) await Promise.race([next, setImmediate()]);
     stream = new EventStream(exchange, {
       needsLeader: true,
       ended: () => source.close(),
-      // A progress mark is better than a mere sign of life: it moves the revision on at which the client would resume. Without
-      // a leader it would promise that nothing has happened, which nobody knows here.
+      // Prefer a progress event to a plain heartbeat, because it advances the client's resume revision. Skip it without
+      // a leader, when this member cannot know that nothing has changed.
       quiet: () => {
         if (exchange.api.member.position().leader !== 0) source.requestProgress();
       },
@@ -54,7 +54,7 @@ export async function watch(exchange: Exchange): Promise<void> {
     throw error;
   }
   try {
-    // The revision is sent at once, so that a reconnect before the first event still knows where to go on.
+    // Send the revision immediately, so that a client can resume even if it reconnects before the first event.
     const delivered = startRevision === 0 ? source.revision : startRevision - 1;
     await stream.send(eventFrame('progress', { revision: delivered }, delivered));
     for (let result = await next; result.done !== true && stream.isOpen; result = await next) {
@@ -69,8 +69,8 @@ export async function watch(exchange: Exchange): Promise<void> {
 }
 
 /**
- * The revision to start from. A browser that reconnects repeats its URL, so where it got to counts more than where it
- * once began.
+ * Returns the start revision. `Last-Event-ID` takes precedence, because a reconnecting browser repeats the original
+ * URL.
  */
 function startOf(lastEventId: string | string[] | undefined, startRevision: number | null): number {
   if (lastEventId === undefined || lastEventId === '') return startRevision ?? 0;

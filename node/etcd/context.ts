@@ -1,4 +1,4 @@
-/** What all services are given: the member that they are a door to, the limits, and the checks that they share. */
+/** The context shared by all etcd services: the member, limits and common checks. */
 import type { ApiReadiness } from '../../client/types.ts';
 import { AuthorizedMember } from '../server/auth/authorized-member.ts';
 import type { Tokens } from '../server/auth/user-tokens.ts';
@@ -10,30 +10,30 @@ import { Code, GrpcError } from './grpc/status.ts';
 import { type Header, type Identity, identityOf } from './proto/header.ts';
 
 export type EtcdLimits = {
-  /** The most bytes in one request, as `--max-request-size` sets it; gRPC's own messages may be a little larger. */
+  /** Maximum request size, set by `--max-request-size`. The gRPC message itself may be slightly larger. */
   readonly maxRequestBytes: number;
-  /** The most compares in a transaction, and the most operations in each branch with what they nest. */
+  /** Maximum number of compares in a transaction, and of operations in each branch including nested ones. */
   readonly maxTxnOperations: number;
   readonly requestTimeoutMs: number;
   readonly electionTimeoutMs: number;
   readonly maxCalls: number;
   readonly maxBufferedBytes: number;
-  /** How often a quiet watch is told how far it is, if its caller wants that. */
+  /** Interval between progress notifications on an idle watch that requested them. */
   readonly watchProgressIntervalMs: number;
-  /** How long the reader of a snapshot may take nothing. */
+  /** How long a client may stall while reading a snapshot. */
   readonly maxStallMs: number;
 };
 
 const mebibyte = 1024 * 1024;
 
-/** Limits that are no settings. */
+/** Limits that are not configurable. */
 export const fixedLimits = {
   maxCalls: 20_000,
   maxBufferedBytes: 128 * mebibyte,
   maxStallMs: 5 * 60_000,
 } as const satisfies Partial<EtcdLimits>;
 
-/** The parts of a request that may show the right to administer. */
+/** The parts of a request that can carry administrator credentials. */
 export type AdminRequest = {
   readonly headers: { readonly authorization?: string | undefined };
   readonly socket: unknown;
@@ -41,28 +41,25 @@ export type AdminRequest = {
 
 export type EtcdOptions = {
   readonly member: Member;
-  /** The member's readiness, and that of a process which is about to end, as `/readyz` tells it. */
+  /** Readiness as reported by `/readyz`, which includes whether the process is shutting down. */
   readonly readiness: () => ApiReadiness;
   readonly limits: EtcdLimits;
-  /** The version of etcd that this API presents itself as. */
+  /** The etcd version that this API reports. */
   readonly version: string;
-  /** The scheme of the addresses at which members reach each other: etcd's API gives them as URLs. */
+  /** The URL scheme for peer addresses, which etcd's API reports as URLs. */
   readonly peerScheme: 'http' | 'https';
-  /**
-   * Refuses a caller that does not show the right to administer, where one is configured. It is the HTTP API's own
-   * check.
-   */
+  /** Rejects callers without administrator credentials, if any are configured. Shared with the HTTP API. */
   readonly assertAdmin: (request: AdminRequest) => Promise<void>;
-  /** Whether a header `authorization` has the token for administrative calls. */
+  /** Whether an `authorization` header carries the admin token. */
   readonly hasAdminToken: (authorization: string | undefined) => Promise<boolean>;
   readonly tokens: Tokens;
   readonly log: { error(fields: object, event: string): void };
-  /** Told of each call, by gRPC or the gateway, when it is over: how it ended, and how long it took in seconds. */
+  /** Called when a gRPC or gateway call ends, with its status code and duration. */
   readonly observe?: (path: string, code: string, seconds: number) => void;
 };
 
 export class EtcdContext {
-  /** The member with all rights. Whatever a caller asks for goes by way of `memberOf`. */
+  /** The member without permission checks. Use `memberOf` for operations on behalf of a caller. */
   readonly member: Member;
   readonly limits: EtcdLimits;
   readonly version: string;
@@ -84,9 +81,9 @@ export class EtcdContext {
     this.tokens = tokens;
   }
 
-  /** The member with the rights of the caller. */
+  /** The member, restricted to the caller's permissions. */
   memberOf(call: Call): AuthorizedMember {
-    // One such member serves the whole call: the caller's identity does not change while a stream lasts.
+    // Cache it for the whole call, because the caller's identity cannot change during a stream.
     call.kept ??= new AuthorizedMember(this.member, {
       token: () => call.token,
       certificateName: () => call.certificateName,
@@ -97,9 +94,9 @@ export class EtcdContext {
   }
 
   /**
-   * Refuses a caller that may not administer. Where users are known, the role root decides, and `memberOf` asks for it;
-   * whoever shows the member's own token is root, so that a lost password of root locks nobody out for good. Until then
-   * it takes that token or a client certificate, where one is configured: gRPC is no way around what guards `/v1`.
+   * Rejects callers that are not administrators. With authentication enabled, `memberOf` requires the root role, and
+   * the admin token counts as root so that a lost root password is recoverable. Otherwise the admin token or a client
+   * certificate is required if configured, so that gRPC cannot bypass the protection of `/v1`.
    *
    * @throws GrpcError, RequestError
    */
@@ -112,9 +109,8 @@ export class EtcdContext {
     try {
       await this.#assertAdmin({ headers: { authorization }, socket: call.socket });
     } catch (error) {
-      // The error is not worded as etcd words a missing user name, because there are no users. Nor is it worded as an
-      // invalid token: clients take that for one that is too old, and etcdctl would ask for a snapshot again without
-      // end.
+      // Avoid etcd's "user name is empty" error, because there are no users. Also avoid "invalid auth token": clients
+      // treat it as an expired token, and etcdctl would retry a snapshot forever.
       if (error instanceof RequestError && error.code === 'unauthenticated') {
         throw new GrpcError(Code.Unauthenticated, `etcdserver: ${error.message}`);
       }
@@ -122,16 +118,16 @@ export class EtcdContext {
     }
   }
 
-  /** Refuses a call that a learner cannot answer: it answers only with what it has. @throws GrpcError, RequestError */
+  /** Rejects the call on a learner, which serves only local reads. @throws GrpcError, RequestError */
   assertNotLearner(): void {
     if (this.member.position().isLearner) throw etcdError('notForLearner');
   }
 
   /**
-   * The member's health: its readiness as in `/readyz`, and not good while members hold different keys, although such a
-   * member still answers reads.
+   * The member's health: the readiness checks of `/readyz`, plus a failed check while the CORRUPT alarm is active, even
+   * though the member still serves reads.
    *
-   * @param ignored names of checks that do not count
+   * @param ignored names of checks to skip
    */
   health(ignored: readonly string[] = []): ApiReadiness {
     const { checks: ofMember } = this.#readiness();
@@ -142,10 +138,10 @@ export class EtcdContext {
   }
 
   /**
-   * The header of an answer.
+   * Builds a response header.
    *
-   * @param revision the one that the answer tells of; without it, the store's present one
-   * @throws RequestError while this member does not serve
+   * @param revision the response's revision; defaults to the store's current revision
+   * @throws RequestError if this member is not serving
    */
   header(revision?: number): Header {
     const position = this.member.position();

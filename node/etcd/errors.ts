@@ -1,4 +1,4 @@
-/** Turns errors into etcd's codes and words: clients look at both. */
+/** Maps errors to etcd's status codes and messages. Clients match on both. */
 import type { ApiErrorCode } from '../../client/types.ts';
 import { RequestError } from '../server/request-error.ts';
 import type { StoreErrorCode } from '../store/types.ts';
@@ -21,7 +21,7 @@ const words = {
   leaseTtlTooLarge: [Code.OutOfRange, 'too large lease TTL'],
   noSpace: [Code.ResourceExhausted, 'mvcc: database space exceeded'],
   tooManyRequests: [Code.ResourceExhausted, 'too many requests'],
-  /** etcd's client goes on with its watches after `Unavailable`, and gives them up for good after most other codes. */
+  /** etcd's client resumes watches after `Unavailable`, but abandons them after most other codes. */
   overloaded: [Code.Unavailable, 'too many requests'],
   leaseNotFound: [Code.NotFound, 'requested lease not found'],
   memberNotFound: [Code.NotFound, 'member not found'],
@@ -72,7 +72,7 @@ export function etcdError(name: EtcdErrorName): GrpcError {
   return new GrpcError(code, `etcdserver: ${text}`);
 }
 
-/** The text of an error with etcd's prefix and without a code, as a watch gives it for its end. */
+/** An error message with etcd's prefix and no code, as used for a watch's cancel reason. */
 export function etcdText(name: EtcdErrorName): string {
   return `etcdserver: ${words[name][1]}`;
 }
@@ -117,7 +117,7 @@ export function errorOfCode(code: ApiErrorCode | StoreErrorCode, message: string
   if (name !== undefined) return etcdError(name);
   if (code === 'auth_refused')
     return new GrpcError(codesByText.get(message) ?? Code.FailedPrecondition, `etcdserver: ${message}`);
-  // Clients look for etcd's own words, and people need to know which limit it is.
+  // Clients match on etcd's message. Append the details so that users can tell which quota was exceeded.
   if (code === 'limit_reached' || code === 'rate_limited') {
     const { code: status, message: text } = etcdError(code === 'limit_reached' ? 'noSpace' : 'tooManyRequests');
     return new GrpcError(status, `${text}: ${message}`);
@@ -126,7 +126,7 @@ export function errorOfCode(code: ApiErrorCode | StoreErrorCode, message: string
   return new GrpcError(code === 'invalid_request' ? Code.InvalidArgument : Code.Unknown, `etcdserver: ${message}`);
 }
 
-/** Who has shown a certificate is told what is wrong with that: etcd would have refused the connection. */
+/** If the client's certificate was rejected, includes the reason. etcd would have refused the connection instead. */
 function userEmpty({ certificateRefusal: why }: Call): GrpcError {
   if (why === null) return etcdError('userEmpty');
   const text = `${etcdText('userEmpty')}: the client certificate was rejected (${why})`;
@@ -139,7 +139,7 @@ export function requestErrorOf({ code, message }: RequestError, call: Call): Grp
   return gaveUp && call.isPastDeadline ? deadlineExceeded() : errorOfCode(code, message);
 }
 
-/** @param log takes errors that are our fault; the caller is told no more than that */
+/** @param log receives internal errors; the caller gets only a generic message */
 export function errorOf(error: unknown, call: Call, log: (error: unknown, path: string) => void): GrpcError {
   if (error instanceof GrpcError) return error;
   if (error instanceof RequestError) return requestErrorOf(error, call);

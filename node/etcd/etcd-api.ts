@@ -1,6 +1,6 @@
 /**
- * The etcd v3 API of one member, with two doors to the same methods: gRPC, and JSON for those who speak HTTP/1.1. It
- * shares the client port with the HTTP API:
+ * A member's etcd v3 API. The same methods are served over gRPC and, as JSON, over HTTP/1.1. It shares the client port
+ * with the HTTP API:
  *
  *     const { grpc, gateway } = createEtcdApi(options, assertSameOrigin);
  *     await startHttpServer({ …, http2: new Http2Server({ service: grpc, … }) });
@@ -16,12 +16,12 @@ import { type Code, codeName } from './grpc/status.ts';
 import { LeaderMonitor } from './leader-monitor.ts';
 import { allMethods } from './methods.ts';
 
-/** How much larger than etcd's limit for a request a message of gRPC may be. */
+/** How far a gRPC message may exceed the request size limit. */
 const GRPC_OVERHEAD_BYTES = 512 * 1024;
 
 export type EtcdApi = { readonly grpc: GrpcServer; readonly gateway: Gateway };
 
-/** @param assertSameOrigin the HTTP API's own check, for the gateway */
+/** @param assertSameOrigin the HTTP API's cross-origin check, reused by the gateway */
 export function createEtcdApi(options: EtcdOptions, assertSameOrigin: (headers: IncomingHttpHeaders) => void): EtcdApi {
   const { limits, member, observe: told } = options;
   const etcd = new EtcdContext(options);

@@ -1,4 +1,4 @@
-/** Ends streams whose callers want a leader (`hasleader`) once the member has lost it. */
+/** Ends streams that require a leader (`hasleader`) when the member loses its leader. */
 import type { Member } from '../server/types.ts';
 import { etcdError } from './errors.ts';
 import type { Call } from './grpc/call.ts';
@@ -19,7 +19,7 @@ export class LeaderMonitor {
     if (this.#member.position().leader === 0) throw etcdError('noLeader');
   }
 
-  /** Watches over a streaming call for as long as it lasts. */
+  /** Monitors a streaming call until it ends. */
   watch(call: Call): void {
     this.#calls.add(call);
     this.#timer ??= setInterval(() => this.#look(), this.#electionTimeoutMs).unref();

@@ -1,4 +1,4 @@
-/** Every method that this member serves, by its path. A service is one file of `services/` and one line here. */
+/** The table of all methods by path. Each service has a file in `services/` and a line here. */
 import type { EtcdContext } from './context.ts';
 import type { Method, Methods } from './grpc/method.ts';
 import { authMethods } from './services/auth/auth.ts';
@@ -13,8 +13,8 @@ import { reflectionMethods } from './services/reflection/reflection.ts';
 import { watchMethods } from './services/watch/watch.ts';
 
 export function allMethods(etcd: EtcdContext): Methods {
-  // The services whose names health and reflection give. They are among them, so the list is made only when it is asked
-  // for.
+  // The service names for health and reflection. Computed lazily, because those two services are in the list
+  // themselves.
   const services = (): readonly string[] => servicesOf(methods);
   const methods: Record<string, Method> = {
     ...kvMethods(etcd),
@@ -36,8 +36,8 @@ export function allMethods(etcd: EtcdContext): Methods {
 }
 
 /**
- * The methods that a learner serves: it answers with what it has, and asks nobody. The methods of `KV`, and
- * `MemberList`, look for themselves whether a request can do with that, which one that is not linearizable can.
+ * The methods that a learner serves from local state. The `KV` methods and `MemberList` reject linearizable requests
+ * themselves.
  */
 const servedByLearners: ReadonlySet<string> = new Set([
   ...['Range', 'RangeStream', 'Txn'].map((name) => `/etcdserverpb.KV/${name}`),
@@ -60,7 +60,7 @@ function ofVoters(method: Method, etcd: EtcdContext): Method {
   }
 }
 
-/** Refuses a call on a learner. It makes no promise of its own, because it is on the way of every write. */
+/** Rejects the call on a learner. Avoids allocating a promise, because it is on the path of every write. */
 function unlessLearner<Args extends unknown[], Answer>(
   etcd: EtcdContext,
   run: (...args: Args) => Promise<Answer>,
@@ -76,8 +76,8 @@ function unlessLearner<Args extends unknown[], Answer>(
 }
 
 /**
- * Methods that need the right to administer: those that do what `/v1` guards in the same way, and all that decide who
- * may do what.
+ * Methods that require an administrator: the equivalents of the administrative `/v1` routes, and all methods that
+ * change permissions.
  */
 const administrative: readonly string[] = [
   '/etcdserverpb.KV/Compact',

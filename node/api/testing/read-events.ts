@@ -1,4 +1,4 @@
-/** Reads Server-Sent Events one by one, as a test goes along. */
+/** Reads Server-Sent Events one at a time, for tests. */
 import type { TestContext } from 'node:test';
 import { createParser } from 'eventsource-parser';
 
@@ -8,7 +8,7 @@ export type EventReader = {
   readonly response: Response;
   next(): Promise<Frame>;
   comments(): number;
-  /** Resolves when the server has ended the stream in good order, rejects when it broke off. */
+  /** Resolves if the server ends the stream cleanly, and rejects if the stream breaks. */
   readonly ended: Promise<void>;
   close(): void;
 };

@@ -1,4 +1,4 @@
-/** The whole API on a port of its own over a `StoreMember`, with everything that a test may want to look at. */
+/** Starts the full API on its own port, backed by a `StoreMember`, and exposes its state to tests. */
 import type { TestContext } from 'node:test';
 import type { ApiErrorBody } from '../../../client/types.ts';
 import { etcdSnapshotOf } from '../../etcd/snapshot-file/to-etcd.ts';
@@ -18,7 +18,7 @@ export type TestApi = {
   readonly port: number;
   readonly api: HttpApi;
   readonly server: HttpServer;
-  /** The requests that were measured, as `METHOD route status`. */
+  /** The requests recorded in metrics, as `METHOD route status`. */
   readonly observed: string[];
   readonly logged: { readonly fields: Record<string, unknown>; readonly event: string }[];
   request(path: string, init?: RequestInit): Promise<Response>;
@@ -31,7 +31,7 @@ export type TestApiOptions = Partial<Omit<HttpApiOptions, 'limits'>> & {
   readonly store?: Partial<StoreOptions>;
   readonly tls?: ServerTls;
   readonly http2?: (member: StoreMember) => Http2Acceptor;
-  /** Wraps the API, to take requests before it does; called after `http2`. */
+  /** Wraps the API to intercept requests. Called after `http2`. */
   readonly before?: (api: HttpApi) => HttpApi;
 };
 

@@ -1,4 +1,4 @@
-/** A member without Raft for tests of the API: the real store on an engine in memory, and knobs for what goes wrong. */
+/** A member without Raft for API tests: the real store on an in-memory engine, with fault injection. */
 import { once } from 'node:events';
 import { setImmediate } from 'node:timers/promises';
 import type { ApiReadiness } from '../../../client/types.ts';
@@ -37,29 +37,29 @@ const clusterId = '00000000000000c1';
 
 export class StoreMember implements Member {
   readonly store: Store;
-  /** The time of the clock that `answers` uses. */
+  /** The clock used by `responseBudget`. */
   nowMs = 0;
   readonly responseBudget: ResponseBudget = new ResponseBudget(() => this.nowMs, 8_000_000);
-  /** The calls that have reached the member, with what they asked for. */
+  /** The calls received, with their arguments. */
   readonly calls: [string, unknown][] = [];
-  /** Thrown by every call but status and readiness. */
+  /** Thrown by every call except status and readiness. */
   failure: Error | null = null;
-  /** Awaited by every proposal and range before it is carried out. */
+  /** Every proposal and range waits for this promise before it executes. */
   gate: Promise<unknown> = Promise.resolve();
   readinessResponse: ApiReadiness = { ready: true, checks: [{ name: 'leader', ok: true }] };
-  /** Fields of the status that a test wants to be different. */
+  /** Overrides for status fields. */
   statusChange: Partial<RunningStatus> = {};
-  /** Why this member is parked; null while it is not. */
+  /** Why the member is parked, or null if it is not. */
   parked: (Pick<ParkedStatus, 'reason' | 'message'> & Partial<ParkedStatus>) | null = null;
   membership: Membership = initialMembership;
-  /** The client URL of each member, by its id. */
+  /** Client URLs by member ID. */
   clientUrls: Readonly<Record<number, string | undefined>> = { 1: 'http://127.0.0.1:2379' };
   isLearner = false;
-  /** Whether this member has known no leader for long. */
+  /** Simulates a prolonged loss of the leader. */
   isLeaderLost = false;
   snapshotChunks: Buffer[] = [];
   snapshotsOpen = 0;
-  /** What `readLog` gives before it waits for the end. */
+  /** The chunks that `readLog` yields before it waits to be aborted. */
   logPieces: Buffer[] = [];
   watchesOpen = 0;
   readonly #listeners = new Set<(event: MemberEvent) => void>();
@@ -291,7 +291,7 @@ export class StoreMember implements Member {
       })();
     });
 
-  /** Notes a call with what it asks for, and answers it, unless it shall fail. */
+  /** Records a call and its arguments, then executes it unless `failure` is set. */
   async #answer<T>(name: string, what: unknown, answer: () => T | Promise<T>): Promise<T> {
     this.calls.push([name, what]);
     if (this.failure !== null) throw this.failure;
@@ -315,7 +315,7 @@ export class StoreMember implements Member {
       ...user,
       command: named,
     };
-    // Commands are encoded and decoded, as through the log: what cannot be written there is not taken here either.
+    // Round-trip through the log encoding, so that commands that cannot be encoded fail here too.
     const proposal = decodeProposal(encodeProposal(asked));
     const [result] = await this.store.apply([{ index, term: 1, isConfiguration: false, proposal }]);
     return result!;

@@ -1,4 +1,4 @@
-/** Puts the page together: a tab for the keys and one for the cluster, which one stream of views feeds. */
+/** The console's entry point: a keys tab, and a cluster tab fed by the stream of cluster views. */
 import { Connection } from './connection.js';
 import { byId } from './dom.js';
 import { EventList } from './event-list.js';
@@ -53,6 +53,6 @@ function showTab() {
 }
 
 function refreshTiles() {
-  // A failure needs no message: without a connection the note in the header says so already.
+  // Ignore failures. The header already shows when the connection is lost.
   if (document.visibilityState === 'visible' && !byId('cluster-panel').hidden) tiles.refresh().catch(() => undefined);
 }

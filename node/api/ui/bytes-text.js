@@ -1,4 +1,4 @@
-/** Bytes as text that people read. Keys and values are shown in the same way everywhere, also those that are not text. */
+/** Formats keys and values for display, including binary ones. */
 
 /** @returns {Uint8Array<ArrayBuffer>} */
 export function fromBase64(/** @type {string} */ base64) {
@@ -12,16 +12,16 @@ export function toBase64(/** @type {Uint8Array} */ bytes) {
 }
 
 /**
- * The bytes as text; where they are none, with `\xff` for what cannot be shown.
- * @returns {{ text: string, isText: boolean }} `isText`: whether a text area gives back the bytes that it was given
+ * Decodes bytes as text. If they are binary, escapes unprintable bytes as `\xff`.
+ * @returns {{ text: string, isText: boolean }} `isText`: whether the bytes survive a round trip through a text area
  */
 export function readBytes(/** @type {Uint8Array} */ bytes) {
   try {
     const text = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true }).decode(bytes);
-    // A text area turns every line end into \n, and drops characters that it cannot show.
+    // A text area normalizes line endings to \n and drops characters that it cannot display.
     if (!/[\r\0]/.test(text)) return { text, isText: true };
   } catch {
-    // The bytes are no text.
+    // Not valid UTF-8.
   }
   return { text: escaped(bytes), isText: false };
 }
@@ -37,13 +37,13 @@ function escaped(/** @type {Uint8Array} */ bytes) {
   return bytes.length > mostEscapedBytes ? `${text}…` : text;
 }
 
-/** The beginning of a text or of bytes that came in JSON, for a place that shows no more. */
+/** Returns a truncated preview of a text or base64 value from a JSON response. */
 export function preview(
   /** @type {string | undefined} */ text,
   /** @type {string | undefined} */ base64,
   length = 200,
 ) {
-  // Four characters of base64 are three bytes. One character more than is shown tells whether something is missing.
+  // Four base64 characters encode three bytes. Decode more than is shown, to detect truncation.
   const bytes =
     text === undefined
       ? fromBase64((base64 ?? '').slice(0, 4 * length))

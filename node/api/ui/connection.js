@@ -1,11 +1,11 @@
 /**
- * The stream of views and events of the cluster, and the note that says whether the member that sends it answers. It is
- * called live only while views come: a connection to a member that hangs stays open.
+ * Receives the stream of cluster views and events, and shows the connection status. The status is live only while views
+ * arrive, because a connection to a hung member stays open.
  */
 import { byId, setText } from './dom.js';
 
 const reconnectMs = 1000;
-/** Views come several times a second. A member that is silent for this long hangs, or is cut off. */
+/** Views arrive several times per second. A member that is silent for this long is hung or unreachable. */
 const mostSilenceMs = 3000;
 
 /** @typedef {import('./members.js').ClusterView} ClusterView */
@@ -14,7 +14,7 @@ const mostSilenceMs = 3000;
  * @typedef {object} Listener
  * @property {(view: ClusterView) => void} view
  * @property {(event: MemberEvent) => void} event
- * @property {() => void} lost called once when the member has stopped to answer
+ * @property {() => void} lost called once when the member stops responding
  */
 
 export class Connection {
@@ -44,7 +44,7 @@ export class Connection {
     source.addEventListener('member', ({ data }) => this.#listener.event(JSON.parse(data)));
     source.addEventListener('error', () => {
       this.#lose(`lost the connection to ${location.host}, reconnecting`);
-      // A browser tries again after a broken connection, and gives up for good after an answer such as a proxy's 503.
+      // Browsers reconnect after a broken connection, but not after an error response such as a proxy's 503.
       if (source.readyState === EventSource.CLOSED) setTimeout(() => this.#connect(), reconnectMs);
     });
   }

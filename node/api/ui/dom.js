@@ -1,4 +1,4 @@
-/** Makes elements from text and never from markup: what is stored under a key cannot become part of the page. */
+/** Builds elements from text, never from markup, so that stored data cannot inject HTML. */
 
 export function byId(/** @type {string} */ id) {
   const element = document.getElementById(id);
@@ -22,7 +22,7 @@ export function svgElement(
   return fill(document.createElementNS('http://www.w3.org/2000/svg', name), attributes, children);
 }
 
-/** Changes a text only where it differs: an unchanged page costs no layout. */
+/** Sets the text only if it changed, to avoid needless layout. */
 export function setText(/** @type {Element} */ target, /** @type {string} */ text) {
   if (target.textContent !== text) target.textContent = text;
 }

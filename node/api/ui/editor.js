@@ -1,6 +1,6 @@
 /**
- * The dialog for one key. It overwrites only what it has shown: when somebody else was faster, it shows that value beside
- * what was typed, and leaves the choice.
+ * The key editor dialog. It overwrites only the revision that it displayed. After a concurrent change, it shows the new
+ * value next to the user's input and lets the user choose.
  */
 import { readBytes } from './bytes-text.js';
 import { byId, messageOf, setText } from './dom.js';
@@ -27,11 +27,11 @@ export class Editor {
   #conflict = byId('conflict');
   #history = new History((old) => void this.#carryOut(() => this.#putBack(old)));
   #changed;
-  /** The key that is open; null for a new one. @type {KeyName | null} */
+  /** The open key, or null for a new key. @type {KeyName | null} */
   #item = null;
-  /** What the key has as far as it was shown; null where it does not exist. @type {Value | null} */
+  /** The last value shown, or null if the key does not exist. @type {Value | null} */
   #known = null;
-  /** How the value is written in one line, where it was laid out over several. @type {import('./json-layout.js').Style | null} */
+  /** The original single-line style of a pretty-printed value. @type {import('./json-layout.js').Style | null} */
   #style = null;
   #shownText = '';
 
@@ -53,7 +53,7 @@ export class Editor {
       if (this.#style !== null) this.#say(isJson(this.#value.value) ? 'JSON' : 'The value is not valid JSON.');
     });
     this.#key.addEventListener('input', () => {
-      // What was known belongs to another key.
+      // The known value belongs to the previous key name.
       this.#known = null;
       this.#conflict.hidden = true;
       this.#calmDown();
@@ -80,7 +80,7 @@ export class Editor {
     if (!this.#dialog.open) this.#dialog.showModal();
   }
 
-  /** Fills the dialog with what the key has. */
+  /** Fills the dialog with the key's value. */
   #show(/** @type {Value | null} */ known) {
     const { text, isText } = known === null ? { text: '', isText: true } : readBytes(known.bytes);
     const laidOut = isText ? layOut(text) : null;
@@ -133,7 +133,7 @@ export class Editor {
     }
   }
 
-  /** Shows what the key has beside what was typed. Whoever saves once more has seen what is overwritten. */
+  /** Shows the current value next to the user's input. Saving again overwrites that value. */
   async #showConflict() {
     const present = await readKey(this.#openKey());
     this.#known = present;
@@ -162,7 +162,7 @@ export class Editor {
     if (!this.#isTyped() || isAskedTwice(this.#close, 'discard changes')) this.#dialog.close();
   }
 
-  /** Gives the buttons that ask a second time their first texts. */
+  /** Resets the labels of the buttons that ask for confirmation. */
   #calmDown() {
     setText(this.#save, 'save');
     setText(this.#delete, 'delete');
@@ -175,7 +175,7 @@ export class Editor {
   }
 }
 
-/** Whether a button was pressed again after it has asked its question. */
+/** Shows a confirmation prompt on the button. Returns true if the prompt was already shown. */
 function isAskedTwice(/** @type {Element} */ button, /** @type {string} */ question) {
   const isAsked = button.textContent === question;
   setText(button, question);

@@ -1,4 +1,4 @@
-/** The list of what has happened to the cluster, newest first, also before the page was opened. */
+/** The list of cluster events, newest first, including those from before the page was opened. */
 import { byId, element } from './dom.js';
 import { changesBefore, changesBetween, describeEvent, describeLeader } from './members.js';
 
@@ -9,9 +9,9 @@ const maxEvents = 200;
 
 export class EventList {
   #list = byId('event-list');
-  /** Events that came before the first view, which has the names for them. @type {MemberEvent[]} */
+  /** Events held until the first view provides the member names. @type {MemberEvent[]} */
   #early = [];
-  /** What was told, in the order in which it came: each new connection begins with what happened before it. */
+  /** Events already seen, in order. Used to deduplicate, because every new connection replays recent events. */
   #told = /** @type {Set<string>} */ (new Set());
 
   addView(/** @type {ClusterView | null} */ before, /** @type {ClusterView} */ after) {

@@ -1,4 +1,4 @@
-/** What was done to a key, by whom and when: newest first, some at a time, each value with a button that puts it back. */
+/** A key's change history with user and time: newest first, paginated, with a restore button for each value. */
 import { fromBase64, readBytes } from './bytes-text.js';
 import { byId, element, messageOf, setText } from './dom.js';
 import { readHistory } from './keys-api.js';
@@ -19,7 +19,7 @@ export class History {
   #putBack;
   /** @type {import('./key-text.js').KeyName | null} */
   #item = null;
-  /** The revision of the value that the key has. */
+  /** The revision of the current value. */
   #present = 0;
   /** @type {string | undefined} */
   #cursor;
@@ -32,7 +32,7 @@ export class History {
     this.#older.addEventListener('click', () => void this.#read());
   }
 
-  /** @param {import('./key-text.js').KeyName | null} item @param {Value | null} present the value that it has */
+  /** @param {import('./key-text.js').KeyName | null} item @param {Value | null} present its current value */
   of(item, present) {
     this.#item = item;
     this.#present = present?.revision ?? 0;
@@ -81,7 +81,7 @@ function valueIn(/** @type {Change['item']} */ { value, value_base64, mod_revisi
   return { bytes, revision: mod_revision, version, lease: lease ?? null };
 }
 
-/** When it was, and who did it, as far as that is known. */
+/** Describes the time and author of a change, if known. */
 function authorship(/** @type {Change} */ { time, before, user, lease_ended }) {
   const words = [];
   if (time !== undefined) words.push(clockOf(new Date(time)));

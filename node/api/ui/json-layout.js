@@ -1,9 +1,9 @@
 /**
- * Lays out JSON over lines, and writes it as it was again. Only the space between its parts changes: a number of twenty
- * digits, or a name that is there twice, would not survive a parser.
+ * Pretty-prints JSON and converts it back to its original style. Only whitespace changes, because parsing would lose
+ * 20-digit numbers and duplicate property names.
  */
 
-/** How programs write JSON in one line: `JSON.stringify`, and Python's `json.dumps`. */
+/** The single-line styles of `JSON.stringify` and Python's `json.dumps`. */
 const styles = [
   { comma: ',', colon: ':' },
   { comma: ', ', colon: ': ' },
@@ -11,7 +11,7 @@ const styles = [
 
 /** @typedef {{ comma: string, colon: string }} Style */
 
-/** @returns {{ text: string, style: Style } | null} null for what is no JSON, or has a layout of its own */
+/** @returns {{ text: string, style: Style } | null} null if the text is not JSON or has custom formatting */
 export function layOut(/** @type {string} */ text) {
   if (!/^[{[]/.test(text) || !isJson(text)) return null;
   const parts = partsOf(text);
@@ -19,7 +19,7 @@ export function layOut(/** @type {string} */ text) {
   return style === undefined ? null : { text: overLines(parts), style };
 }
 
-/** The text in one line, as programs write it; as it is where it has become something else than JSON. */
+/** Converts JSON back to a single line. Returns invalid JSON unchanged. */
 export function putTogether(/** @type {string} */ text, /** @type {Style} */ style) {
   return isJson(text) ? inOneLine(partsOf(text), style) : text;
 }
@@ -33,7 +33,7 @@ export function isJson(/** @type {string} */ text) {
   }
 }
 
-/** Strings, brackets, commas, colons, and everything else that is no space. */
+/** Tokenizes JSON into strings, brackets, commas, colons and other literals. */
 function partsOf(/** @type {string} */ json) {
   return json.match(/"[^"\\]*(?:\\.[^"\\]*)*"|[[\]{},:]|[^\s[\]{},:"]+/g) ?? [];
 }

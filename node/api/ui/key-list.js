@@ -1,4 +1,4 @@
-/** The list of keys: folders, a search, pages, and what changes in them meanwhile. */
+/** The key list, with directories, search, pagination and live updates. */
 import { byId, messageOf, setText } from './dom.js';
 import { Editor } from './editor.js';
 import { drawFolder, drawKey } from './key-row.js';
@@ -10,7 +10,7 @@ import { lineOf } from './locks.js';
 import { LogIn } from './login.js';
 import { count } from './text.js';
 
-/** A page is read again at most for this part of the time, however often its keys change. */
+/** The maximum fraction of time spent reloading a page, however often its keys change. */
 const largestShareOfTime = 1 / 20;
 const shortestPauseMs = 300;
 const retryMs = 2000;
@@ -27,7 +27,7 @@ export class KeyList {
   #logIn = new LogIn(() => this.#open());
   #place = placeOf('');
   #left = new AbortController();
-  /** What the rows show, to leave them alone where nothing has changed. */
+  /** The rendered rows, serialized so that unchanged rows are not redrawn. */
   #shown = '';
   /** @type {Map<string, number>} */
   #revisions = new Map();
@@ -44,7 +44,7 @@ export class KeyList {
     this.#open();
   }
 
-  /** Shows the place that is in the address, and follows it until it is left. */
+  /** Shows the location in the URL and keeps it updated until the user navigates away. */
   #open() {
     this.#left.abort();
     if (location.hash === clusterHash) return;
@@ -69,7 +69,7 @@ export class KeyList {
         await waitForChange({ prefix: place.prefix, from_base64: place.from, to_base64: to }, page.revision, signal);
       } catch (error) {
         if (signal.aborted) return;
-        // History before the page was compacted while nobody looked: the page is read anew.
+        // The page's revision was compacted while the tab was hidden. Reload the page of keys.
         const isBehind = error instanceof Refusal && error.code === 'compacted';
         if (!isBehind) this.#fail(error);
         if (error instanceof Refusal && !isBehind && !isPassing(error)) return;
@@ -102,12 +102,12 @@ export class KeyList {
     const focused = document.activeElement?.closest('tr')?.dataset['row'];
     this.#rows.replaceChildren(...this.#draw(rows, from === '' && next === null));
     if (focused === undefined) return;
-    // Whoever goes through the list by keyboard stays where they are.
+    // Preserve the keyboard focus.
     const row = [...this.#rows.children].find((one) => one instanceof HTMLElement && one.dataset['row'] === focused);
     /** @type {HTMLElement | null | undefined} */ (row?.querySelector('.name'))?.focus({ preventScroll: true });
   }
 
-  /** @param {import('./listing.js').Page['rows']} rows @param {boolean} isWhole whether the place has no other page */
+  /** @param {import('./listing.js').Page['rows']} rows @param {boolean} isWhole whether this is the only page */
   #draw(rows, isWhole) {
     const { prefix, contains } = this.#place;
     const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
@@ -146,12 +146,12 @@ function setLink(/** @type {HTMLElement} */ link, /** @type {string | null} */ h
   if (hash !== null) link.setAttribute('href', hash);
 }
 
-/** Whether it may be different soon, and nobody has to do anything about it. */
+/** Whether the error is transient and needs no user action. */
 function isPassing(/** @type {Refusal} */ { code }) {
   return !['invalid_request', 'unauthenticated', 'permission_denied'].includes(code ?? '');
 }
 
-/** Resolves after a time, and then when somebody looks at the page. */
+/** Waits for `ms`, and then until the tab is visible. */
 async function pause(/** @type {number} */ ms) {
   await new Promise((resolve) => setTimeout(resolve, ms));
   while (document.hidden) {

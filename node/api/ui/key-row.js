@@ -1,4 +1,4 @@
-/** Draws a row of the list: a key with its value, or a folder with what is in it. */
+/** Renders a row of the key list: a key with its value, or a directory with a summary. */
 import { preview } from './bytes-text.js';
 import { element } from './dom.js';
 import { keyText } from './key-text.js';
@@ -13,7 +13,7 @@ const longestName = 1000;
 
 /**
  * @param {import('./listing.js').Folder} row
- * @param {number} nameFrom where in the key the name begins that is shown: the rest is the folder that one is in
+ * @param {number} nameFrom offset of the displayed name in the key; the text before it is the current directory
  */
 export function drawFolder({ folder, keyCount, items }, nameFrom) {
   const link = element(
@@ -41,7 +41,7 @@ export function drawFolder({ folder, keyCount, items }, nameFrom) {
   );
 }
 
-/** @param {KeyValue[]} line whoever holds the lock that one looks at, and who waits for it */
+/** @param {KeyValue[]} line the holder and waiters, if the current directory is a lock */
 export function drawKey(
   /** @type {KeyValue} */ item,
   /** @type {number} */ nameFrom,
@@ -69,7 +69,7 @@ export function drawKey(
     element('td', { class: 'number revision' }, count(item.mod_revision)),
   );
   row.addEventListener('click', () => {
-    // Whoever marks a text to copy it does not want to open the key.
+    // Do not open the key if the user is selecting text.
     if (getSelection()?.isCollapsed !== false) open();
   });
   return row;

@@ -1,4 +1,4 @@
-/** Keys as people read them, and where the keys go on after one. */
+/** Formats keys for display and computes successor keys for pagination. */
 import { fromBase64, readBytes, toBase64 } from './bytes-text.js';
 
 /** @typedef {{ key?: string, key_base64?: string }} KeyName */
@@ -9,13 +9,13 @@ export function keyText(/** @type {KeyName} */ { key, key_base64 }) {
   return key ?? readBytes(fromBase64(key_base64 ?? '')).text;
 }
 
-/** The first key that may follow a key, as base64. */
+/** The smallest key greater than the given key, as base64. */
 export function startAfterKey(/** @type {KeyName} */ { key, key_base64 }) {
   const bytes = key === undefined ? fromBase64(key_base64 ?? '') : encoder.encode(key);
   return toBase64(Uint8Array.of(...bytes, 0));
 }
 
-/** The first key that may follow those of a folder, as base64. */
+/** The smallest key greater than all keys in a directory, as base64. */
 export function startAfterFolder(/** @type {string} */ folder) {
   // The digit 0 is the character after the slash.
   return toBase64(encoder.encode(`${folder.slice(0, -1)}0`));

@@ -1,4 +1,4 @@
-/** The calls for keys. A key that a path cannot carry goes into the query, as base64. */
+/** The console's key-value API calls. Keys that cannot appear in a path are sent in the query, as base64. */
 import { logInAgain, userHeaders } from './user.js';
 
 /** @typedef {import('../../../client/types.ts').ApiKeyValue} KeyValue */
@@ -11,7 +11,7 @@ export async function readRange(/** @type {Record<string, string>} */ query, /**
 }
 
 /**
- * Adds the values to keys that were read without. Where they are too large together, the keys stay without.
+ * Fetches the values for keys-only items. If the values are too large in total, returns the items unchanged.
  * @returns {Promise<KeyValue[]>}
  */
 export async function readValues(/** @type {KeyValue[]} */ items, /** @type {AbortSignal} */ signal) {
@@ -29,8 +29,8 @@ export async function readValues(/** @type {KeyValue[]} */ items, /** @type {Abo
 }
 
 /**
- * Resolves when something within a range has changed after a revision, or when nobody can tell any more. The watch ends
- * with its first event: a busy range costs no more than a quiet one.
+ * Resolves when the range changes after a revision, or when the watch is lost. The watch ends at its first event, so a
+ * busy range costs no more than an idle one.
  */
 export async function waitForChange(
   /** @type {Record<string, string>} */ range,
@@ -53,8 +53,8 @@ export async function waitForChange(
 }
 
 /**
- * @param {number | null} revision the one at which it is read; null for the newest
- * @returns {Promise<Value | null>} null for a key that does not exist
+ * @param {number | null} revision the revision to read at, or null for the latest
+ * @returns {Promise<Value | null>} null if the key does not exist
  */
 export async function readKey(/** @type {KeyName} */ item, revision = null) {
   try {
@@ -72,7 +72,7 @@ export async function readKey(/** @type {KeyName} */ item, revision = null) {
 }
 
 /**
- * Some of what was done to a key, newest first: on from the cursor of the answer before.
+ * Reads a page of a key's history, newest first, continuing from the previous response's cursor.
  * @returns {Promise<import('../../../client/types.ts').ApiHistory>}
  */
 export async function readHistory(
@@ -84,7 +84,7 @@ export async function readHistory(
   return (await call(`v1/history?${given(query)}`, {})).json();
 }
 
-/** @param {number | null} revision the one that is overwritten; null for a key that must not exist yet */
+/** @param {number | null} revision the expected current revision, or null if the key must not exist */
 export async function writeKey(
   /** @type {KeyName} */ item,
   /** @type {string | Uint8Array<ArrayBuffer>} */ value,
@@ -100,20 +100,20 @@ export async function deleteKey(/** @type {KeyName} */ item, /** @type {number} 
 }
 
 function urlOf(/** @type {KeyName} */ { key, key_base64 }, /** @type {Record<string, string>} */ more = {}) {
-  // The key is not put into the path: URLs fold dots away there, and some proxies slashes.
+  // Keep the key out of the path, where URL parsing collapses dot segments and some proxies collapse slashes.
   const name = key === undefined ? { key_base64: key_base64 ?? '' } : { key };
   return `v1/kv?${new URLSearchParams({ ...name, ...more })}`;
 }
 
-/** The parameters that say something. */
+/** Builds a query without the empty parameters. */
 function given(/** @type {Record<string, string>} */ query, /** @type {string[]} */ always = []) {
   return new URLSearchParams(Object.entries(query).filter(([name, value]) => value !== '' || always.includes(name)));
 }
 
-/** A call that the member has refused, with the code that says why. */
+/** An error response from the member, with its error code. */
 export class Refusal extends Error {
   code;
-  /** With `compacted`: how far history is forgotten. */
+  /** The compacted revision, for `compacted` errors. */
   compactedRevision;
 
   constructor(/** @type {Partial<import('../../../client/types.ts').ApiErrorBody['error']>} */ error, status = 0) {
@@ -129,7 +129,7 @@ export async function call(/** @type {string} */ url, /** @type {RequestInit} */
   const response = await fetch(url, { cache: 'no-store', ...init, headers });
   if (response.ok) return response;
   const error = (await response.json().catch(() => null))?.error ?? {};
-  // A token may end by time, and is void once users were changed. In either case nothing was done.
+  // A token can expire, and is invalidated when users change. In both cases the request had no effect.
   const isTokenVoid = error.code === 'unauthenticated' || error.code === 'auth_outdated';
   if (isTokenVoid && mayLogIn && (await logInAgain())) return call(url, init, false);
   throw new Refusal(error, response.status);

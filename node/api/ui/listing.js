@@ -1,27 +1,27 @@
-/** Reads one page of keys: those right below a prefix and the folders beside them, or those that contain a text. */
+/** Reads one page of keys: either the keys and directories directly under a prefix, or the results of a search. */
 import { keyText, startAfterFolder, startAfterKey } from './key-text.js';
 import { readRange, readValues } from './keys-api.js';
 
 /** @typedef {import('./keys-api.js').KeyValue} KeyValue */
 /**
  * @typedef {object} Folder
- * @property {string} folder its name, from the beginning of its keys to the slash
- * @property {number | null} keyCount null where the page ends before it is known
+ * @property {string} folder the key prefix, including the trailing slash
+ * @property {number | null} keyCount null if the page ends before the count is known
  * @property {KeyValue[]} items its first keys
  */
-/** @typedef {(KeyValue | Folder) & { position: number }} Row `position`: among the keys, from the page's first on */
+/** @typedef {(KeyValue | Folder) & { position: number }} Row `position`: key offset from the start of the page */
 /**
  * @typedef {object} Page
  * @property {(KeyValue | Folder)[]} rows
- * @property {number} count of all keys from the first row on
- * @property {number} revision at which the reading began
- * @property {string | null} next where the next page begins, as base64; null after the last row
+ * @property {number} count the number of keys from the first row on
+ * @property {number} revision the revision of the first read
+ * @property {string | null} next the start of the next page as base64, or null on the last page
  */
 
 const pageRows = 50;
-/** A page ends after so many answers, however few rows they gave: each folder may cost one. */
+/** Maximum requests per page, however few rows they yield. Each directory may cost one request. */
 const mostAnswers = 20;
-/** How many keys one answer of a search has. */
+/** Keys fetched per request during a search. */
 const searchedAtOnce = 5000;
 
 /** @returns {Promise<Page>} */
@@ -36,7 +36,7 @@ export async function listFolder(
   const { count, revision } = answer;
   for (let answers = 1; ; answers++) {
     addRows(rows, answer.items, prefix, count - answer.count);
-    // An answer that has less than was asked for, and more to come, has as many bytes as a page may have.
+    // A short response with `more` set has reached the page size limit in bytes.
     const isFull = rows.length >= pageRows || answer.items.length < pageRows || answers === mostAnswers;
     if (!answer.more || isFull) break;
     start = startAfter(rows);
@@ -49,8 +49,8 @@ export async function listFolder(
 }
 
 /**
- * Puts keys that follow each other into rows, one for all that are in the same folder.
- * @param {Row[]} rows @param {KeyValue[]} items @param {string} prefix @param {number} position that of the first item
+ * Adds consecutive keys to the rows, with one row per directory.
+ * @param {Row[]} rows @param {KeyValue[]} items @param {string} prefix @param {number} position of the first item
  */
 export function addRows(rows, items, prefix, position) {
   for (const [at, item] of items.entries()) {
@@ -63,7 +63,7 @@ export function addRows(rows, items, prefix, position) {
   }
 }
 
-/** @param {Row[]} rows @param {number | null} end position after the last row; null where it is unknown */
+/** @param {Row[]} rows @param {number | null} end the position after the last row, or null if unknown */
 function countKeys(rows, end) {
   for (const [at, row] of rows.entries()) {
     const next = rows[at + 1]?.position ?? end;
@@ -78,7 +78,7 @@ function startAfter(/** @type {Row[]} */ rows) {
 }
 
 /**
- * Searches the keys that have the prefix, some thousand at a time, until a page is full.
+ * Scans the keys under the prefix in batches until a page of matches is full.
  * @returns {Promise<Page>}
  */
 export async function searchKeys(

@@ -1,13 +1,13 @@
-/** Where one is on the page. It is in the address, so that the browser goes back through folders and pages. */
+/** Navigation state, kept in the URL so that the back button works across directories and pages. */
 
 /**
  * @typedef {object} KeysPlace
- * @property {string} prefix what the keys begin with
- * @property {string} contains what they contain besides; with it, keys of all folders are found
- * @property {string} from the first key of the page, as base64; empty at the beginning
+ * @property {string} prefix the key prefix
+ * @property {string} contains a search string; if set, subdirectories are searched too
+ * @property {string} from the first key of the page as base64, or empty on the first page
  */
 
-/** The cluster's tab has this address, and the keys all others. */
+/** The URL hash of the cluster tab. All other hashes select the keys tab. */
 export const clusterHash = '#cluster';
 
 /** @returns {KeysPlace} */
@@ -22,7 +22,7 @@ export function hashOf(/** @type {Partial<KeysPlace>} */ place) {
   return given.length === 0 ? '#keys' : `#${new URLSearchParams(Object.fromEntries(given))}`;
 }
 
-/** The folder above a prefix: of `a/b/` that is `a/`, and so it is of `a/b`. */
+/** The parent directory of a prefix: `a/` for both `a/b/` and `a/b`. */
 export function folderAbove(/** @type {string} */ prefix) {
   return prefix.slice(0, prefix.lastIndexOf('/', prefix.length - 2) + 1);
 }

@@ -1,10 +1,10 @@
-/** Who holds a lock and who waits for it, told from the keys that stand for them. */
+/** Derives a lock's holder and waiters from its keys. */
 
 /** @typedef {import('./keys-api.js').KeyValue} KeyValue */
 
 /**
- * The line at the lock that a folder may be: first who holds it, then those who wait. Whoever takes a lock puts a key
- * into its folder that is named after the key's lease, clients of etcd in hexadecimal digits.
+ * Returns the lock queue in a directory, holder first. Each contender creates a key in the lock's directory, named
+ * after its lease ID (in hexadecimal for etcd clients).
  * @returns {KeyValue[]}
  */
 export function lineOf(/** @type {string} */ folder, /** @type {KeyValue[]} */ items) {

@@ -1,4 +1,4 @@
-/** The form for name and password, which is there while the cluster wants a user, and the button that logs out. */
+/** The login form, shown when authentication is required, and the logout button. */
 import { byId, messageOf, setText } from './dom.js';
 import { logIn } from './user.js';
 
@@ -16,7 +16,7 @@ export class LogIn {
       event.preventDefault();
       void this.#submit();
     });
-    // The page knows its user as long as it lives, and shows keys that are the user's: another page knows and shows nothing.
+    // Reloading discards both the credentials and the displayed keys.
     this.#logOut.addEventListener('click', () => location.reload());
   }
 

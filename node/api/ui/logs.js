@@ -1,4 +1,4 @@
-/** Draws a row for each member: its position in numbers, and its newest log entries as a strip in line with others. */
+/** Renders a row per member, with its log position and a strip of recent entries aligned across members. */
 import { byId, element, setClass, setText, svgElement } from './dom.js';
 import { entryAt, roleOf, stripWindow } from './members.js';
 import { bytes, count, duration } from './text.js';

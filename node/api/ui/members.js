@@ -1,10 +1,10 @@
-/** Works out what the page says of a member from what is known of it. No drawing here. */
+/** Derives each member's displayed state from the cluster view. Contains no rendering. */
 
 /** @typedef {import('../../../client/types.ts').ApiMemberView} MemberView */
 /** @typedef {import('../../../client/types.ts').ApiClusterView} ClusterView */
 
 /**
- * What is left of a view once the member that sent it is silent: who the members are, and nothing of how they are.
+ * Strips all statuses from a view and keeps only the membership. Used when the serving member stops responding.
  * @returns {ClusterView}
  */
 export function forget(/** @type {ClusterView} */ { time_ms, members }) {
@@ -31,22 +31,19 @@ export function roleOf(/** @type {MemberView} */ member) {
   }
 }
 
-/**
- * The leader. When several members think that they lead (an old one may not know yet), it is the one of the newest
- * term.
- */
+/** Returns the leader. If a stale leader has not stepped down yet, the highest term wins. */
 export function leaderOf(/** @type {ClusterView} */ view) {
   const leaders = view.members.filter((member) => roleOf(member) === 'leader');
   return leaders.sort((a, b) => (b.status?.term ?? 0) - (a.status?.term ?? 0))[0] ?? null;
 }
 
-/** The window of log indexes that all strips show, so that they can be compared. */
+/** The range of log indexes shared by all strips, so that they line up. */
 export function stripWindow(/** @type {ClusterView} */ view, /** @type {number} */ cells) {
   const last = Math.max(0, ...view.members.map(({ status }) => status?.last_index ?? 0));
   return { first: Math.max(1, last - cells + 1), last };
 }
 
-/** The kind of entry that a member has at an index of the log. */
+/** The state of a member's log entry at an index. */
 export function entryAt(
   /** @type {import('../../../client/types.ts').ApiStatus} */ status,
   /** @type {number} */ index,
@@ -57,10 +54,10 @@ export function entryAt(
   return index <= (status.commit ?? 0) ? 'committed' : 'appended';
 }
 
-/** @typedef {{ kind: string, text: string, time_ms?: number }} Happening `time_ms`: when, where it was before the view */
+/** @typedef {{ kind: string, text: string, time_ms?: number }} Happening `time_ms`: set if it predates the view */
 
 /**
- * What has happened between two views, as sentences for the list of events.
+ * Describes the changes between two views, for the event list.
  * @returns {Happening[]}
  */
 export function changesBetween(/** @type {ClusterView | null} */ before, /** @type {ClusterView} */ after) {
@@ -94,7 +91,7 @@ export function changesBetween(/** @type {ClusterView | null} */ before, /** @ty
   for (const gone of earlier.values()) changes.push({ kind: 'membership', text: `${gone.name} is no longer a member` });
   const [oldLeader, newLeader] = [leaderOf(before), leaderOf(after)];
   const isSame = oldLeader?.id === newLeader?.id && oldLeader?.status?.term === newLeader?.status?.term;
-  // A leader of whom nothing was known before may have led for long.
+  // If the leader's previous state is unknown, it may have been the leader for a long time.
   const isNews = before.members.some((member) => member.id === newLeader?.id && roleOf(member) !== 'unknown');
   if (newLeader !== null && !isSame && isNews) {
     changes.push({ kind: 'leader', text: `${newLeader.name} is the leader in term ${newLeader.status?.term}` });
@@ -104,21 +101,21 @@ export function changesBetween(/** @type {ClusterView | null} */ before, /** @ty
   return changes;
 }
 
-/** When the leader last heard of a member: that may have been long before anybody looked. */
+/** When the leader last heard from a member, which may be long before the page was opened. */
 function lastHeardMs(/** @type {MemberView} */ { id }, /** @type {ClusterView} */ view) {
   const peer = leaderOf(view)?.status?.peers?.find((one) => one.id === id);
   return view.time_ms - (peer?.last_contact_ms ?? 0);
 }
 
 /**
- * What a view shows of the time before it: members that are gone or parked.
+ * Infers earlier events from the first view: members that are unreachable or parked.
  * @returns {Happening[]}
  */
 export function changesBefore(/** @type {ClusterView} */ view) {
   return changesBetween(forget(view), view);
 }
 
-/** Who led, in an event from before the first view; null where it does not tell. */
+/** Describes the leader in an event from before the first view. Returns null if the event names no leader. */
 export function describeLeader(
   /** @type {import('../../../client/types.ts').ApiMemberEvent} */ event,
   /** @type {ClusterView} */ view,
@@ -128,7 +125,7 @@ export function describeLeader(
   return { kind: 'leader', text: `${name} is the leader in term ${event.term}` };
 }
 
-/** A sentence for an event of the answering member between two views; null for events that the views show better. */
+/** Describes an event of the serving member. Returns null for events that the views already show. */
 export function describeEvent(
   /** @type {import('../../../client/types.ts').ApiMemberEvent} */ event,
   /** @type {string} */ self,

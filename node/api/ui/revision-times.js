@@ -1,6 +1,6 @@
 /**
- * When a revision was written, as the clock of the members showed it. They note the time every ten seconds and tell only
- * which revision a time had, so this asks for times until they enclose the revision as closely.
+ * Finds when a revision was written, by the members' clock. Members record the time every ten seconds and map only from
+ * time to revision, so this module runs a binary search over times to that precision.
  */
 import { element, setText } from './dom.js';
 import { call, Refusal } from './keys-api.js';
@@ -8,12 +8,12 @@ import { call, Refusal } from './keys-api.js';
 const precisionMs = 10_000;
 const mostRemembered = 1000;
 
-/** @typedef {{ timeMs: number, isEarlier: boolean }} Moment `isEarlier`: it was before that, and history goes back no further */
+/** @typedef {{ timeMs: number, isEarlier: boolean }} Moment `isEarlier`: older than the retained history */
 
-/** Each revision that was looked for: its time never changes. @type {Map<number, Promise<Moment | null>>} */
+/** Cache by revision. A revision's time never changes. @type {Map<number, Promise<Moment | null>>} */
 const moments = new Map();
 
-/** A place in a text for the time of a revision, such as " since 14:05:20", which comes when it is known. */
+/** Returns an element that is filled in asynchronously with a revision's time, such as " since 14:05:20". */
 export function momentOf(/** @type {number} */ revision, words = '') {
   const shown = element('time', { class: 'note' });
   void findMoment(revision).then((moment) => {
@@ -25,13 +25,13 @@ export function momentOf(/** @type {number} */ revision, words = '') {
   return shown;
 }
 
-/** A time of today without its day. */
+/** Formats a time, omitting the date if it is today. */
 export function clockOf(/** @type {Date} */ time) {
   const isToday = time.toDateString() === new Date().toDateString();
   return isToday ? time.toLocaleTimeString('en-GB') : time.toLocaleString('en-GB');
 }
 
-/** @returns {Promise<Moment | null>} null where the members do not tell */
+/** @returns {Promise<Moment | null>} null if the lookup fails */
 function findMoment(/** @type {number} */ revision) {
   const known = moments.get(revision);
   if (known !== undefined) return known;
@@ -47,7 +47,7 @@ async function search(/** @type {number} */ revision) {
   /** @type {number | null} */
   let earlierMs = null;
   let compactedRevision = 0;
-  // The search goes back in ever longer steps until it is before the revision, and then halves what is left.
+  // Step back exponentially until before the revision, then bisect.
   for (let stepMs = precisionMs; earlierMs === null || laterMs - earlierMs > precisionMs; stepMs *= 4) {
     /** @type {number} */
     const atMs = earlierMs === null ? laterMs - stepMs : (earlierMs + laterMs) / 2;
@@ -58,7 +58,7 @@ async function search(/** @type {number} */ revision) {
       else laterMs = Math.min(atMs, Date.parse(noted.time));
     } catch (error) {
       if (!(error instanceof Refusal)) throw error;
-      // The clock of this computer may be ahead of the members'.
+      // The browser's clock may be ahead of the members' clocks.
       if (error.code === 'future_revision') laterMs = atMs;
       else if (error.code === 'compacted') earlierMs = atMs;
       else throw error;

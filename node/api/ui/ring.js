@@ -1,9 +1,9 @@
-/** Draws the members on a ring: roles as colours, the leader's links to the others, and entries that travel on them. */
+/** Draws the members on a ring, with roles as colors and replication as dots that move along the leader's links. */
 import { setClass, setText, svgElement } from './dom.js';
 import { leaderOf, roleOf } from './members.js';
 
 const memberRadius = 40;
-/** A follower that the leader has not heard for longer than this is drawn as cut off. */
+/** A follower is drawn as disconnected if the leader has not heard from it for this long. */
 const silentAfterMs = 2000;
 
 export class Ring {
@@ -35,7 +35,7 @@ export class Ring {
     this.#link(leaderOf(view));
   }
 
-  /** Lays out the ring; anew only when members come or go. */
+  /** Lays out the ring. Does nothing unless the membership has changed. */
   #place(/** @type {import('./members.js').ClusterView} */ view) {
     const shape = view.members.map((member) => `${member.id}/${member.name}`).join(' ');
     if (shape === this.#shape) return;
@@ -43,7 +43,7 @@ export class Ring {
     this.#drawn.clear();
     this.#matched.clear();
     this.#members.replaceChildren();
-    // The ring is wider than high, as screens are, and has room for seven members.
+    // The ring is an ellipse, to suit wide screens, and fits seven members.
     const radius = view.members.length === 1 ? 0 : 110 + 6 * view.members.length;
     view.members.forEach((member, at) => {
       const angle = (2 * Math.PI * at) / view.members.length - Math.PI / 2;

@@ -1,4 +1,4 @@
-/** The line in the header that says which cluster this is, and who leads it. */
+/** The header line with the cluster's identity and leader. */
 import { byId, element, setText } from './dom.js';
 import { leaderOf } from './members.js';
 import { count } from './text.js';

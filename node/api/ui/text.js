@@ -1,4 +1,4 @@
-/** Numbers as people read them. */
+/** Formats numbers for display. */
 
 const grouped = new Intl.NumberFormat('en');
 

@@ -1,4 +1,4 @@
-/** The button that chooses between the system's theme, dark and light; the browser remembers the choice. */
+/** The button that switches between the system, dark and light themes. The choice is kept in local storage. */
 import { byId, setText } from './dom.js';
 
 const themes = ['system', 'dark', 'light'];

@@ -20,7 +20,7 @@ export class Tiles {
 }
 
 /**
- * Sums of all series of each name, which are enough for totals.
+ * Sums all series of each metric name.
  * @returns {Map<string, number>}
  */
 export function sumByName(/** @type {string} */ exposition) {

@@ -1,12 +1,9 @@
-/**
- * The user with whose rights the page reads and writes keys. Name, password and token are in the memory of the page and
- * nowhere else: to reload it is to log out.
- */
+/** The logged-in user. The name, password and token are kept only in memory, so reloading the page logs out. */
 
 /** @type {{ name: string, password: string, token: string } | null} */
 let user = null;
 
-/** @throws Error when nobody has this name and password */
+/** @throws Error if the name or password is wrong */
 export async function logIn(/** @type {string} */ name, /** @type {string} */ password) {
   const response = await fetch('v3/auth/authenticate', { method: 'POST', body: JSON.stringify({ name, password }) });
   const answer = await response.json().catch(() => null);
@@ -17,7 +14,7 @@ export async function logIn(/** @type {string} */ name, /** @type {string} */ pa
   user = { name, password, token: answer.token };
 }
 
-/** Fetches another token for the same user. Answers whether there is one: the password may be another by now. */
+/** Gets a new token for the same user. Returns false on failure, for example if the password has changed. */
 export async function logInAgain() {
   if (user === null) return false;
   return logIn(user.name, user.password).then(

@@ -1,6 +1,6 @@
 /**
- * etcd's JSON gateway: the same methods for clients that speak HTTP/1.1 and JSON. It stands in front of the HTTP API,
- * which gets every request that is not for the gateway:
+ * etcd's JSON gateway: the gRPC methods over HTTP/1.1 and JSON. It runs before the HTTP API, which receives all other
+ * requests:
  *
  *     if (!gateway.serve(request, response)) api.listener(request, response);
  */
@@ -22,20 +22,20 @@ import { type GatewayRoute, gatewayRoutes } from './routes.ts';
 export type GatewayOptions = {
   readonly etcd: EtcdContext;
   readonly methods: Methods;
-  /** Refuses requests that a page of another origin sends through its visitor's browser. */
+  /** Rejects cross-origin browser requests. */
   readonly assertSameOrigin: (headers: IncomingHttpHeaders) => void;
-  /** Looks at each call before its method does. @throws what `errorOf` understands */
+  /** Runs before each call's method. @throws any error that `errorOf` handles */
   readonly before: (call: Call, kind: Method['kind']) => void;
-  /** Told of each call of a method, once it is over. */
+  /** Called when a call ends. */
   readonly observe: (path: string, code: Code, seconds: number) => void;
   readonly log: (error: unknown, path: string) => void;
 };
 
-/** Size of the head that comes before the message in a frame that a method gives. */
+/** Size of the gRPC prefix in the frames that methods return. */
 const FRAME_HEAD_BYTES = 5;
-/** How much larger a message is as JSON: bytes become base64, and names and quotes are added. */
+/** Size factor of JSON over protobuf, due to base64, field names and quotes. */
 const JSON_OVERHEAD = 2;
-/** The most bytes of events that a watch joins to one message. */
+/** Maximum size of the events that a watch combines into one message. */
 const MAX_JOINED_BYTES = 4 << 20;
 
 export class Gateway {
@@ -48,7 +48,7 @@ export class Gateway {
     this.#options = options;
   }
 
-  /** Answers a request. False when the request is not for the gateway: OPTIONS has one answer for all paths. */
+  /** Serves a request. Returns false if it is not for the gateway, which includes OPTIONS on any path. */
   serve(request: IncomingMessage, response: ServerResponse): boolean {
     if (request.method === 'OPTIONS') return false;
     const [path = '', query] = (request.url ?? '').split('?', 2);
@@ -65,15 +65,15 @@ export class Gateway {
     return true;
   }
 
-  /** Ends watches and other streams, because the server stops. */
+  /** Ends watches and other streams at shutdown. */
   endStreams(): void {
     for (const response of this.#open) response.end(line(streamErrorBody(etcdError('stopped'))));
     this.#open.clear();
   }
 
   /**
-   * Answers `/health`. It knows etcd's parameters, as the probes of etcd's manifests use them: a liveness probe must
-   * not ask for a leader.
+   * Serves `/health`. Supports the parameters used by the probes in etcd's manifests, because a liveness probe must not
+   * require a leader.
    */
   #health(response: ServerResponse, query: URLSearchParams): void {
     const isLocal = query.get('serializable') === 'true';
@@ -130,7 +130,7 @@ export class Gateway {
     response: ServerResponse,
   ): Promise<void> {
     const [first = Buffer.alloc(0)] = messages;
-    // A message becomes JSON in one piece, for which everybody else waits.
+    // Converting a message to JSON blocks the event loop, so limit its size.
     call.maxReplyBytes = Math.max(MAX_JOINED_BYTES, this.#options.etcd.limits.maxRequestBytes * 2);
     const toJson = (frame: Buffer): object => decodeToJson(route.response, frame.subarray(FRAME_HEAD_BYTES));
     if (method.kind === 'Unary') {
@@ -143,7 +143,7 @@ export class Gateway {
     const { signal } = call;
     const sendOne = (frame: Buffer, more: readonly Buffer[] = []): Promise<void> | undefined => {
       if (call.isOver || response.writableEnded || signal.aborted) return undefined;
-      // The header keeps a proxy from compressing: it would hold lines back until it has a block of them.
+      // `no-transform` disables compression in proxies, which would buffer lines until they have a full block.
       const headers = { 'content-type': 'application/json', 'cache-control': 'no-transform' };
       if (!response.headersSent) response.writeHead(200, headers);
       if (response.write(line({ result: toJson(more.length === 0 ? frame : Buffer.concat([frame, ...more])) })))
@@ -163,12 +163,12 @@ export class Gateway {
       for (const message of messages) await sendOne(await method.run(message, call));
     } else await method.run(inOrder(messages), call, sendOne);
     if (response.writableEnded || response.destroyed) return;
-    // A stream that ended in silence would look complete.
+    // Without an error, an aborted stream would look complete.
     signal.throwIfAborted();
     response.end();
   }
 
-  /** Reads the documents of a request's body, whose size is bounded. */
+  /** Reads the JSON documents of a request body, up to the size limit. */
   async #read(request: IncomingMessage, response: ServerResponse): Promise<unknown[]> {
     if (request.headers.expect !== undefined) response.writeContinue();
     const { maxRequestBytes, maxBufferedBytes } = this.#options.etcd.limits;
@@ -197,7 +197,7 @@ async function* inOrder(messages: readonly Buffer[]): AsyncGenerator<Buffer, voi
   yield* messages;
 }
 
-/** Takes the token from `Authorization`, with or without `Bearer`, and the wish for a leader, as etcd's gateway does. */
+/** Maps the `Authorization` token (with or without `Bearer`) and `hasleader` to metadata, as etcd's gateway does. */
 function metadataOf(headers: IncomingHttpHeaders): Metadata {
   const token = headers.authorization?.replace(/^Bearer +/i, '') ?? headers['token'];
   return { ...headers, token, hasleader: headers['grpc-metadata-hasleader'] };
@@ -213,8 +213,8 @@ function send(response: ServerResponse, status: number, body: object, responseBu
   const text = JSON.stringify(body);
   response.end(text);
   if (responseBudget === undefined || text.length <= LARGE_RESPONSE_BYTES || response.closed) return;
-  // The connection is destroyed, not only the response: where requests were sent one behind another, a response that
-  // waits for its turn has no socket yet, and what was written to it would stay.
+  // Destroy the connection, not just the response. A queued response to a pipelined request has no socket yet, so its
+  // buffered data would not be freed.
   const held = responseBudget.hold(text.length, () => response.req.socket.destroy(), { isWhole: true });
   response.once('close', () => held.end());
 }

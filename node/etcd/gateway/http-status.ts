@@ -1,4 +1,4 @@
-/** gRPC's codes as statuses of HTTP, as grpc-gateway maps them. */
+/** Maps gRPC codes to HTTP statuses as grpc-gateway does. */
 import { Code } from '../grpc/status.ts';
 
 const statuses: Readonly<Record<Code, number>> = {

@@ -1,6 +1,6 @@
 /**
- * Reads JSON objects that stand one after the other, as in the body of a streaming call. Whole numbers beyond 2^53
- * become bigints: a lease id may be one, and some clients send it back as a number.
+ * Parses concatenated JSON objects, as in the body of a streaming call. Integers above 2^53 become bigints, because
+ * some clients send lease IDs as numbers.
  */
 
 /** @throws SyntaxError */

@@ -1,6 +1,6 @@
 /**
- * Turns messages into proto3 JSON and back: bytes are base64, 64-bit integers text, enums names. A request may also
- * have field names in camel case, enums and integers as numbers, and fields that nobody knows.
+ * Converts between protobuf and proto3 JSON: bytes as base64, 64-bit integers as strings, enums as names. Requests may
+ * also use camelCase field names, numeric enums and integers, and unknown fields.
  */
 import protobuf from 'protobufjs';
 import { Code, GrpcError } from '../grpc/status.ts';
@@ -15,7 +15,7 @@ export function encodeJson(typeName: string, json: unknown): Buffer {
   return Buffer.from(type.encode(type.fromObject(objectOf(type, json, typeName, 0))).finish());
 }
 
-/** Turns a message into JSON. Fields that are zero or empty are left out. */
+/** Converts a message to JSON, omitting zero and empty fields. */
 export function decodeToJson(typeName: string, message: Buffer): object {
   const type = protoRoot().lookupType(typeName);
   return type.toObject(type.decode(message), toText);
@@ -66,7 +66,7 @@ function fieldValue(field: protobuf.Field, value: unknown, at: string, depth: nu
     case 'bytes':
       return bytesOf(value, at);
     case 'string':
-      // A text that is not well-formed holds half of a surrogate pair, which JSON can say and UTF-8 cannot.
+      // JSON can represent a lone surrogate, but UTF-8 cannot.
       if (typeof value === 'string' && value.isWellFormed()) return value;
       throw invalid(`${at} must be a string`);
     case 'bool':

@@ -1,7 +1,7 @@
-/** The paths of the JSON gateway, which are etcd's, and the methods that they stand for. */
+/** Maps the paths of etcd's JSON gateway to methods. */
 
 export type GatewayRoute = {
-  /** The method's name in the table of methods. */
+  /** The method's key in the method table. */
   readonly method: string;
   readonly request: string;
   readonly response: string;
@@ -15,7 +15,7 @@ const auth = 'etcdserverpb.Auth';
 const lock = 'v3lockpb.Lock';
 const election = 'v3electionpb.Election';
 
-/** Path, service and method, and the name of the method's messages where that is another. */
+/** Path, service, method, and the base name of the message types if it differs from the method name. */
 const table: readonly (readonly [path: string, service: string, method: string, messages?: string])[] = [
   ['kv/range', kv, 'Range'],
   ['kv/put', kv, 'Put'],

@@ -1,4 +1,4 @@
-/** Counts the bytes of messages that have not arrived whole, over all calls, and limits them. */
+/** Limits the total size of partially received messages across all calls. */
 import type { GrpcError } from './status.ts';
 
 export class BufferBudget {
@@ -12,8 +12,8 @@ export class BufferBudget {
   }
 
   /**
-   * Notes that one call holds another number of bytes. @throws GrpcError when all together hold too much; the bytes are
-   * counted even then
+   * Updates the number of bytes that one call holds.
+   * @throws GrpcError if the total exceeds the limit; the bytes are still counted
    */
   change(before: number, after: number): void {
     this.#bytes += after - before;

@@ -1,33 +1,33 @@
-/** The call that a handler answers, as far as the handler may know it. */
+/** A handler's view of a gRPC call. */
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
 import { certificateNameOf } from '../../server/auth/certificate-name.ts';
 import type { Encoding } from './message-reader.ts';
 import { Code, deadlineExceeded, GrpcError } from './status.ts';
 
-/** The part of a stream of HTTP/2, or of a response of HTTP/1.1, that a call needs. */
+/** The part of an HTTP/2 stream or HTTP/1.1 response that a call needs. */
 export type CallStream = {
-  /** Whether the call is answered, or the caller has gone. */
+  /** Whether the call has completed or the client has disconnected. */
   readonly destroyed: boolean;
   readonly session?: { readonly socket: Socket } | undefined;
   readonly socket?: Socket | null | undefined;
   once(event: 'close', listener: () => void): unknown;
 };
 
-/** Metadata by name, in lower case. */
+/** Metadata by lowercase name. */
 export type Metadata = Readonly<Record<string, string | readonly string[] | undefined>>;
 
 export class Call {
   readonly path: string;
-  /** The time until the caller gives up, or the server's own limit for a request, whichever is sooner. */
+  /** The client's timeout, capped at the server's request timeout. */
   readonly timeoutMs: number;
-  /** When the call began. Like the deadline it is a time of `performance.now()`. */
+  /** When the call started. Like the deadline, this is on the `performance.now()` clock. */
   readonly startedMs: number = performance.now();
-  /** When the caller gives up; null when it waits for ever. */
+  /** The client's deadline, or null if it set none. */
   readonly deadlineMs: number | null;
-  /** The most bytes of one message to the caller, where a method may join what it has to say. */
+  /** Maximum response message size, for methods that combine results into one message. */
   maxReplyBytes: number = 64 << 20;
-  /** Whoever serves the call may keep something here that must last as long as the call. */
+  /** A slot for state that the handler keeps for the duration of the call. */
   kept: unknown = null;
   readonly #headers: Metadata;
   readonly #stream: CallStream;
@@ -36,7 +36,7 @@ export class Call {
   #reason: GrpcError | null = null;
   #timer: NodeJS.Timeout | null = null;
 
-  /** @param callerTimeoutMs how long the caller waits; null when it has set no limit */
+  /** @param callerTimeoutMs the client's timeout, or null if it set none */
   constructor(path: string, headers: Metadata, stream: CallStream, callerTimeoutMs: number | null, limitMs: number) {
     this.path = path;
     this.timeoutMs = callerTimeoutMs === null ? limitMs : Math.min(callerTimeoutMs, limitMs);
@@ -45,46 +45,46 @@ export class Call {
     this.#stream = stream;
   }
 
-  /** The value of a piece of metadata. One that came more than once has its values joined by commas. */
+  /** Returns a metadata value. Repeated values are joined with commas. */
   metadata(name: string): string | undefined {
     const value = this.#headers[name];
     return typeof value === 'object' ? value.join(',') : value;
   }
 
-  /** Binary metadata travels as base64 under a name that ends in `-bin`; padding may be missing. */
+  /** Returns a `-bin` metadata value, which is sent as base64 with optional padding. */
   binaryMetadata(name: `${string}-bin`): Buffer | undefined {
     const value = this.metadata(name);
     return value === undefined ? undefined : Buffer.from(value, 'base64');
   }
 
-  /** How the caller's messages are compressed. The server has already refused methods that it does not know. */
+  /** The compression of request messages. The server has already rejected unsupported encodings. */
   get encoding(): Encoding {
     return this.#headers['grpc-encoding'] === 'gzip' ? 'gzip' : 'identity';
   }
 
-  /** The token with which the caller shows what user it is. */
+  /** The caller's auth token. */
   get token(): string | undefined {
     return this.metadata('token') ?? this.metadata('authorization')?.replace(/^Bearer +/i, '');
   }
 
-  /** The common name of the caller's certificate, if our authority has issued one. */
+  /** The common name of the client certificate, if the client CA issued it. */
   get certificateName(): string | null {
     return certificateNameOf(this.#stream.session?.socket);
   }
 
-  /** OpenSSL's name for why the caller's certificate counts for nothing; null where it counts, or none was shown. */
+  /** The OpenSSL error code for a rejected client certificate. Null if the certificate is valid or absent. */
   get certificateRefusal(): string | null {
     const socket = this.#stream.session?.socket as Partial<TLSSocket> | undefined;
     if (socket?.authorized !== false || socket.getPeerCertificate?.()?.subject === undefined) return null;
     return String(socket.authorizationError);
   }
 
-  /** The connection that the call came by; null once that has gone. */
+  /** The call's connection, or null after it has closed. */
   get socket(): Socket | null {
     return this.#stream.session?.socket ?? this.#stream.socket ?? null;
   }
 
-  /** The time that is left until the caller gives up; infinite when it waits for ever. */
+  /** The time left until the client's deadline, or infinity if it set none. */
   get maxWaitMs(): number {
     return this.deadlineMs === null ? Number.POSITIVE_INFINITY : this.deadlineMs - performance.now();
   }
@@ -98,8 +98,8 @@ export class Call {
   }
 
   /**
-   * Calls the listener once: when the caller has gone, at its deadline, or by `cancel`. While the call is not over, its
-   * caller can still be told the reason.
+   * Calls the listener once, on client disconnect, deadline or `cancel`. If the call is still open, the reason can be
+   * sent to the client.
    */
   onAbort(listener: (reason: GrpcError) => void): void {
     if (this.#reason !== null) {
@@ -121,7 +121,7 @@ export class Call {
     this.#timer = setTimeout(() => this.#abort(deadlineExceeded()), leftMs);
   }
 
-  /** An `AbortSignal` for the same moment as `onAbort`, which costs less. */
+  /** The equivalent of `onAbort` as an `AbortSignal`. `onAbort` is cheaper. */
   get signal(): AbortSignal {
     if (this.#controller === null) {
       const controller = new AbortController();
@@ -131,7 +131,7 @@ export class Call {
     return this.#controller.signal;
   }
 
-  /** Ends a streaming call: whoever waits for its end gets this error as the reason. */
+  /** Cancels a streaming call, with this error as the abort reason. */
   cancel(error: GrpcError): void {
     if (this.#onAbort !== null) this.#abort(error);
   }
@@ -146,5 +146,5 @@ export class Call {
   }
 }
 
-/** One error serves all streams: it comes with each that closes, and its stack would say nothing. */
+/** Shared by all streams, because every closing stream needs one and its stack trace is useless. */
 const GONE = new GrpcError(Code.Canceled, 'context canceled');

@@ -1,4 +1,4 @@
-/** Refuses in HTTP's terms what is not asked by POST, once it has said what it wanted. */
+/** Rejects a non-POST request with HTTP 405, once the request has been received. */
 import { encodeHeaders } from '../../http2/hpack/encode.ts';
 import type { Receiver, Stream } from '../../http2/stream.ts';
 

@@ -1,10 +1,13 @@
-/** The messages of one caller, in order, for a handler that pulls them. The stream is held back while too many wait. */
+/** A queue of one call's request messages, pulled by its handler. Applies backpressure when too many are waiting. */
 import { setImmediate } from 'node:timers/promises';
 
-/** A client that comes back asks for thousands of watches at once. Writes and heartbeats have their turn after so many. */
+/**
+ * A reconnecting client can create thousands of watches at once. Yield to writes and heartbeats after this many
+ * messages.
+ */
 const MESSAGES_PER_TURN = 32;
 
-/** Messages are taken by one handler at a time, which may stop at any time. */
+/** Supports one consumer at a time, which may stop at any point. */
 export class Inbox implements AsyncIterable<Buffer> {
   readonly #waiting: Buffer[] = [];
   readonly #onEmpty: () => void;
@@ -13,7 +16,7 @@ export class Inbox implements AsyncIterable<Buffer> {
   #failure: Error | null = null;
   #wake: (() => void) | null = null;
 
-  /** @param onEmpty called when all messages were taken, so that more are welcome */
+  /** @param onEmpty called when the queue is drained, to resume reading */
   constructor(onEmpty: () => void) {
     this.#onEmpty = onEmpty;
   }
@@ -32,19 +35,19 @@ export class Inbox implements AsyncIterable<Buffer> {
     this.#wakeUp();
   }
 
-  /** Ends the inbox. Messages that wait are still taken. */
+  /** Ends the inbox. Queued messages are still delivered. */
   end(): void {
     this.#isEnded = true;
     this.#wakeUp();
   }
 
-  /** Fails the inbox. The handler gets the error once it has taken the messages that wait. */
+  /** Fails the inbox. The handler gets the error after the queued messages. */
   fail(error: Error): void {
     this.#failure ??= error;
     this.end();
   }
 
-  /** Drops the messages that wait, because the caller has gone. */
+  /** Drops the queued messages after the client has disconnected. */
   discard(): void {
     this.#waiting.length = 0;
     this.#bytes = 0;

@@ -1,21 +1,23 @@
 /**
- * Takes gRPC's messages out of a stream of chunks. Each message is a flag for compression, its length in four bytes,
- * and its content.
+ * Parses gRPC messages from a stream of chunks. Each message has a compression flag, a four-byte length and a payload.
  */
 import { gunzipSync } from 'node:zlib';
 import type { BufferBudget } from './buffer-budget.ts';
 import { Code, GrpcError } from './status.ts';
 
-/** How a call compresses its messages, as its header `grpc-encoding` says. Each message says by its flag whether it is compressed. */
+/** A call's `grpc-encoding`. A flag on each message says whether that message is compressed. */
 export type Encoding = 'identity' | 'gzip';
 
 const HEAD_BYTES = 5;
 const COMPRESSED = 1;
-/** The room for a message is at most so many times what has arrived of it: five bytes of a head must not take megabytes of the budget. */
+/**
+ * Limits a message's buffer to this multiple of the bytes received, so that a five-byte prefix cannot reserve megabytes
+ * of the budget.
+ */
 const MAX_GROWTH_FACTOR = 8;
 const EMPTY = Buffer.alloc(0);
 
-/** The message in a chunk that is exactly one message, as most are; null when it takes a `MessageReader` to tell. */
+/** Fast path for the common chunk that holds exactly one message. Returns null if a `MessageReader` is needed. */
 export function soleMessage(chunk: Buffer, maxBytes: number): Buffer | null {
   if (chunk.length < HEAD_BYTES || chunk[0] !== 0) return null;
   const length = chunk.readUInt32BE(1);
@@ -26,13 +28,13 @@ export class MessageReader {
   readonly #maxBytes: number;
   readonly #encoding: Encoding;
   readonly #budget: BufferBudget;
-  /** What has come and was not taken yet lies between `#start` and `#end`. */
+  /** The unconsumed bytes are between `#start` and `#end`. */
   #bytes: Buffer = EMPTY;
   #start = 0;
   #end = 0;
-  /** Whether the memory is the reader's own, with room behind `#end`; else it is the chunk that came last. */
+  /** Whether the reader owns the buffer and can append after `#end`. Otherwise the buffer is the latest chunk. */
   #isOwn = false;
-  /** The bytes that the budget has been told of. */
+  /** The bytes charged to the budget. */
   #charged = 0;
 
   constructor(maxBytes: number, encoding: Encoding, budget: BufferBudget) {
@@ -56,8 +58,8 @@ export class MessageReader {
   }
 
   /**
-   * The next message; null until there is more. It is a view of the memory that it came in.
-   * @throws GrpcError for one that is too large or compressed as it may not be, as soon as its head is there
+   * Returns the next message without copying it, or null if more data is needed.
+   * @throws GrpcError as soon as the prefix shows that the message is too large or has an invalid compression flag
    */
   next(): Buffer | null {
     const start = this.#start + HEAD_BYTES;
@@ -79,9 +81,9 @@ export class MessageReader {
   }
 
   /**
-   * Keeps what is left in memory of its own, and tells the budget how much that is. To be called when all whole messages were
-   * taken: a chunk has frames of other streams too, and a few bytes of a message would keep all of it. @throws GrpcError when
-   * all callers hold too much
+   * Copies the remaining bytes to a private buffer and charges them to the budget. Call this after consuming all
+   * complete messages: a chunk also holds frames of other streams, and a few leftover bytes would retain all of it.
+   * @throws GrpcError if the budget is exceeded
    */
   charge(): void {
     if (this.#start === this.#end) this.#bytes = EMPTY;
@@ -89,7 +91,7 @@ export class MessageReader {
     this.#change(this.#bytes.length);
   }
 
-  /** Drops what is left, because no more messages are taken. */
+  /** Drops the remaining bytes when no more messages will be read. */
   release(): void {
     this.#bytes = EMPTY;
     this.#start = 0;
@@ -97,7 +99,10 @@ export class MessageReader {
     this.#change(0);
   }
 
-  /** The room for a message of which so many bytes are here: all that it announces as soon as that is allowed, so that it is copied less. */
+  /**
+   * The buffer size for a message of which `bytes` have arrived. Uses the announced size as soon as the growth limit
+   * allows, to reduce copying.
+   */
   #roomFor(bytes: number): number {
     const announced = bytes < HEAD_BYTES ? 0 : HEAD_BYTES + this.#bytes.readUInt32BE(this.#start + 1);
     return announced > bytes && announced <= MAX_GROWTH_FACTOR * bytes ? announced : 2 * bytes;
@@ -126,7 +131,7 @@ export class MessageReader {
   }
 }
 
-/** Decompresses on this thread: small as messages are, that takes less time than the way to another thread and back. */
+/** Decompresses synchronously. Messages are small, so this is faster than a round trip to the thread pool. */
 function decompressed(message: Buffer, maxBytes: number): Buffer {
   try {
     return gunzipSync(message, { maxOutputLength: maxBytes });

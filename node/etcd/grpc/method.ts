@@ -1,29 +1,29 @@
 /**
- * How a method of a service is written down. The table of all methods (../methods.ts) maps a path to one of these:
+ * Defines gRPC methods. The method table (../methods.ts) maps each path to one:
  *
  *     '/etcdserverpb.KV/Put': unary(decodePutRequest, encodePutResponse, (request, call) => …),
  *
- * The types of messages are known up to here; a method itself takes and gives bytes.
+ * Message types end here: a `Method` takes and returns bytes.
  */
 import { ProtoWriter } from '../proto/writer.ts';
 import type { Call } from './call.ts';
 import { Code, GrpcError } from './status.ts';
 
 export type Decode<T> = (bytes: Buffer) => T;
-/** Writes a message's fields last to first, see ../proto/writer.ts. */
+/** Writes a message's fields in reverse order. See ../proto/writer.ts. */
 export type Encode<T> = (writer: ProtoWriter, message: T) => void;
 
 /**
- * Sends the next message; resolves when the connection has room for more. Nothing is sent once the caller has gone.
+ * Sends a message, and resolves when the connection can accept more. Does nothing after the client has disconnected.
  *
- * @param more fields of the same message that are encoded already: a large message is sent without being put together
+ * @param more further fields of the same message, already encoded, so that a large message need not be concatenated
  */
 export type Send<T> = (message: T, more?: readonly Buffer[]) => Promise<void> | undefined;
 
-/** A method takes messages without gRPC's five bytes of head, and gives frames that have them. */
+/** A method takes messages without the five-byte gRPC prefix, and returns frames that include it. */
 export type Method =
   | { readonly kind: 'Unary'; readonly run: (message: Buffer, call: Call) => Promise<Buffer> }
-  /** Every message of the caller has its own answer; they may overtake each other. */
+  /** Each request message gets one response, possibly out of order. */
   | { readonly kind: 'AnswerEach'; readonly run: (message: Buffer, call: Call) => Promise<Buffer> }
   | {
       readonly kind: 'ServerStream';
@@ -31,7 +31,7 @@ export type Method =
     }
   | {
       readonly kind: 'Bidi';
-      /** `messages` ends when the caller has sent its last message, or has gone. */
+      /** `messages` ends when the client half-closes or disconnects. */
       readonly run: (messages: AsyncIterable<Buffer>, call: Call, send: Send<Buffer>) => Promise<void>;
     };
 
@@ -45,7 +45,7 @@ export function unary<Request, Response>(
   return { kind: 'Unary', run: runOf(decode, encode, handle) };
 }
 
-/** The call succeeds when the caller has sent its last message and all are answered. */
+/** The call succeeds when the client has half-closed and every message has a response. */
 export function answerEach<Request, Response>(
   decode: Decode<Request>,
   encode: Encode<Response>,
@@ -67,7 +67,7 @@ export function serverStream<Request, Response>(
   };
 }
 
-/** The call succeeds when `handle` resolves, whether or not the caller has more to say. */
+/** The call succeeds when `handle` resolves, even if the client is still sending. */
 export function bidi<Request, Response>(
   decode: Decode<Request>,
   encode: Encode<Response>,
@@ -100,7 +100,7 @@ function decoded<T>(decode: Decode<T>, message: Buffer): T {
   }
 }
 
-/** One writer serves all methods, because encoding never waits. */
+/** All methods share one writer, because encoding is synchronous. */
 const writer = new ProtoWriter();
 
 function frameOf<T>(encode: Encode<T>, message: T, more: readonly Buffer[] = []): Buffer {

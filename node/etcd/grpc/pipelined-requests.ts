@@ -1,4 +1,4 @@
-/** Takes the messages of a call that answers each of them on its own, as fast as they are answered. */
+/** Receives the messages of a call that responds to each message separately, with backpressure. */
 import type { Receiver, Stream } from '../../http2/stream.ts';
 import type { BufferBudget } from './buffer-budget.ts';
 import type { Call } from './call.ts';
@@ -6,16 +6,16 @@ import { MessageReader, soleMessage } from './message-reader.ts';
 import type { Method } from './method.ts';
 import type { StreamReply } from './reply.ts';
 
-/** What all such calls need of the server. */
+/** The server's interface to these calls. */
 export type PipelinedRequestHandler = {
   readonly maxMessageBytes: number;
   readonly budget: BufferBudget;
-  /** @param error null when all messages are answered, or nobody is there any more to be answered */
+  /** @param error null if every message got a response or the client disconnected */
   ended(call: Call, reply: StreamReply, error: unknown): void;
   closed(): void;
 };
 
-/** How many messages of one call are handled at once; its caller is held back meanwhile. */
+/** Maximum number of concurrent messages per call, beyond which backpressure applies. */
 const MAX_RUNNING = 128;
 
 export class PipelinedRequests implements Receiver {
@@ -26,7 +26,7 @@ export class PipelinedRequests implements Receiver {
   readonly #handler: PipelinedRequestHandler;
   #reader: MessageReader | null = null;
   #running = 0;
-  /** Whether the caller has sent its last message. */
+  /** Whether the client has sent its last message. */
   #isEnded = false;
   #isOver = false;
 
@@ -89,8 +89,8 @@ export class PipelinedRequests implements Receiver {
   }
 
   readonly #answered = (frame: Buffer): void => {
-    // A message counts as running until the connection has room for more answers: a caller that does not read them is
-    // given no more.
+    // A message counts as running until the connection can accept more responses, which throttles a client that does
+    // not read them.
     const hasRoom = this.#reply.send(frame);
     if (hasRoom === undefined) this.#done();
     else void hasRoom.then(this.#done);

@@ -1,4 +1,4 @@
-/** The answer of one call: headers, messages, and trailers that say how the call ended. */
+/** Sends the response of a call: headers, messages, and trailers with the status. */
 import { encodeHeaders } from '../../http2/hpack/encode.ts';
 import type { Stream } from '../../http2/stream.ts';
 import { Code, encodeMessage, type GrpcError } from './status.ts';
@@ -9,11 +9,11 @@ const HEADERS: Headers = [
   [':status', '200'],
   ['content-type', 'application/grpc'],
 ];
-// The headers of every answer that succeeds: they are the same bytes each time.
+// These are identical for all successful responses, so encode them once.
 const OK_HEADERS = encodeHeaders(HEADERS);
 const OK_TRAILERS = encodeHeaders(trailersOf(Code.Ok, ''));
 
-/** Answers a call with one message and success. */
+/** Sends a successful response with one message. */
 export function replyOnce(stream: Stream, frame: Buffer): void {
   if (stream.destroyed) return;
   stream.sendHeaders(OK_HEADERS);
@@ -21,13 +21,13 @@ export function replyOnce(stream: Stream, frame: Buffer): void {
   stream.finish(OK_TRAILERS);
 }
 
-/** Answers a call with a failure, before anything else was sent. */
+/** Sends a trailers-only error response. Nothing may have been sent before. */
 export function replyFailure(stream: Stream, { code, message }: GrpcError, more: Headers = []): void {
   if (stream.destroyed) return;
   stream.finish(encodeHeaders([...HEADERS, ...more, ...trailersOf(code, message)]));
 }
 
-/** Answers a call with messages one by one, and then with how it ended. */
+/** A streaming response: any number of messages, then the status. */
 export class StreamReply {
   readonly #stream: Stream;
   #isEnded = false;
@@ -36,7 +36,7 @@ export class StreamReply {
     this.#stream = stream;
   }
 
-  /** Sends a frame. Resolves when there is room for more; undefined when there is at once. */
+  /** Sends a frame. Under backpressure, returns a promise that resolves when more can be sent. */
   readonly send = (frame: Buffer, more: readonly Buffer[] = []): Promise<void> | undefined => {
     if (this.#isEnded) return undefined;
     this.#open();
@@ -61,7 +61,7 @@ export class StreamReply {
   }
 }
 
-/** The trailers of a call that ends after a part of its answer was sent. */
+/** The trailers of a call that fails after part of its response was sent. */
 export function encodeTrailers({ code, message }: GrpcError): Buffer {
   return encodeHeaders(trailersOf(code, message));
 }

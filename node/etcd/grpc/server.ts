@@ -1,6 +1,6 @@
 /**
- * gRPC, as a service of HTTP/2 (node/http2/server.ts). Everything of gRPC that our methods need is in this folder: there
- * are no retries, and compressed messages are read, but never sent.
+ * A gRPC server on top of node/http2/server.ts. This directory implements only what the etcd API needs: there are no
+ * retries, and compressed messages are accepted but never sent.
  *
  *     const grpc = new GrpcServer({ methods, … });
  *     const server = new Http2Server({ service: grpc, … });
@@ -21,31 +21,31 @@ import { UnaryRequest, type UnaryRequestHandler } from './unary-request.ts';
 
 export type GrpcLimits = {
   readonly maxMessageBytes: number;
-  /** The most calls of all kinds at once. */
+  /** Maximum number of concurrent calls of all kinds. */
   readonly maxCalls: number;
-  /** The most bytes of messages that have not arrived whole, over all connections. */
+  /** Maximum total size of partially received messages across all connections. */
   readonly maxBufferedBytes: number;
-  /** The longest time that a unary call may take, even if its caller would wait longer. */
+  /** Maximum duration of a unary call, even if the client's timeout is longer. */
   readonly maxTimeoutMs: number;
 };
 
 export type GrpcServerOptions = {
   readonly methods: Methods;
   readonly limits: GrpcLimits;
-  /** Looks at each call before its handler does. @throws what `errorOf` understands */
+  /** Runs before each call's handler. @throws any error that `errorOf` handles */
   readonly before: (call: Call, kind: Method['kind']) => void;
-  /** Turns an error that a handler threw into the one that the caller is told. */
+  /** Maps an error thrown by a handler to the error sent to the client. */
   readonly errorOf: (error: unknown, call: Call) => GrpcError;
-  /** Told of each call that was given to its handler, once it is over: how it ended, and how long it took. */
+  /** Called with the status code and duration of every call that reached its handler. */
   readonly observe?: (path: string, code: Code, seconds: number) => void;
-  /** The error with which streaming calls end when the server stops. */
+  /** The error that ends streaming calls at shutdown. */
   readonly stopped: GrpcError;
   readonly tooMany: GrpcError;
-  /** Replaces `tooMany` for streams, and for answers that were broken off: clients that get this error come back. */
+  /** Replaces `tooMany` for streams and aborted responses, because clients retry after this error. */
   readonly overloaded: GrpcError;
 };
 
-/** The compressions of messages that are understood; an empty header means none. */
+/** The supported message encodings. An empty header means no compression. */
 const ENCODINGS: ReadonlySet<string> = new Set(['', 'identity', 'gzip']);
 
 type Unary = Method & { readonly kind: 'Unary' };
@@ -112,7 +112,7 @@ export class GrpcServer implements Http2Service {
     return this.#serveBidi(stream, call, method);
   }
 
-  /** Ends streaming calls, those that still come too, and lets the others finish. */
+  /** Ends current and future streaming calls, and lets other calls finish. */
   close(): void {
     this.#isClosing = true;
     for (const reply of this.#streamingCalls) reply.end(this.#options.stopped);
@@ -214,7 +214,7 @@ function isGrpc(contentType: string): boolean {
   return rest === undefined || rest === '+' || rest === ';';
 }
 
-// Answers with an error, and takes nothing of what the refused caller still sends.
+// Responds with an error and ignores any further data from the client.
 
 function refuse(stream: Stream, error: GrpcError): null {
   replyFailure(stream, error);

@@ -1,4 +1,4 @@
-/** gRPC's status codes, which say how a call ended, and the error that carries one to the caller. */
+/** gRPC status codes, and the error type that carries one to the client. */
 
 export const Code = {
   Ok: 0,
@@ -24,12 +24,12 @@ export type Code = (typeof Code)[keyof typeof Code];
 
 const names: readonly string[] = Object.keys(Code).map((name) => (name === 'Ok' ? 'OK' : name));
 
-/** The code as most libraries of gRPC and their metrics write it. */
+/** The code's name as used by most gRPC libraries and their metrics. */
 export function codeName(code: Code): string {
   return names[code]!;
 }
 
-/** An error whose code and message the caller gets exactly as they are. */
+/** An error whose code and message are sent to the client verbatim. */
 export class GrpcError extends Error {
   readonly code: Code;
 
@@ -46,7 +46,7 @@ export function deadlineExceeded(): GrpcError {
 
 const UNSAFE = /[^\x20-\x24\x26-\x7e]/;
 
-/** The text of a `grpc-message` as it is sent: everything but printable ASCII becomes percent-encoded UTF-8. */
+/** Encodes a `grpc-message` value: everything except printable ASCII becomes percent-encoded UTF-8. */
 export function encodeMessage(message: string): string {
   if (!UNSAFE.test(message)) return message;
   let encoded = '';

@@ -1,4 +1,7 @@
-/** Takes the messages of a bidirectional call. Its handler pulls them; the caller is held back while too many wait. */
+/**
+ * Receives the messages of a bidirectional call. The handler pulls them, and backpressure applies when too many are
+ * waiting.
+ */
 import type { Receiver, Stream } from '../../http2/stream.ts';
 import type { BufferBudget } from './buffer-budget.ts';
 import { Inbox } from './inbox.ts';

@@ -1,11 +1,11 @@
-/** Takes the message of a call that has only one. The handler begins as soon as that message is there. */
+/** Receives the single request message of a call, and starts the handler as soon as it arrives. */
 import type { Receiver, Stream } from '../../http2/stream.ts';
 import type { BufferBudget } from './buffer-budget.ts';
 import type { Call } from './call.ts';
 import { MessageReader, soleMessage } from './message-reader.ts';
 import { Code, GrpcError } from './status.ts';
 
-/** What all such calls need of the server. */
+/** The server's interface to these calls. */
 export type UnaryRequestHandler<M> = {
   readonly maxMessageBytes: number;
   readonly budget: BufferBudget;

@@ -1,7 +1,6 @@
-/** Waits for something that cannot be broken off, for as long as the caller does. */
 import type { Call } from './call.ts';
 
-/** Waits for the promise, and rejects with the reason of the call's signal if that comes first. */
+/** Waits for an operation that cannot be canceled. Rejects with the abort reason if the call is aborted first. */
 export async function untilAborted<T>(waiting: Promise<T>, call: Call): Promise<T> {
   const { signal } = call;
   const aborted = Promise.withResolvers<never>();

@@ -1,11 +1,11 @@
-/** `etcdserverpb.ResponseHeader`, which stands in every answer. */
+/** `etcdserverpb.ResponseHeader`, which is part of every response. */
 import { ProtoWriter } from './writer.ts';
 
-/** The cluster and the member that answer: they stay the same for as long as this member belongs to its cluster. */
+/** The IDs of the cluster and the member. They are constant while the member belongs to its cluster. */
 export type Identity = {
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  /** The two ids as they are on the wire. */
+  /** Both IDs in wire format. */
   readonly encoded: Buffer;
 };
 
@@ -18,7 +18,7 @@ export function identityOf(clusterId: bigint, memberId: bigint): Identity {
   return { clusterId, memberId, encoded: writer.finish() };
 }
 
-/** Writes the header, which is field 1 of every answer. */
+/** Writes the header, which is field 1 of every response. */
 export function encodeHeader(writer: ProtoWriter, header: Header): void {
   const end = writer.position;
   writer.integer(4, header.raftTerm);
@@ -27,7 +27,7 @@ export function encodeHeader(writer: ProtoWriter, header: Header): void {
   writer.message(1, end);
 }
 
-/** The header as a field of a message that protobufjs writes (reflected.ts). */
+/** The header in the form that protobufjs encodes (reflected.ts). */
 export type HeaderMessage = {
   readonly cluster_id: bigint;
   readonly member_id: bigint;

@@ -1,11 +1,14 @@
-/** The messages of `etcdserverpb.Lease.LeaseKeepAlive`; those of Lease's other methods are too rare for code. */
+/**
+ * Codec for `etcdserverpb.Lease.LeaseKeepAlive`. The other Lease methods are too infrequent to need a handwritten
+ * codec.
+ */
 import { encodeHeader, type Header } from './header.ts';
 import { ProtoReader } from './reader.ts';
 import type { ProtoWriter } from './writer.ts';
 
 export type KeepAliveResponse = { readonly header: Header; readonly id: bigint; readonly ttlSeconds: number };
 
-/** Returns the lease's id. */
+/** Returns the lease ID. */
 export function decodeKeepAliveRequest(bytes: Buffer): bigint {
   const reader = new ProtoReader(bytes);
   let id = 0n;

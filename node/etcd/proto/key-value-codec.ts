@@ -1,4 +1,4 @@
-/** Encodes `mvccpb.KeyValue` and `mvccpb.Event` straight from the store's answers. */
+/** Encodes `mvccpb.KeyValue` and `mvccpb.Event` directly from the store's results. */
 import type { KeyValue, WatchedEvent } from '../../store/types.ts';
 import type { ProtoWriter } from './writer.ts';
 

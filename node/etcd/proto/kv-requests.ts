@@ -1,7 +1,4 @@
-/**
- * Decodes the requests of `etcdserverpb.KV` as they are. What they mean is checked elsewhere
- * (../services/kv-commands.ts).
- */
+/** Decodes `etcdserverpb.KV` requests. Validation is in ../services/kv-commands.ts. */
 import { ProtoReader } from './reader.ts';
 
 export type RangeRequest = {
@@ -31,7 +28,7 @@ export type PutRequest = {
 
 export type DeleteRangeRequest = { key: Buffer; rangeEnd: Buffer; prevKv: boolean };
 
-/** One operation of a transaction; null when the client has filled in none. */
+/** One operation of a transaction, or null if the client left it empty. */
 export type RequestOp =
   | { readonly kind: 'Range'; readonly request: RangeRequest }
   | { readonly kind: 'Put'; readonly request: PutRequest }
@@ -39,10 +36,7 @@ export type RequestOp =
   | { readonly kind: 'Txn'; readonly request: TxnRequest }
   | null;
 
-/**
- * One compare. The value to compare with lies in the field that belongs to `target`; the other fields have their
- * defaults.
- */
+/** One compare. The operand is in the field selected by `target`, and the other fields have default values. */
 export type CompareRequest = {
   result: number;
   target: number;
@@ -262,7 +256,7 @@ function readCompare(reader: ProtoReader): CompareRequest {
   return request;
 }
 
-/** When a oneof comes more than once, the last one counts. */
+/** If a oneof appears more than once, the last value wins. */
 function readOperation(reader: ProtoReader): RequestOp {
   let operation: RequestOp = null;
   for (let tag = reader.tag(); tag !== 0; tag = reader.tag()) {

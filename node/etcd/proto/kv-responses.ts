@@ -1,10 +1,10 @@
-/** Encodes the answers of `etcdserverpb.KV` straight from the store's results. */
+/** Encodes `etcdserverpb.KV` responses directly from the store's results. */
 import type { DeleteRangeResult, PutResult, RangeResult, TxnResult } from '../../store/types.ts';
 import { encodeHeader, type Header } from './header.ts';
 import { encodeKeyValue, encodeKeyValues } from './key-value-codec.ts';
 import type { ProtoWriter } from './writer.ts';
 
-/** An answer. Inside a transaction its header is only the revision. */
+/** A response. Inside a transaction, the header contains only the revision. */
 export type Answer<Result> = { readonly header: Header | number; readonly result: Result };
 
 export function encodeRangeResponse(writer: ProtoWriter, { header, result }: Answer<RangeResult>): void {
@@ -14,7 +14,7 @@ export function encodeRangeResponse(writer: ProtoWriter, { header, result }: Ans
   encodeAnyHeader(writer, header);
 }
 
-/** A part of a range. Only the last part has a header, and tells of the whole. */
+/** One part of a streamed range. Only the last part has the header and the totals. */
 export type RangePart = Pick<RangeResult, 'items' | 'more' | 'count'> & { readonly header: Header | null };
 
 export function encodeRangePart(writer: ProtoWriter, { header, items, more, count }: RangePart): void {
@@ -61,7 +61,7 @@ function encodeOperation(writer: ProtoWriter, result: TxnResult['results'][numbe
       encodeDeleteRangeResponse(writer, { header, result });
       return writer.message(3, end);
     case 'Txn':
-      // etcd names the revision in the outermost answer alone.
+      // etcd sets the revision only in the outermost response.
       encodeTxnResponse(writer, { header: 0, result });
       return writer.message(4, end);
   }

@@ -1,9 +1,9 @@
-/** `authpb.Permission`: a right of a role to some keys, in calls and in snapshots. */
+/** `authpb.Permission`: a role's access to a key range, as used in calls and snapshots. */
 import type { Permission, PermissionType } from '../../store/auth/state.ts';
 
 export type PermissionMessage = { readonly permType: number; readonly key: Buffer; readonly range_end: Buffer };
 
-/** Each at its number in etcd. */
+/** Indexed by etcd's enum value. */
 export const permissionTypes: readonly PermissionType[] = ['Read', 'Write', 'ReadWrite'];
 
 export function permissionMessage({ right, key, rangeEnd }: Permission): PermissionMessage {
@@ -14,7 +14,7 @@ export function permissionMessage({ right, key, rangeEnd }: Permission): Permiss
   };
 }
 
-/** The keys of a permission, as the store has them. */
+/** Converts a permission's key range to the store's representation. */
 export function permittedKeys({
   key,
   range_end: end,

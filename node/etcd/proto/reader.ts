@@ -1,17 +1,17 @@
 /**
- * Reads a protobuf message field by field. Bytes are views into the message, not copies.
+ * Reads a protobuf message field by field. Byte fields are views into the message, not copies.
  *
  *     for (let tag = reader.tag(); tag !== 0; tag = reader.tag()) {
  *       if (tag === 10) key = reader.bytes();
  *       else reader.skip(tag);
  *     }
  *
- * A tag is the field's number times 8, plus its wire type: 0 for integers, 2 for what has a length.
+ * A tag is the field number times 8, plus the wire type: 0 for varints, 2 for length-delimited fields.
  */
 
 import { isUtf8 } from 'node:buffer';
 
-/** Thrown when the bytes are no message of the type that they should be. */
+/** Thrown when the bytes are not a valid message of the expected type. */
 export class MalformedMessage extends Error {
   constructor(message: string) {
     super(message);
@@ -26,7 +26,7 @@ export class ProtoReader {
   readonly #buffer: Buffer;
   #at = 0;
   #end: number;
-  /** The last integer that was read, in two unsigned halves of 32 bits. */
+  /** The last varint read, as two unsigned 32-bit halves. */
   #low = 0;
   #high = 0;
 
@@ -35,7 +35,7 @@ export class ProtoReader {
     this.#end = buffer.length;
   }
 
-  /** The next field's tag; 0 at the end. @throws MalformedMessage, as everything here */
+  /** Returns the next field's tag, or 0 at the end. @throws MalformedMessage, like all methods of this class */
   tag(): number {
     if (this.#at >= this.#end) return 0;
     this.#varint();
@@ -61,10 +61,7 @@ export class ProtoReader {
     return this.#low !== 0 || this.#high !== 0;
   }
 
-  /**
-   * Reads an int64 as a number. It is exact up to 2^53 in both directions; beyond that it is no longer exact, but still
-   * beyond.
-   */
+  /** Reads an int64 as a number. Values beyond ±2^53 lose precision, but remain outside the safe integer range. */
   integer(): number {
     this.#varint();
     return (this.#high | 0) * TWO_TO_32 + this.#low;
@@ -77,7 +74,7 @@ export class ProtoReader {
     return BigInt.asIntN(64, (BigInt(this.#high) << 32n) | BigInt(this.#low));
   }
 
-  /** Reads a nested message by `read`, whose `tag` is 0 at its end. */
+  /** Reads a nested message with `read`. `tag` returns 0 at the end of the nested message. */
   nested<T>(read: (reader: ProtoReader) => T): T {
     const outerEnd = this.#end;
     const end = this.#lengthEnd();
@@ -88,14 +85,14 @@ export class ProtoReader {
     return message;
   }
 
-  /** Reads the integers of a repeated field that is packed. */
+  /** Reads a packed repeated integer field. */
   packedIntegers(into: number[]): void {
     const end = this.#lengthEnd();
     while (this.#at < end) into.push(this.integer());
     if (this.#at > end) throw new MalformedMessage('a packed field exceeds its length');
   }
 
-  /** Passes over a field that is not known. */
+  /** Skips an unknown field. */
   skip(tag: number): void {
     switch (tag & 7) {
       case 0:

@@ -1,7 +1,7 @@
 /**
- * Codecs for messages that are too rare for code of their own, made by protobufjs from the .proto files. Fields have
- * the names of the .proto file; int64 and uint64 are bigint, bytes are Buffers, enums are numbers, and an absent field
- * has its default (a message: null). Nothing is read before the first of them is asked for.
+ * Codecs for infrequent messages, built by protobufjs from the .proto files, which are loaded on first use. Fields keep
+ * their .proto names. int64 and uint64 map to bigint, bytes to Buffer, and enums to numbers. Absent fields have their
+ * default value (null for messages).
  */
 import { readFileSync } from 'node:fs';
 import protobuf from 'protobufjs';
@@ -20,7 +20,7 @@ const files = [
 
 let loaded: protobuf.Root | null = null;
 
-/** All types of our .proto files, for reflection, the JSON gateway and tests. */
+/** All types in the .proto files, for reflection, the JSON gateway and tests. */
 export function protoRoot(): protobuf.Root {
   if (loaded !== null) return loaded;
   const root = new protobuf.Root();
@@ -40,7 +40,7 @@ export type ReflectedCodec<T> = {
 
 const asObject: protobuf.IConversionOptions = { longs: BigInt, bytes: Buffer, defaults: true, arrays: true };
 
-/** @param T the type in TypeScript of the message `name`; when one is encoded, fields may be left out */
+/** @param T the TypeScript type of the message `name`; fields may be omitted when encoding */
 export function reflected<T extends object>(name: string): ReflectedCodec<T> {
   let type: protobuf.Type | null = null;
   const lookup = (): protobuf.Type => {

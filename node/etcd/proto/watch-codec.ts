@@ -17,7 +17,7 @@ export type WatchCreateRequest = {
   fragment: boolean;
 };
 
-/** Null stands for a request that the client has left empty. */
+/** Null means that the client sent an empty request. */
 export type WatchRequest =
   | WatchCreateRequest
   | { readonly kind: 'Cancel'; readonly watchId: number }
@@ -62,7 +62,7 @@ export function encodeWatchResponse(writer: ProtoWriter, response: WatchResponse
 
 const eventsWriter = new ProtoWriter();
 
-/** Encodes events by themselves, as the fields of a `WatchResponse` that they are. */
+/** Encodes only the events field of a `WatchResponse`. */
 export function encodeWatchedEvents(events: readonly WatchedEvent[]): Buffer {
   encodeEvents(eventsWriter, 11, events);
   const bytes = eventsWriter.copySince(0);
@@ -70,12 +70,12 @@ export function encodeWatchedEvents(events: readonly WatchedEvent[]): Buffer {
   return bytes;
 }
 
-/** The largest encoded events that are kept for the next watch that wants the same. */
+/** Maximum size of encoded events that are cached for reuse by the next watch. */
 const MAX_SHARED_BYTES = 64 * 1024;
 let sharedEvents: readonly WatchedEvent[] | null = null;
 let sharedBytes: Buffer | null = null;
 
-/** Writes events. Watches of the same key are given the same array, one right after the other: it is encoded once. */
+/** Writes events. Watches on the same key receive the same array consecutively, so its encoding is cached. */
 function encodeSharedEvents(writer: ProtoWriter, events: readonly WatchedEvent[]): void {
   if (events === sharedEvents && sharedBytes !== null) {
     writer.raw(sharedBytes);
@@ -83,7 +83,7 @@ function encodeSharedEvents(writer: ProtoWriter, events: readonly WatchedEvent[]
   }
   const end = writer.position;
   encodeEvents(writer, 11, events);
-  // The bytes are kept only when a second watch wants them: then a third will, too.
+  // Cache only on the second use, which suggests that more will follow.
   sharedBytes = events === sharedEvents && writer.position - end <= MAX_SHARED_BYTES ? writer.copySince(end) : null;
   sharedEvents = events;
 }

@@ -1,20 +1,20 @@
 /**
- * Writes a protobuf message from its end to its start: the length of a nested message is then known when it is to be
- * written, and nothing is measured beforehand. So an encoder writes its fields last to first:
+ * Writes a protobuf message back to front, so that the length of a nested message is known without a sizing pass.
+ * Encoders therefore write their fields in reverse order:
  *
  *     const end = writer.position;
  *     encodeHeader(writer, message.header);
  *     writer.message(1, end);
  *
- * Fields that are zero, false or empty are left out, as proto3 does.
+ * As in proto3, zero, false and empty fields are omitted.
  */
 
 const INITIAL_BYTES = 16 * 1024;
-/** Room to spare after a large message, because messages of one kind differ a little in size. */
+/** Extra space on top of the previous large message's size, because similar messages vary slightly. */
 const SLACK_BYTES = 1024;
 /**
- * The most room that is made at once for the message after a large one: it may be much smaller, and would keep all of
- * its buffer.
+ * Maximum preallocation based on the previous large message. The next message may be much smaller, and would retain the
+ * whole buffer.
  */
 const MOST_EXPECTED_BYTES = 64 * 1024;
 const FRAME_HEAD_BYTES = 5;
@@ -24,14 +24,16 @@ const VARINT = 0;
 const LENGTH_DELIMITED = 2;
 
 export class ProtoWriter {
-  /** The buffer for most messages. A larger message gets one of its own, which leaves with it. */
+  /** The reusable buffer for most messages. A larger message gets a new buffer, which is handed to the caller. */
   readonly #own = Buffer.allocUnsafeSlow(INITIAL_BYTES);
   #buffer: Buffer = this.#own;
   #start: number = INITIAL_BYTES;
-  /** The size of the last message that outgrew its own buffer: the next one of its kind need not grow step by step. */
+  /**
+   * The size of the last message that outgrew the reusable buffer, so that the next one can be allocated in one step.
+   */
   #largeBytes = 0;
 
-  /** The present position. It counts from the end of the message, and is only of use for `message` and `copySince`. */
+  /** The current position, measured from the end of the message. Pass it to `message` or `copySince`. */
   get position(): number {
     return this.#buffer.length - this.#start;
   }
@@ -46,7 +48,7 @@ export class ProtoWriter {
     if (value.length > 0) this.bytesItem(field, value);
   }
 
-  /** Writes an item of a repeated field, which counts even when it is empty. */
+  /** Writes an element of a repeated field, even if it is empty. */
   bytesItem(field: number, value: Uint8Array): void {
     this.raw(value);
     this.#varint(value.length);
@@ -69,21 +71,21 @@ export class ProtoWriter {
     this.integerItem(field, value);
   }
 
-  /** Writes an integer even when it is 0, where a oneof must say which one it is. */
+  /** Writes an integer even if it is 0, as a oneof requires. */
   integerItem(field: number, value: number): void {
     if (value < 0) this.#bigVarint(BigInt(value));
     else this.#varint(value);
     this.#varint(field * 8 + VARINT);
   }
 
-  /** Writes an int64 or uint64 that a number cannot hold. */
+  /** Writes an int64 or uint64 from a bigint. */
   bigint(field: number, value: bigint): void {
     if (value === 0n) return;
     this.#bigVarint(value);
     this.#varint(field * 8 + VARINT);
   }
 
-  /** Writes bytes that are encoded already. */
+  /** Writes already encoded bytes. */
   raw(bytes: Uint8Array): void {
     this.#reserve(bytes.length);
     this.#start -= bytes.length;
@@ -96,9 +98,9 @@ export class ProtoWriter {
   }
 
   /**
-   * Returns the message as a frame of gRPC, with its five bytes of head; the writer is empty then.
+   * Returns the message as a gRPC frame with its five-byte prefix, and resets the writer.
    *
-   * @param moreBytes how many bytes of the same message are sent after these
+   * @param moreBytes the size of the rest of the message, which is sent separately
    */
   finishFrame(moreBytes = 0): Buffer {
     const length = this.position + moreBytes;
@@ -109,7 +111,7 @@ export class ProtoWriter {
     return this.finish();
   }
 
-  /** Returns the message; the writer is empty then. */
+  /** Returns the message and resets the writer. */
   finish(): Buffer {
     const written = this.#buffer.subarray(this.#start);
     const isOwn = this.#buffer === this.#own;
@@ -123,7 +125,7 @@ export class ProtoWriter {
     return copy;
   }
 
-  /** Drops everything that was written, after an encoder has failed half way. */
+  /** Discards the partial output of a failed encoder. */
   reset(): void {
     this.#buffer = this.#own;
     this.#start = INITIAL_BYTES;
@@ -141,14 +143,14 @@ export class ProtoWriter {
     this.#start -= size;
     let at = this.#start;
     let rest = value;
-    // Bitwise operators would cut off what is above 31 bits.
+    // Bitwise operators would truncate values above 31 bits.
     for (; rest > 0x7fffffff; rest = Math.floor(rest / 0x80)) this.#buffer[at++] = (rest % 0x80) | 0x80;
     for (; rest >= 0x80; rest >>>= 7) this.#buffer[at++] = (rest & 0x7f) | 0x80;
     this.#buffer[at] = rest;
   }
 
   #bigVarint(value: bigint): void {
-    // The value is written in halves that fit a number: each step of a bigint would be garbage.
+    // Split the value into two numbers, because every bigint operation allocates.
     let low = Number(value & 0xffffffffn);
     let high = Number((value >> 32n) & 0xffffffffn);
     this.#reserve(MAX_VARINT_BYTES);

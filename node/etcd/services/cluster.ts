@@ -1,8 +1,7 @@
 /**
- * `etcdserverpb.Cluster`. etcd adds a member before that runs, so it has no incarnation yet and is added as one that
- * nobody has claimed: the member that then joins from that peer address takes its id, by an entry in the log. It begins
- * as a learner even where a voter was asked for, and becomes a voter when it has caught up (`quorate node --join` does
- * that by itself).
+ * `etcdserverpb.Cluster`. In etcd, a member is added before it starts, so it has no incarnation yet and is added as
+ * unclaimed. The member that later joins from that peer address claims the ID through a log entry. It starts as a
+ * learner even if a voter was requested, and `quorate node --join` promotes it once it has caught up.
  */
 import type { ShownMember, ShownMembership } from '../../server/member-status.ts';
 import { RequestError } from '../../server/request-error.ts';
@@ -74,7 +73,7 @@ export function clusterMethods(etcd: EtcdContext): Methods {
   };
 }
 
-/** @returns the id of the member that was added or changed */
+/** @returns the ID of the added or changed member */
 async function change(etcd: EtcdContext, wanted: MembershipChange, call: Call): Promise<number> {
   try {
     return (await etcd.memberOf(call).changeMembership(wanted, null, { timeoutMs: call.timeoutMs })).id;
@@ -108,8 +107,8 @@ function membersOf({ peerScheme }: EtcdContext, { members }: ShownMembership): M
 }
 
 /**
- * The one peer address in a list of URLs. A member has only one here, and it is no URL; the errors for anything beyond
- * scheme, host and port are etcd's.
+ * Converts a list of peer URLs to the single address that a Quorate member has. Anything beyond scheme, host and port
+ * is rejected with etcd's errors.
  */
 function peerAddressOf(urls: readonly string[]): string {
   const [url] = urls;

@@ -1,4 +1,4 @@
-/** `grpc.health.v1.Health`, for load balancers. It tells the same as `/health`. */
+/** `grpc.health.v1.Health`, for load balancers. Reports the same status as `/health`. */
 import type { EtcdContext } from '../context.ts';
 import type { Call } from '../grpc/call.ts';
 import { type Methods, type Send, serverStream, unary } from '../grpc/method.ts';
@@ -13,10 +13,10 @@ const response = reflected<HealthResponse>('grpc.health.v1.HealthCheckResponse')
 const SERVING = 1;
 const NOT_SERVING = 2;
 const SERVICE_UNKNOWN = 3;
-/** How often readiness is looked at for a watch: it changes even by the mere passing of time without a leader. */
+/** Watches poll readiness, because it can change without an event, as time passes without a leader. */
 const LOOK_EVERY_MS = 500;
 
-/** @param services the names that can be asked for: the health of each is that of the server */
+/** @param services the valid service names, which all report the server's health */
 export function healthMethods(etcd: EtcdContext, services: () => readonly string[]): Methods {
   const statusOf = (service: string): number => {
     if (service !== '' && !services().includes(service)) return SERVICE_UNKNOWN;

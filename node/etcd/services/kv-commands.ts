@@ -1,4 +1,4 @@
-/** Turns KV's requests into the store's commands, with the checks that etcd makes before it does anything. */
+/** Converts KV requests to store commands, with the same validation as etcd. */
 import type {
   Compact,
   Compare,
@@ -36,7 +36,7 @@ export function toRange(request: RangeRequest): Range {
     sort: sortOf(request),
     keysOnly: request.keysOnly,
     countOnly: request.countOnly,
-    // An upper bound below zero lets no key pass, which a lower bound above all revisions says.
+    // A negative upper bound matches no key. Express that as a lower bound above all revisions.
     minModRevision: request.maxModRevision < 0 ? Number.MAX_SAFE_INTEGER : atLeastZero(request.minModRevision),
     maxModRevision: atLeastZero(request.maxModRevision) || null,
     minCreateRevision: request.maxCreateRevision < 0 ? Number.MAX_SAFE_INTEGER : atLeastZero(request.minCreateRevision),
@@ -67,7 +67,7 @@ export function toCompact(revision: number): Compact {
   return { kind: 'Compact', revision: atLeastZero(revision) };
 }
 
-/** @param budget how many operations are left for this transaction and those nested in it */
+/** @param budget the number of operations left for this transaction, including nested ones */
 export function toTxn({ compare, success, failure }: TxnRequest, budget: number): Txn {
   const size = Math.max(compare.length, success.length, failure.length);
   if (size > budget) throw etcdError('tooManyOperations');
@@ -80,7 +80,7 @@ export function toTxn({ compare, success, failure }: TxnRequest, budget: number)
   };
 }
 
-/** Whether all reads of a transaction may be answered with what this member has. */
+/** Whether all operations of a transaction are serializable reads. */
 export function isSerializable({ success, failure }: TxnRequest): boolean {
   const allows = (operation: RequestOp): boolean => operation?.kind === 'Range' && operation.request.serializable;
   return success.every(allows) && failure.every(allows);
@@ -109,8 +109,8 @@ function toCompare(request: CompareRequest): Compare {
   const comparison = comparisons[request.result];
   const target = compareTargets[request.target];
   if (comparison === undefined || target === undefined) {
-    // For numbers that are not in the contract etcd decides so: an unknown comparison holds, except with a value that
-    // is not there, and an unknown target counts as equal.
+    // Match etcd for undefined enum values: an unknown comparison is true, except on the value of a missing key, and an
+    // unknown target compares as equal.
     if (comparison === undefined && target === 'Value') {
       return { ...keys, comparison: 'Greater', target: 'Version', number: 0 };
     }
@@ -127,16 +127,16 @@ function toCompare(request: CompareRequest): Compare {
     case 'Value':
       return { ...keys, comparison, target, value: request.value };
     case 'Lease':
-      // Nothing has a lease below 0, and commands have no room for one. Nothing has a version below 0 either, so that
-      // is compared instead.
+      // Commands cannot encode a negative lease. Neither leases nor versions are ever negative, so compare the version
+      // with -1 instead.
       if (request.lease < 0n) return { ...keys, ...compareWith(comparison, -1), target: 'Version' };
       return { ...keys, comparison, target, lease: request.lease };
   }
 }
 
 /**
- * A comparison with a number that may be below 0 or from 2^53 on. Nothing has such a number, so less and greater are
- * true for all keys or for none.
+ * Normalizes a comparison whose operand may be negative or at least 2^53. No key has such a value, so the result is the
+ * same for all keys.
  */
 function compareWith(comparison: Comparison, number: number): { comparison: Comparison; number: number } {
   if (Number.isSafeInteger(number) && number >= 0) return { comparison, number };
@@ -151,12 +151,12 @@ function keysOf({ key, rangeEnd }: { readonly key: Buffer; readonly rangeEnd: Bu
 function sortOf({ sortOrder, sortTarget }: RangeRequest): Range['sort'] {
   const target = sortTargets[sortTarget];
   if (target === undefined || ![NONE, ASCEND, DESCEND].includes(sortOrder)) throw etcdError('invalidSortOption');
-  // Keys come in their own order without sorting. For any other target no order means ascending.
+  // Keys are already in ascending order. For other targets, an unspecified order means ascending.
   if (target === 'Key' && sortOrder !== DESCEND) return null;
   return { target, descending: sortOrder === DESCEND };
 }
 
-/** The number, but from 0 to 2^53 - 1: the latter is beyond any revision, so it stays a revision of the future. */
+/** Clamps to the range 0 to 2^53 - 1. A clamped large value is still a future revision. */
 function atLeastZero(value: number): number {
   return Math.min(Math.max(value, 0), Number.MAX_SAFE_INTEGER);
 }

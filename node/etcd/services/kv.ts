@@ -71,8 +71,8 @@ async function range(etcd: EtcdContext, request: RangeRequest, call: Call): Prom
 }
 
 /**
- * Carries out a transaction. One that only reads needs no entry in the log: it asks the quorum, unless all of its reads
- * may be answered with what this member has.
+ * Executes a transaction. A read-only transaction needs no log entry: it is a linearizable read, unless all of its
+ * reads are serializable.
  */
 async function txn(etcd: EtcdContext, request: TxnRequest, call: Call): Promise<TxnResult> {
   const command = checked(etcd, toTxn(request, etcd.limits.maxTxnOperations));
@@ -92,12 +92,12 @@ function readOptions(call: Call, consistency: ReadOptions['consistency']): ReadO
 
 async function compact(etcd: EtcdContext, request: CompactionRequest, call: Call): Promise<Header> {
   const { revision } = await write(etcd, toCompact(request.revision), 'Compact', call);
-  // Erasing a large history takes its time: the call waits for it as long as the caller does.
+  // Physical compaction of a large history is slow, so wait until the client's deadline.
   if (request.physical) await untilAborted(etcd.memberOf(call).erased(), call);
   return etcd.header(revision);
 }
 
-/** Refuses an invalid command before it takes room in the log, where it would be refused, too. */
+/** Rejects an invalid command early. The store would reject it too, but only after it took up space in the log. */
 function checked<C extends Command>(etcd: EtcdContext, command: C): C {
   if (payloadBytes(command) > etcd.limits.maxRequestBytes) throw etcdError('requestTooLarge');
   const refusal = validate(command, etcd.limits.maxTxnOperations);

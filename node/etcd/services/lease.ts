@@ -37,7 +37,7 @@ export function leaseMethods(etcd: EtcdContext): Methods {
       if (ID < 0n) {
         throw refusal(etcd, call, new GrpcError(Code.InvalidArgument, 'etcdserver: a lease ID must not be negative'));
       }
-      // The member chooses an id where there is none, and raises the time to what an election could take.
+      // The member chooses an ID if none is given, and raises the TTL to outlast an election.
       const ttlSeconds = TTL < 1n ? 1 : Number(TTL);
       const lease = await write(etcd, { kind: 'LeaseGrant', id: ID, ttlSeconds }, 'Lease', call);
       return { header: headerMessage(etcd.header(lease.revision)), ID: lease.id, TTL: lease.ttlSeconds };
@@ -63,8 +63,8 @@ export function leaseMethods(etcd: EtcdContext): Methods {
 }
 
 /**
- * Returns the error if the caller is a user. To anybody else it says nothing of the lease, but that the caller is no
- * user.
+ * Returns the error for authenticated callers. Other callers get an authentication error and learn nothing about the
+ * lease.
  */
 function refusal(etcd: EtcdContext, call: Call, error: GrpcError): GrpcError {
   etcd.memberOf(call).assertUser();
@@ -72,8 +72,8 @@ function refusal(etcd: EtcdContext, call: Call, error: GrpcError): GrpcError {
 }
 
 async function keepAlive(etcd: EtcdContext, id: bigint, call: Call): Promise<KeepAliveResponse> {
-  // The header is made before the renewal: "alive" must not come with the revision at which the lease was ended after
-  // it.
+  // Build the header before the renewal, so that a successful response never carries a revision at which the lease had
+  // already ended.
   const header = etcd.header();
   let ttlSeconds = 0;
   try {
@@ -102,7 +102,7 @@ async function timeToLive(etcd: EtcdContext, id: bigint, withKeys: boolean, call
   }
 }
 
-/** Whether the lease is gone, which its holder is told by an answer and not by an error. */
+/** Whether the lease no longer exists. This is reported in the response instead of as an error. */
 function isGone(error: unknown): boolean {
   return error instanceof RequestError && error.code === 'lease_not_found';
 }

@@ -1,4 +1,4 @@
-/** `KV.RangeStream`: a range in parts, all of one revision, so that neither side has to hold it whole. */
+/** `KV.RangeStream`: streams a range in parts at one revision, so that neither side holds all of it in memory. */
 import { rangeAfter } from '../../store/key-range.ts';
 import type { Range, RangeResult } from '../../store/types.ts';
 import type { EtcdContext } from '../context.ts';
@@ -69,10 +69,7 @@ function lowerLimit(keys: number, limit: number | null): number {
   return limit === null ? keys : Math.min(keys, limit);
 }
 
-/**
- * How many keys the next part asks for: twice as many while that fits into a request's size, half as many when it did
- * not.
- */
+/** The key limit for the next part: doubled while parts fit the request size limit, and halved when they exceed it. */
 function nextPartKeys(keys: number, { items }: RangeResult, maxBytes: number): number {
   let bytes = 0;
   for (const { key, value } of items) bytes += key.length + value.length;

@@ -1,7 +1,4 @@
-/**
- * The one way in which every service changes something: it checks limits, proposes the command, and words refusals as
- * etcd does.
- */
+/** The write path of all services: checks limits, proposes the command, and maps rejections to etcd's errors. */
 import type { Command, Failed, Result } from '../../store/types.ts';
 import type { EtcdContext } from '../context.ts';
 import { errorOfCode } from '../errors.ts';
@@ -11,8 +8,8 @@ type Kind = Exclude<Result, Failed>['kind'];
 type ResultOf<K extends Kind> = Extract<Result, { readonly kind: K }>;
 
 /**
- * @param kind the kind of result that this command has
- * @throws GrpcError where nothing was changed, RequestError
+ * @param kind the command's expected result kind
+ * @throws GrpcError if the command was rejected without effect; RequestError
  */
 export async function write<K extends Kind>(
   etcd: EtcdContext,

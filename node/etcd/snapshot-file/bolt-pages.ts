@@ -1,14 +1,16 @@
 /**
- * How bbolt lays out its file, in which etcd keeps everything (go.etcd.io/bbolt, `internal/common`). Numbers are little-endian:
+ * The file layout of bbolt, etcd's storage engine (go.etcd.io/bbolt, `internal/common`). Each field is listed with its byte
+ * offset. Integers are little-endian:
  *
- *   page            0 its number u64 · 8 kind u16 · 10 count of elements u16 · 12 further pages that it takes u32 · 16 elements
- *   branch element  0 offset of the key from this element u32 · 4 its size u32 · 8 number of the page below u64
- *   leaf element    0 whether it is a bucket u32 · 4 offset of the key u32 · 8 its size u32 · 12 size of the value, which follows it, u32
- *   meta            16 magic u32 · 20 version u32 · 24 page size u32 · 32 root page u64 · 48 page of the free list u64 ·
- *                   56 pages in use u64 · 64 transaction u64 · 72 FNV-1a 64 of the 56 bytes before
- *   bucket          the value of a leaf element: 0 root page u64 · 8 sequence u64; without a root page the page itself follows
+ *   page            0 page ID u64 · 8 kind u16 · 10 element count u16 · 12 overflow pages u32 · 16 elements
+ *   branch element  0 key offset from this element u32 · 4 key size u32 · 8 child page ID u64
+ *   leaf element    0 bucket flag u32 · 4 key offset u32 · 8 key size u32 · 12 value size u32 (the value follows the key)
+ *   meta            16 magic u32 · 20 version u32 · 24 page size u32 · 32 root page u64 · 48 freelist page u64 ·
+ *                   56 pages in use u64 · 64 transaction u64 · 72 FNV-1a 64 of the preceding 56 bytes
+ *   bucket          the value of a leaf element: 0 root page u64 · 8 sequence u64; an inline page follows if the root is 0
  *
- * Pages 0 and 1 are metas, of which that of the later transaction counts. A snapshot of etcd ends with the SHA-256 of all pages.
+ * Pages 0 and 1 are meta pages, and the one with the later transaction applies. An etcd snapshot ends with the SHA-256 of
+ * all pages.
  */
 
 export const BRANCH = 1;
@@ -18,7 +20,7 @@ export const FREE_LIST = 16;
 
 export const PAGE_HEAD_BYTES = 16;
 export const ELEMENT_BYTES = 16;
-/** Where a meta begins in its page, where its checksum lies, and where it ends. */
+/** Offsets in a meta page: start, checksum and end. */
 export const META_START = 16;
 export const META_CHECKSUM = 72;
 export const META_END = 80;

@@ -1,6 +1,6 @@
 /**
- * Reads a bbolt file that nobody writes, bucket by bucket and page by page. The caller has checked the file's hash: what is
- * checked here keeps a file that was made up from leading the reader out of the file, or in a circle.
+ * Reads a read-only bbolt file by bucket and page. The caller has verified the file's hash. The checks here keep a
+ * crafted file from causing out-of-bounds reads or cycles.
  */
 import type { DiskFile } from '../../storage/disk.ts';
 import { SnapshotDamaged } from '../../storage/errors.ts';
@@ -16,7 +16,7 @@ import {
   VERSION,
 } from './bolt-pages.ts';
 
-/** What one of the first two pages says of the whole file. */
+/** The contents of a meta page, one of the first two pages. */
 export type BoltMeta = {
   readonly pageBytes: number;
   readonly pageCount: number;
@@ -25,14 +25,13 @@ export type BoltMeta = {
 };
 
 /**
- * How many pages are read at once where those of a tree lie beside each other, as they mostly do: a read costs more than what it
- * brings.
+ * How many adjacent pages are read at once. A tree's pages are usually adjacent, and the per-read overhead dominates.
  */
 const RUN_PAGES = 64;
-/** No tree of 2^64 entries is as deep. */
+/** Deeper than any tree of 2^64 entries. */
 const MAX_DEPTH = 32;
 
-/** What the file says of its latest state; null where it is no bbolt file. */
+/** Reads the latest meta page. Returns null if the file is not a bbolt file. */
 export async function readMeta(file: DiskFile): Promise<BoltMeta | null> {
   const first = decodeMeta(await file.read(0, META_END));
   if (first === null) return null;
@@ -61,7 +60,7 @@ export class BoltReader {
   }
 
   /**
-   * The entries of a bucket in order of key, a page after the other; none where there is no such bucket.
+   * Yields a bucket's entries in key order, one page at a time. Yields nothing if the bucket does not exist.
    *
    * @throws SnapshotDamaged
    */
@@ -100,7 +99,7 @@ export class BoltReader {
     return this.#whole(number, await this.#read(number, 1));
   }
 
-  /** @param start what was read from the beginning of the page on, which may take several */
+  /** @param start the bytes already read from the start of the page, which may have overflow pages */
   async #whole(number: number, start: Buffer): Promise<Buffer> {
     if (Number(start.readBigUInt64LE(0)) !== number) throw damaged(`another page is in place of page ${number}`);
     const pages = 1 + start.readUInt32LE(12);
@@ -115,7 +114,7 @@ export class BoltReader {
   }
 }
 
-/** Cuts a list of pages where the next one does not follow soon. A gap is mostly the rest of a page that takes several. */
+/** Splits page numbers into nearly contiguous runs. Small gaps are usually overflow pages. */
 function* runsOf(numbers: readonly number[]): Iterable<readonly number[]> {
   let run: number[] = [];
   for (const number of numbers) {
@@ -129,7 +128,7 @@ function* runsOf(numbers: readonly number[]): Iterable<readonly number[]> {
   if (run.length > 0) yield run;
 }
 
-/** Where the elements of a page begin. */
+/** The offsets of a page's elements. */
 function elementsOf(page: Buffer): number[] {
   const count = page.readUInt16LE(10);
   if (PAGE_HEAD_BYTES + count * ELEMENT_BYTES > page.length) throw damaged('a page has more elements than room');

@@ -1,10 +1,10 @@
 /**
- * Writes a bbolt file from its first byte to its last, as a stream needs it. The second page names the last ones, so all buckets are
- * read twice: once to see how many pages there will be, and once to send them. Nothing is held but one page of each level.
+ * Writes a bbolt file sequentially, so that it can be streamed. The second meta page refers to the last pages, so the
+ * buckets are read twice: once to count pages and once to send them. Only one page per tree level is held in memory.
  *
- * Counting takes minutes where there is much, and clients and proxies give up on an answer of which nothing comes. So the first page is
- * sent meanwhile: it is the meta of an earlier state, without anything in it, as each file of bbolt begins. Behind the meta it is empty,
- * and goes out byte by byte.
+ * Counting can take minutes, and clients and proxies time out on an idle response. So the first page is sent during the
+ * count. It is the meta page of an earlier, empty state, as in every new bbolt file, and its padding is sent one byte
+ * at a time.
  */
 import {
   BRANCH,
@@ -21,31 +21,31 @@ import {
   VERSION,
 } from './bolt-pages.ts';
 
-/** Buckets come in order of name. */
+/** Buckets must be sorted by name. */
 export type Bucket = {
   readonly name: string;
-  /** All entries in order of key, the same each time. */
+  /** All entries in key order. Must yield the same entries on every call. */
   readonly entries: () => AsyncIterable<readonly Entry[]>;
 };
 
 const PAGE_BYTES = 4096;
-/** The two metas, and the list of free pages, of which there are none. */
+/** Follows the two meta pages and the empty freelist. */
 const FIRST_PAGE = 3;
 const FREE_LIST_PAGE = 2;
-/** bbolt keeps the meta of an even transaction in the first page, that of an odd one in the second, and goes by the later one. */
+/** bbolt stores the meta of even transactions in page 0 and of odd ones in page 1, and uses the later one. */
 const EARLIER_STATE: State = { transaction: 2n, rootPage: FIRST_PAGE, pageCount: FIRST_PAGE + 1 };
 const TRANSACTION = 3n;
-/** Pages are handed out together, because each piece costs whoever sends it. */
+/** Pages are batched into chunks, because each chunk has a fixed cost to send. */
 const PIECE_BYTES = 256 * 1024;
-/** How many pieces are counted for each byte that is sent meanwhile: some a second, and enough for 60 GB. */
+/** Chunks counted per padding byte sent. This yields a few bytes per second and lasts for 60 GB. */
 const PIECES_A_BYTE = 64;
 const MIN_BRANCH_CHILDREN = 2;
 const IS_BUCKET = 1;
 const NOTHING = Buffer.alloc(0);
 
 /**
- * @param buckets of which the first one is empty: it is also what the earlier state has
- * @returns pieces, most of them empty as long as pages are counted, so that whoever has left need not be waited for
+ * @param buckets the first bucket must be empty, because its page also serves as the root of the earlier state
+ * @returns chunks, mostly empty during the count, which let the caller stop early if the client has disconnected
  */
 export async function* boltFile(buckets: readonly Bucket[]): AsyncGenerator<Buffer, void, undefined> {
   const first = metaPage(0, EARLIER_STATE);
@@ -64,7 +64,7 @@ export async function* boltFile(buckets: readonly Bucket[]): AsyncGenerator<Buff
   yield* treesOf(buckets);
 }
 
-/** Where a state begins, and how many pages there are with it. */
+/** The root page and page count of a database state. */
 type Extent = { readonly rootPage: number; readonly pageCount: number };
 type State = Extent & { readonly transaction: bigint };
 
@@ -92,7 +92,7 @@ class Pages {
   bytes = 0;
   #written: Buffer[] = [];
 
-  /** @returns the number of the page */
+  /** @returns the page number */
   write(kind: number, elements: readonly Element[]): number {
     const number = this.count;
     const page = pageOf(kind, number, elements);
@@ -110,15 +110,15 @@ class Pages {
   }
 }
 
-/** An element of a page: of a leaf an entry, of a branch the first key of the page `below`. */
+/** A page element: an entry in a leaf, or the first key of the child page `below` in a branch. */
 type Element = Entry & { readonly flags: number; readonly below: number };
 type Level = { elements: Element[]; bytes: number };
 
-/** Makes a tree of entries that come in order: each level has one page that is being filled. */
+/** Bulk-loads a B+tree from sorted entries, with one open page per level. */
 class Tree {
   readonly #pages: Pages;
   readonly #flags: number;
-  /** From the leaves up. */
+  /** Leaves first. */
   readonly #levels: Level[] = [{ elements: [], bytes: PAGE_HEAD_BYTES }];
 
   constructor(pages: Pages, flags: number = 0) {
@@ -130,7 +130,7 @@ class Tree {
     this.#add(0, { ...entry, flags: this.#flags, below: 0 });
   }
 
-  /** Writes what is left, and returns the number of the root page. */
+  /** Flushes the open pages and returns the root's page number. */
   end(): number {
     for (let level = 0; level < this.#levels.length - 1; level += 1) this.#close(level);
     return this.#write(this.#levels.length - 1);

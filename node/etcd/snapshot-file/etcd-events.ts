@@ -1,4 +1,7 @@
-/** Events as etcd keeps them, in its bucket `key`: revision u64, `_`, position within it u64 and, after a delete, `t` -> `mvccpb.KeyValue`. */
+/**
+ * Codec for events in etcd's `key` bucket. The key is the revision (u64), `_`, the sub-revision (u64) and, for a
+ * delete, `t`. The value is a `mvccpb.KeyValue`.
+ */
 import { SnapshotDamaged } from '../../storage/errors.ts';
 import type { StoredEvent } from '../../store/rows/row-values.ts';
 import { writeKeyValue } from '../proto/key-value-codec.ts';
@@ -11,10 +14,10 @@ const POSITION_BYTES = 17;
 const AFTER_DELETE = Buffer.from('t');
 const EMPTY = Buffer.alloc(0);
 
-/** etcd grants leases with negative ids, too. Here none can be: in an event such an id is one above `LAST_LEASE`. */
+/** Unlike Quorate, etcd allows negative lease IDs. In an event, they decode to values above `LAST_LEASE`. */
 export type EtcdEvent = Pick<StoredEvent, 'kind' | 'item' | 'sub'>;
 
-/** The highest id that a lease may have. */
+/** The highest valid lease ID. */
 export const LAST_LEASE: bigint = 2n ** 63n - 1n;
 
 /** @throws MalformedMessage, SnapshotDamaged */

@@ -1,11 +1,11 @@
-/** Who a cluster is that begins with an etcd, and where it stands. */
+/** Derives the identity and revision of a cluster that is bootstrapped from an etcd snapshot. */
 import type { SnapshotHeader } from '../../storage/types.ts';
 import { FROM_ETCD_FORMAT } from '../../store/formats.ts';
 import type { BoltReader } from './bolt-reader.ts';
 import { decodeNumber } from './etcd-number.ts';
 import type { EtcdSnapshot } from './etcd-snapshot.ts';
 
-/** @param lastRevision that of etcd's last event, 0 where it has none */
+/** @param lastRevision the revision of etcd's last event, or 0 if it has none */
 export async function readHeader(
   { buckets, sha256 }: EtcdSnapshot,
   lastRevision: number,
@@ -17,13 +17,15 @@ export async function readHeader(
     membership: { configIndex: 1, lastMemberId: 0, members: [], voters: [], leaving: null },
     index: 1,
     term: 1,
-    // What was there at the end may all be compacted.
+    // The last events may all have been compacted.
     revision: Math.max(1, lastRevision, compactedRevision),
   };
   return { header, compactedRevision };
 }
 
-/** Where a compaction was under way, etcd ends it when it starts again, and so does a member. */
+/**
+ * Reads the compacted revision. An unfinished compaction counts, because a member, like etcd, completes it at startup.
+ */
 export async function readCompacted(buckets: BoltReader): Promise<number> {
   let compacted = 0;
   for await (const page of buckets.bucket('meta')) {

@@ -1,4 +1,4 @@
-/** Leases as etcd keeps them, in its bucket `lease`: id u64 -> `leasepb.Lease`. */
+/** Codec for etcd's `lease` bucket: ID (u64) -> `leasepb.Lease`. */
 import type { Lease } from '../../store/types.ts';
 import { ProtoReader } from '../proto/reader.ts';
 import type { ProtoWriter } from '../proto/writer.ts';
@@ -15,7 +15,7 @@ export function decodeEtcdLease({ value }: Entry): Lease {
     else if (tag === 16) ttlSeconds = reader.integer();
     else reader.skip(tag);
   }
-  // What was left of its time counts for nothing: a new cluster gives each lease all of it.
+  // Ignore the remaining TTL. A new cluster gives every lease its full TTL.
   return { id, ttlSeconds, remainingSeconds: ttlSeconds, epoch: 1 };
 }
 

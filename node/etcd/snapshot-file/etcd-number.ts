@@ -1,4 +1,4 @@
-/** Numbers as etcd keeps them outside its messages: u64, the highest byte first, so that bytes are in the order of numbers. */
+/** Encodes numbers as etcd does outside protobuf: big-endian u64, so that byte order matches numeric order. */
 
 export function encodeNumber(number: number | bigint): Buffer {
   const bytes = Buffer.alloc(8);
@@ -6,7 +6,7 @@ export function encodeNumber(number: number | bigint): Buffer {
   return bytes;
 }
 
-/** The number that these bytes begin with. */
+/** Decodes the first eight bytes. */
 export function decodeNumber(bytes: Buffer): number {
   return Number(bytes.readBigUInt64BE(0));
 }

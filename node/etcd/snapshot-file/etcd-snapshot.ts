@@ -1,4 +1,6 @@
-/** A file that `etcdctl snapshot save` has made, known by its first bytes and proved by the SHA-256 at its end. */
+/**
+ * Opens a file created by `etcdctl snapshot save`, detected by its first bytes and verified by its trailing SHA-256.
+ */
 import { createHash } from 'node:crypto';
 import type { DiskFile } from '../../storage/disk.ts';
 import { SnapshotDamaged } from '../../storage/errors.ts';
@@ -11,19 +13,19 @@ const READ_BYTES = 1 << 20;
 
 export type EtcdSnapshot = {
   readonly buckets: BoltReader;
-  /** Of all that etcd had. */
+  /** The hash of the whole database. */
   readonly sha256: Buffer;
 };
 
-/** Whether the file is etcd's: a snapshot, or a copy of its database, whole or not. */
+/** Whether the file is an etcd snapshot or a copy of an etcd database, even an incomplete one. */
 export async function isOfEtcd(path: string): Promise<boolean> {
   return withFile(path, async (file) => (await readMeta(file)) !== null);
 }
 
 /**
- * Checks the whole file, and calls `use` with what is in it.
+ * Verifies the whole file, then calls `use` with its contents.
  *
- * @throws SnapshotDamaged where it is not exactly what etcd has sent
+ * @throws SnapshotDamaged if the file differs from what etcd sent
  */
 export function withEtcdSnapshot<T>(path: string, use: (snapshot: EtcdSnapshot) => Promise<T>): Promise<T> {
   return withFile(path, async (file) => {

@@ -1,4 +1,4 @@
-/** Says what a snapshot of etcd holds, by a walk over it: nothing is made of it, so neither room nor a writable folder is needed. */
+/** Summarizes an etcd snapshot with a read-only scan, which needs no free space or writable directory. */
 import { stat } from 'node:fs/promises';
 import type { SnapshotSummary } from '../../storage/snapshot-chain.ts';
 import { decodeEtcdEvent } from './etcd-events.ts';
@@ -8,9 +8,9 @@ import { withEtcdSnapshot } from './etcd-snapshot.ts';
 import { readUsers } from './etcd-users.ts';
 
 /**
- * Reads all that a restore would read, so that it refuses what that would.
+ * Reads everything that a restore reads, so that it rejects the same files.
  *
- * @returns as rows the events and leases, as hash the SHA-256 that the file ends with
+ * @returns a summary whose rows are the events and leases, and whose hash is the file's trailing SHA-256
  * @throws SnapshotDamaged
  */
 export function summarizeEtcdSnapshot(path: string): Promise<SnapshotSummary> {

@@ -1,4 +1,4 @@
-/** Users and roles as etcd keeps them, in the buckets `auth`, `authUsers` and `authRoles`. */
+/** Codec for users and roles in etcd's `auth`, `authUsers` and `authRoles` buckets. */
 import { createHmac } from 'node:crypto';
 import { type AuthState, byName, type Role, type User } from '../../store/auth/state.ts';
 import { tokenKeyFrom } from '../../store/auth/token-key.ts';
@@ -30,7 +30,8 @@ export async function readUsers({ buckets, sha256 }: EtcdSnapshot): Promise<Auth
   return {
     isEnabled: settingOf('authEnabled')?.[0] === 1,
     revision,
-    // All founders must come to the same key, and nobody else to any: it is made of all that the etcd held.
+    // Derive the key from the whole snapshot, so that all initial members compute the same key and nobody without the
+    // snapshot can.
     tokenKey: tokenKeyFrom(createHmac('sha256', sha256).update('signs tokens').digest()),
     users: users.sort(byName),
     roles: roles.sort(byName),
@@ -49,7 +50,7 @@ function roleOf(message: Buffer): Role {
   return { name: name.toString(), permissions };
 }
 
-/** What the bucket `auth` holds. */
+/** The entries of the `auth` bucket. */
 export function settingEntries({ isEnabled, revision }: AuthState): Entry[] {
   return [
     { key: Buffer.from('authEnabled'), value: Buffer.from([isEnabled ? 1 : 0]) },
@@ -69,7 +70,7 @@ export function userEntries({ users }: AuthState): Entry[] {
 export function roleEntries({ roles }: AuthState): Entry[] {
   return entriesByName(roles, roleCodec, ({ name, permissions }) => ({
     name: Buffer.from(name),
-    // etcd looks a permission up by halves.
+    // etcd finds permissions by binary search.
     keyPermission: permissions
       .map(permissionMessage)
       .sort((a, b) => Buffer.compare(a.key, b.key) || Buffer.compare(a.range_end, b.range_end)),
@@ -77,8 +78,8 @@ export function roleEntries({ roles }: AuthState): Entry[] {
 }
 
 /**
- * The hash of bcrypt, which lies behind that of scrypt (../services/auth/password.ts). A password that was set before there were two keeps
- * its only one: etcd knows nobody by it, and who comes back from there is known again.
+ * Returns the bcrypt hash, which follows the scrypt hash (../services/auth/password.ts). An older password with only an
+ * scrypt hash is exported unchanged: etcd cannot verify it, but it works again after a migration back to Quorate.
  */
 function hashForEtcd(passwordHash: string): string {
   const at = passwordHash.indexOf('$$');

@@ -1,7 +1,7 @@
 /**
- * Turns etcd's history into rows of the store. These name what each event replaced, which etcd finds in an index in memory: here
- * the newest versions are kept on disk, so that memory does not grow with them. Rows of history stay without their values, which
- * are most of an etcd, and are written once, with the snapshot.
+ * Converts etcd's history to store rows. Each row refers to the version that it replaced. etcd keeps that index in
+ * memory, but here the latest versions are kept on disk to bound memory. History rows omit their values, which are most
+ * of the data and are written only once, into the snapshot.
  */
 import type { Engine, EngineOperation } from '../../store/engine.ts';
 import { isIndexed } from '../../store/rows/indexed-events.ts';
@@ -37,13 +37,13 @@ export class EventLoader {
   lastRevision = 0;
   largestValueBytes = 0;
 
-  /** @param format of the cluster that begins with these rows */
+  /** @param format the data format of the new cluster */
   constructor(engine: Engine, format: number) {
     this.#engine = engine;
     this.#format = format;
   }
 
-  /** Takes the next events, in order. */
+  /** Loads the next events, which must be in order. */
   async load(events: readonly EtcdEvent[]): Promise<void> {
     const newest = await this.#newestOf(events);
     const operations: EngineOperation[] = [];
@@ -54,9 +54,10 @@ export class EventLoader {
       const event: StoredEvent = { kind, item, sub, previous };
       operations.push(putHistory(event));
       this.lastRevision = item.modRevision;
-      // `etcdutl snapshot restore --bump-revision` leaves an event without a key, which only says how far revisions have come.
+      // `etcdutl snapshot restore --bump-revision` writes an event without a key, which only advances the revision.
       if (item.key.length === 0) continue;
-      // The version before may be compacted: no read goes back beyond such a put, but watches look for each delete.
+      // The previous version may have been compacted. Reads never go back past such a put, but watches look up every
+      // delete.
       if ((replaced !== null || kind === 'Delete') && isIndexed(event, this.#format)) {
         const key = indexKey(item.key, item.modRevision);
         operations.push({ kind: 'Put', key, value: encodeIndex(event, replaced) });
@@ -77,9 +78,9 @@ export class EventLoader {
   }
 
   /**
-   * To be called after the last event, when leases have their rows: takes keys from leases that are gone, or cannot be here.
+   * Detaches keys from missing or invalid leases. Call this after all events and leases are loaded.
    *
-   * @returns how many keys there were
+   * @returns the number of keys detached
    */
   async detachFromGoneLeases(): Promise<number> {
     let keyCount = 0;
@@ -100,19 +101,19 @@ export class EventLoader {
     const events = await this.#engine.getMany(versions.map(({ modRevision, sub }) => historyKey(modRevision, sub)));
     const operations = versions.flatMap((version, n): EngineOperation[] => {
       const event = decodeEvent({ revision: version.modRevision, sub: version.sub }, events[n]!);
-      // Of a large value such a row has the size alone.
+      // For a large value, this row stores only the size.
       const value = version.value ?? Buffer.alloc(version.valueBytes);
       return [
         { kind: 'Delete', key: attachments[n]! },
         { kind: 'Put', key: currentKey(version.key), value: encodeCurrent({ ...version, value }) },
-        // Members compare what they have by either row.
+        // Update the history row too, because members use both rows to compare their data.
         putHistory({ ...event, item: { ...event.item, lease: 0n } }),
       ];
     });
     await this.#engine.write(operations);
   }
 
-  /** The newest version of each key that these events change, by its text; null where there is none. */
+  /** The latest version of each key that these events change, by Latin-1 key. Null if the key has none. */
   async #newestOf(events: readonly EtcdEvent[]): Promise<Map<string, Version | null>> {
     const keys = new Map(events.map(({ item: { key } }) => [key.toString('latin1'), key]));
     const rows = await this.#engine.getMany([...keys.values()].map(currentKey));
@@ -120,10 +121,10 @@ export class EventLoader {
   }
 }
 
-/** The row of an event without its value, which is what such a row ends with. */
+/** Writes an event's history row without the value, which is the last field of the row. */
 function putHistory(event: StoredEvent): EngineOperation {
   const { item, sub } = event;
-  // Whoever reads history must not meet a lease that cannot be. The newest version keeps it until `detachFromGoneLeases`.
+  // History must not contain invalid lease IDs. The latest version keeps its ID until `detachFromGoneLeases`.
   const lease = item.lease > LAST_LEASE ? 0n : item.lease;
   const value = encodeEvent({ ...event, item: { ...item, lease, value: EMPTY } });
   return { kind: 'Put', key: historyKey(item.modRevision, sub), value };

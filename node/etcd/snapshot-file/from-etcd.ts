@@ -1,10 +1,10 @@
 /**
- * Makes a snapshot of ours from one of etcd's: the same keys with their revisions, versions and history, leases, users and roles.
- * The same file always gives the same bytes, because founders compare what they begin with.
+ * Converts an etcd snapshot to a Quorate snapshot, preserving keys, revisions, versions, history, leases, users and
+ * roles. The output is deterministic, because the initial members compare their starting state.
  *
- * It takes two walks through etcd's history, which is in the order in which ours is. The first one makes all rows but for the
- * values, in a store beside the file; the second one puts these in while the snapshot is written. So memory grows neither with keys
- * nor with values, and the disk holds values once more, not twice.
+ * The conversion scans etcd's history twice, which has the same order as Quorate's. The first scan builds all rows
+ * without values in a temporary store. The second fills in the values while writing the snapshot. Memory use is
+ * therefore constant, and the disk holds only one extra copy of the values.
  */
 import { createWriteStream } from 'node:fs';
 import { mkdir, rm } from 'node:fs/promises';
@@ -34,21 +34,21 @@ export type MovedIn = {
   readonly keyCount: number;
   readonly leaseCount: number;
   readonly userCount: number;
-  /** Keys whose lease was gone, or had a negative id: they are kept, without one. */
+  /** The number of keys whose lease was missing or had a negative ID. They are kept without a lease. */
   readonly keysOfGoneLeases: number;
   readonly largestValueBytes: number;
 };
 
 export type MoveOptions = {
-  /** Whether the new cluster goes on with etcd's revisions: right where that etcd has ended. */
+  /** Whether the new cluster continues from etcd's last revision, without a revision bump. */
   readonly goesOn: boolean;
-  /** Does not exist; is gone afterwards. */
+  /** Must not exist. It is removed afterward. */
   readonly scratchDirectory: string;
-  /** Breaks it off: a large etcd takes minutes. */
+  /** Cancels the conversion, which can take minutes for a large snapshot. */
   readonly signal?: AbortSignal;
 };
 
-/** The format of the cluster that begins with these rows, which is the one that they are written in. */
+/** The data format of the converted rows and of the new cluster. */
 const CLUSTER_FORMAT = SPARSE_INDEX_FORMAT;
 const BATCH_EVENTS = 1000;
 const BATCH_BYTES = 4 << 20;
@@ -56,12 +56,12 @@ const PAGE = { pageRows: 1000, hasSmallValues: true };
 
 const FIRST_ROW = Buffer.alloc(0);
 const FIRST_EVENT = historyKey(0, 0);
-/** No row begins with it. */
+/** Sorts after every row key. */
 const END = Buffer.from([0xff]);
 
 /**
- * @param from what `etcdctl snapshot save` has made
- * @param to does not exist; it is no good unless this resolves
+ * @param from a file created by `etcdctl snapshot save`
+ * @param to must not exist; valid only if the conversion succeeds
  * @throws SnapshotDamaged
  */
 export function convertEtcdSnapshot(from: string, to: string, options: MoveOptions): Promise<MovedIn> {
@@ -76,7 +76,7 @@ export function convertEtcdSnapshot(from: string, to: string, options: MoveOptio
   );
 }
 
-/** Nobody else may look into the folder: it has keys and the hashes of passwords, and mostly lies where all may read. */
+/** The directory is private, because it holds keys and password hashes and its parent is often world-readable. */
 async function inScratchEngine<T>(directory: string, use: (engine: Engine) => Promise<T>): Promise<T> {
   await mkdir(directory, { mode: 0o700 });
   try {
@@ -91,7 +91,7 @@ async function inScratchEngine<T>(directory: string, use: (engine: Engine) => Pr
   }
 }
 
-/** Makes all rows but for the values of history. */
+/** Builds all rows, without the values in history rows. */
 async function loadState(
   snapshot: EtcdSnapshot,
   engine: Engine,
@@ -140,7 +140,7 @@ async function* batchesOf(pages: AsyncIterable<readonly Entry[]>): AsyncGenerato
 async function loadLeases(buckets: BoltReader, engine: Engine): Promise<number> {
   let leaseCount = 0;
   for await (const page of buckets.bucket('lease')) {
-    // etcd grants leases with negative ids, too. Here they cannot be, nor be named.
+    // Skip leases with negative IDs, which etcd allows and Quorate cannot represent.
     const leases = page.map(decodeEtcdLease).filter(({ id }) => id > 0n);
     await engine.write(leases.map((lease) => ({ kind: 'Put', key: leaseKey(lease.id), value: encodeLease(lease) })));
     leaseCount += leases.length;
@@ -148,7 +148,7 @@ async function loadLeases(buckets: BoltReader, engine: Engine): Promise<number> 
   return leaseCount;
 }
 
-/** All rows in order of key: those of history get their values from etcd's, of which there is one for each. */
+/** Yields all rows in key order. Each history row gets its value from the corresponding etcd event. */
 async function* rowsWithValues(engine: EngineReader, buckets: BoltReader): AsyncGenerator<readonly Row[]> {
   yield* engine.pages({ from: FIRST_ROW, to: FIRST_EVENT }, PAGE);
   const events = buckets.bucket('key');
@@ -158,7 +158,7 @@ async function* rowsWithValues(engine: EngineReader, buckets: BoltReader): Async
     let whole: Row[] = [];
     for (const { key, value } of rows) {
       while (next === page.length) {
-        // Not more than the values of a page are held at once.
+        // Hold at most one page of values at a time.
         yield whole;
         whole = [];
         const step = await events.next();

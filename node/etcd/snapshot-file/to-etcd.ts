@@ -1,6 +1,6 @@
 /**
- * What an etcd would have sent as its snapshot: the same keys with their revisions and history, leases, users and roles. `etcdutl`
- * restores it, and so does `quorate snapshot restore`.
+ * Exports the store as an etcd snapshot, with keys, revisions, history, leases, users and roles. Both `etcdutl` and
+ * `quorate snapshot restore` can restore it.
  */
 import { createHash } from 'node:crypto';
 import type { EngineReader } from '../../store/engine.ts';
@@ -15,16 +15,16 @@ import { encodeEtcdLease } from './etcd-leases.ts';
 import { encodeNumber } from './etcd-number.ts';
 import { roleEntries, settingEntries, userEntries } from './etcd-users.ts';
 
-/** As large as a slice of history that members read for watches. */
+/** The same batch size that members use to read history for watches. */
 const PAGE = { pageRows: 1000, pageBytes: 1 << 20 };
 
-/** An etcd without any event has it, too. */
+/** The revision of an empty etcd. */
 const INITIAL_REVISION = 1;
 
 /**
- * The file in pieces, of which the first ones may be empty.
+ * Yields the file in chunks. The first chunks may be empty.
  *
- * @param rows of a store, which do not change meanwhile
+ * @param rows an immutable view of the store
  */
 export async function* etcdSnapshotOf(rows: EngineReader): AsyncGenerator<Buffer, void, undefined> {
   const hash = createHash('sha256');
@@ -49,7 +49,7 @@ async function bucketsOf(rows: EngineReader): Promise<readonly Bucket[]> {
     bucketOf('members_removed', []),
     bucketOf('meta', [
       { key: Buffer.from('consistent_index'), value: encodeNumber(applied.index) },
-      // What is left of the history before it, etcd clears away when it starts.
+      // At startup, etcd removes any remaining history before this revision.
       { key: Buffer.from('scheduledCompactRev'), value: encodePosition(applied.compactedRevision, 0) },
       { key: Buffer.from('term'), value: encodeNumber(applied.term) },
     ]),
@@ -63,8 +63,8 @@ async function* eventEntries(rows: EngineReader, revision: number): AsyncGenerat
     yield page.map(({ key, value }) => encodeEtcdEvent(writer, decodeEvent(positionOfHistory(key), value)));
     last = positionOfHistory(page.at(-1)!.key).revision;
   }
-  // A restored cluster has raised its revision. An etcd that goes on after its last event alone, as earlier ones do, would give
-  // revisions again: so it gets the empty event that `etcdutl snapshot restore --bump-revision` writes.
+  // A restore bumps the revision past the last event. Older etcd versions resume from the last event and would reuse
+  // revisions, so add the empty event that `etcdutl snapshot restore --bump-revision` writes.
   if (last < revision) yield [{ key: encodePosition(revision, 0), value: Buffer.alloc(0) }];
 }
 

@@ -1,4 +1,4 @@
-/** Starts a member whose cluster has users, and makes calls as root. */
+/** Starts a member with authentication enabled, and makes calls as root. */
 import type { TestContext } from 'node:test';
 import type { TestApiOptions } from '../../api/testing/start-test-api.ts';
 import { SimpleTokens, type Tokens } from '../../server/auth/user-tokens.ts';
@@ -6,9 +6,9 @@ import type { Message, Outcome } from './grpc-client.ts';
 import { startTestEtcd, type TestEtcd } from './start-test-etcd.ts';
 
 export type TestAuth = TestEtcd & {
-  /** Makes a call of `etcdserverpb.Auth` as root. */
+  /** Calls an `etcdserverpb.Auth` method as root. */
   asRoot(method: string, requestType: string, request: Message): Promise<Message>;
-  /** Makes a call of any service of `etcdserverpb` as root, such as `KV/Put`. */
+  /** Calls any `etcdserverpb` method as root, such as `KV/Put`. */
   asRootOf(path: string, requestType: string, request: Message): Promise<Message>;
   as(token: string, path: string, requestType: string, request: Message): Promise<Outcome>;
   tokenOf(name: string, password: string): Promise<string>;
@@ -18,7 +18,7 @@ export function bearer(token: string): { authorization: string } {
   return { authorization: `Bearer ${token}` };
 }
 
-/** @param tokens the kind of tokens that both gRPC and HTTP take */
+/** @param tokens the token provider for both gRPC and HTTP */
 export async function enableAuth(
   t: TestContext,
   tokens: Tokens = new SimpleTokens(),

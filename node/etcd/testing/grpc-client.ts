@@ -1,4 +1,4 @@
-/** A bare gRPC client over Node's own HTTP/2, which can also do what a good one would not. */
+/** A minimal gRPC client on Node's HTTP/2 that can also violate the protocol. */
 import { once } from 'node:events';
 import {
   type ClientHttp2Session,
@@ -35,7 +35,7 @@ export class GrpcClient {
     return new GrpcClient(session);
   }
 
-  /** Sends one message and returns the one answer. Rejects with `code message` when the call fails. */
+  /** Makes a unary call. Rejects with `code message` if the call fails. */
   async call(path: string, types: readonly [string, string], request: Message): Promise<Message> {
     const outcome = await this.outcome(path, types, request);
     if (outcome.code !== 0) throw new Error(`${outcome.code} ${outcome.message}`);
@@ -118,7 +118,7 @@ export class GrpcStream {
     this.http2.end();
   }
 
-  /** The next reply; rejects when the call ends before. */
+  /** Returns the next reply. Rejects if the call ends first. */
   async next(): Promise<Message> {
     for (;;) {
       const reply = this.replies[this.#taken];

@@ -1,4 +1,4 @@
-/** Starts the client port over a member without Raft, and a client for it. */
+/** Starts the client port on a member without Raft, and a client for it. */
 import type { TestContext } from 'node:test';
 import { hasAdminToken } from '../../api/admin-auth.ts';
 import { Drain } from '../../api/drain.ts';
@@ -22,11 +22,11 @@ export const testLimits: EtcdLimits = {
 
 export type TestEtcd = TestApi & {
   readonly client: GrpcClient;
-  /** The faults of our own that the etcd API has logged. */
+  /** The internal errors that the etcd API has logged. */
   readonly faults: { readonly fields: object; readonly event: string }[];
   /** The calls that have ended, as `path code`. */
   readonly calls: string[];
-  /** Makes a unary call of `etcdserverpb`, such as `call('KV/Put', 'PutRequest', { key })`. */
+  /** Makes a unary `etcdserverpb` call, such as `call('KV/Put', 'PutRequest', { key })`. */
   call(path: string, requestType: string, request: Message): Promise<Message>;
 };
 
@@ -93,7 +93,7 @@ export async function startTestEtcd(
   };
 }
 
-/** A context for tests that look at the table of methods. */
+/** A context for tests of the method table. */
 export function contextOf(member: StoreMember): EtcdContext {
   return new EtcdContext({
     member,

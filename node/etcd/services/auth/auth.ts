@@ -1,4 +1,4 @@
-/** `etcdserverpb.Auth`: users, roles, and tokens for them. */
+/** `etcdserverpb.Auth`: users, roles and tokens. */
 import { randomBytes } from 'node:crypto';
 import { RequestError } from '../../../server/request-error.ts';
 import { isRoot } from '../../../store/auth/authorization.ts';
@@ -35,8 +35,8 @@ export function authMethods(etcd: EtcdContext): Methods {
       etcd,
       'AuthEnable',
       (_request, call) => toEnable(etcd, call),
-      // Authentication that is enabled already stays as it is: enabled anew it would have another key, and every token
-      // would be void.
+      // Do nothing if authentication is already enabled. Enabling it again would change the key and invalidate all
+      // tokens.
       ({ isEnabled }) => isEnabled,
     ),
     '/etcdserverpb.Auth/AuthDisable': change(
@@ -55,7 +55,7 @@ export function authMethods(etcd: EtcdContext): Methods {
       return { kind: 'AddUser', name: request.name, passwordHash: await hashOf(request) };
     }),
     '/etcdserverpb.Auth/UserGet': read<Named>(etcd, 'AuthUserGet', (state, { name }, caller) => {
-      // Every user may know of itself.
+      // Users may read their own record.
       if (!mayAdminister(state, caller) && caller !== name) throw etcdError('permissionDenied');
       return { roles: userOf(state, name).roles };
     }),
@@ -121,7 +121,7 @@ export function authMethods(etcd: EtcdContext): Methods {
 async function toEnable(etcd: EtcdContext, { timeoutMs }: Call): Promise<AuthChange> {
   if (!etcd.tokens.canIssue) {
     await etcd.member.raiseFormat(ENABLED_AT_FORMAT, { timeoutMs }).catch((error: unknown) => {
-      // While older members are in the cluster, authentication is enabled as they know it.
+      // While the cluster has older members, enable authentication in the older format.
       if (!(error instanceof RequestError && error.code === 'invalid_request')) throw error;
     });
   }
@@ -129,8 +129,8 @@ async function toEnable(etcd: EtcdContext, { timeoutMs }: Call): Promise<AuthCha
 }
 
 /**
- * A method that changes users or roles.
- * @param isSoAlready whether the state is already as asked for: then nothing is changed, as in etcd
+ * Defines a method that changes users or roles.
+ * @param isSoAlready whether the requested state already holds, in which case the call is a no-op, as in etcd
  */
 function change<Request extends object>(
   etcd: EtcdContext,
@@ -141,7 +141,7 @@ function change<Request extends object>(
   const request = reflected<Request>(`etcdserverpb.${messages}Request`);
   const response = reflected<HeaderOnly>(`etcdserverpb.${messages}Response`);
   return unary(request.decode, response.encode, async (asked, call) => {
-    // The role is checked here, before a password is hashed for someone who may not set it.
+    // Check the role first, so that unauthorized callers cannot trigger password hashing.
     etcd.memberOf(call).assertRoot();
     if (isSoAlready?.(await presentState(etcd, call))) return { header: headerMessage(etcd.header()) };
     const { revision } = await write(etcd, { kind: 'ChangeAuth', change: await toChange(asked, call) }, 'Auth', call);
@@ -150,8 +150,8 @@ function change<Request extends object>(
 }
 
 /**
- * A method that reads users or roles.
- * @param look its `caller` is null while authentication is not enabled, and everyone may look
+ * Defines a method that reads users or roles.
+ * @param look receives a null `caller` while authentication is disabled and reads are unrestricted
  */
 function read<Request extends object>(
   etcd: EtcdContext,
@@ -162,7 +162,7 @@ function read<Request extends object>(
   const response = reflected<HeaderOnly>(`etcdserverpb.${messages}Response`);
   return unary(request.decode, response.encode, async (asked, call) => {
     const state = await presentState(etcd, call);
-    // Anybody may ask whether authentication is enabled: a client has to know that before it can be a user.
+    // `AuthStatus` needs no user, because a client must know whether authentication is enabled before it logs in.
     const caller = messages === 'AuthStatus' ? null : etcd.memberOf(call).userName;
     return { header: headerMessage(etcd.header()), ...look(state, asked, caller) };
   });
@@ -175,11 +175,11 @@ function authenticate(etcd: EtcdContext): Method {
     const state = await presentState(etcd, call);
     if (!state.isEnabled) throw etcdError('authNotEnabled');
     const user = state.users.find((one) => one.name === name);
-    // Looked up for each name, since it takes time, too.
+    // Look up the decoy for existing users too, so that timing does not differ.
     const decoy = decoyUserFor(name, state);
     const isWanted = (): boolean => !call.isOver && performance.now() - call.startedMs < call.timeoutMs;
     const isRight = await isPassword(password, user?.passwordHash ?? decoy, isWanted);
-    // The password of whoever stands in opens nothing.
+    // A match with the decoy's password must not authenticate.
     if (!isRight || user === undefined || user.passwordHash === null) throw etcdError('authFailed');
     const token = etcd.tokens.issue(state, user, Date.now());
     if (token === null) throw new GrpcError(Code.Unknown, 'auth: token signing attempted with verify-only key');
@@ -187,7 +187,7 @@ function authenticate(etcd: EtcdContext): Method {
   });
 }
 
-/** The state of users and roles, with all changes that were made before the call. */
+/** Reads the users and roles linearizably. */
 async function presentState(etcd: EtcdContext, call: Call): Promise<AuthState> {
   await etcd.member.readBarrier({ timeoutMs: call.timeoutMs });
   return etcd.member.auth();
@@ -201,19 +201,22 @@ function assertAdministers(state: AuthState, caller: string | null): void {
   if (!mayAdminister(state, caller)) throw etcdError('permissionDenied');
 }
 
-/** The hash of a password. Hashes that clients bring themselves are of bcrypt, by which members of the last release check nobody. */
+/**
+ * Hashes a password. Client-supplied hashes are rejected: they use bcrypt, which members of the previous release cannot
+ * verify.
+ */
 async function hashOf({ password, hashedPassword, options }: Password): Promise<string | null> {
   if (options?.no_password) return null;
   if (hashedPassword !== '') throw etcdError('hashedPassword');
   return hashPassword(password);
 }
 
-/** Whether a permission is for any keys: a right to none is a mistake of whoever grants it. */
+/** Whether a permission covers any keys. Granting an empty range is a user error. */
 function hasKeys({ key, range_end: rangeEnd }: PermissionMessage): boolean {
   return key.length > 0 && !isEmpty({ key, rangeEnd: rangeEnd.length === 0 ? null : rangeEnd });
 }
 
-/** The permissions of a role in order of their keys. Those of root are for everything, whatever the role was given. */
+/** A role's permissions, sorted by key. The root role always has access to all keys, regardless of its grants. */
 function permissionsOf({ name, permissions }: Role): readonly PermissionMessage[] {
   if (name === ROOT)
     return [{ permType: permissionTypes.indexOf('ReadWrite'), key: Buffer.alloc(0), range_end: Buffer.from([0]) }];

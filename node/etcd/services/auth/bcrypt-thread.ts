@@ -1,9 +1,9 @@
-/** The thread of bcrypt.ts: does one task, and ends. */
+/** The worker thread of bcrypt.ts. It runs one task and exits. */
 import { parentPort, workerData } from 'node:worker_threads';
 import { compareSync, hashSync } from 'bcryptjs';
 import type { BcryptTask } from './bcrypt.ts';
 
-/** etcd's own default. */
+/** etcd's default. */
 const COST = 10;
 
 const { password, stored } = workerData as BcryptTask;

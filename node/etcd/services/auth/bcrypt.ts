@@ -1,12 +1,15 @@
-/** Hashes of bcrypt, as etcd keeps passwords. Each takes some tens of milliseconds of JavaScript, and so a thread of its own. */
+/**
+ * bcrypt password hashes, as used by etcd. Each takes tens of milliseconds of JavaScript execution, so it runs in a
+ * worker thread.
+ */
 import { once } from 'node:events';
 import { extname } from 'node:path';
 import { Worker } from 'node:worker_threads';
 
-/** @param stored the hash that the password is held against; null to make one */
+/** @param stored the hash to verify the password against, or null to create a hash */
 export type BcryptTask = { readonly password: string; readonly stored: string | null };
 
-/** The file has another ending where the product is compiled. */
+/** The file extension differs in compiled builds. */
 const THREAD = new URL(`bcrypt-thread${extname(import.meta.url)}`, import.meta.url);
 
 export function hashWithBcrypt(password: string): Promise<string> {

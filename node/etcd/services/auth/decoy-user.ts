@@ -1,16 +1,16 @@
 /**
- * Whom a name is like that no password belongs to. How long a login takes depends on how the password is kept, which for users who came
- * from an etcd is otherwise than for others: names could be guessed by it if all unknown ones took the same time.
+ * Prevents user enumeration by timing. Login time depends on the hash type, which differs for users imported from etcd.
+ * If all unknown names took the same time, existing names would stand out, so each unknown name mimics a real user.
  */
 import { createHmac } from 'node:crypto';
 import type { AuthState } from '../../../store/auth/state.ts';
 
 /**
- * The hash to hold a password against, whatever comes of it; null where nobody has a password. Of all names as many are like each
- * user, on each member the same ones, and only who has the cluster's key knows which.
+ * Returns a real user's hash to verify against for an unknown name, or null if no user has a password. Names map to
+ * users uniformly, identically on all members, and unpredictably without the cluster's key.
  */
 export function decoyUserFor(name: string, { users, tokenKey }: AuthState): string | null {
-  // In order of their kinds and costs: so hardly any name takes another time once there is a user more.
+  // Sorting groups hashes by type and cost, so that adding a user changes the timing of very few names.
   const hashes = users.flatMap(({ passwordHash }) => passwordHash ?? []).sort();
   const share = createHmac('sha256', tokenKey).update(`stands in for ${name}`).digest().readUInt32BE(0) / 2 ** 32;
   return hashes[Math.floor(share * hashes.length)] ?? null;

@@ -1,7 +1,7 @@
 /**
- * Keeps passwords as hashes, which are made where the request came in, so that an entry holds nothing else. There are two of each
- * password, one behind the other: that of scrypt (RFC 7914), by which members check it, and that of bcrypt, by which an etcd does
- * that takes over (`../../snapshot-file/`). Who came from an etcd has the latter alone until the next change.
+ * Password hashing. The member that receives the request computes the hash, so log entries never contain a password.
+ * Each password has two concatenated hashes: scrypt (RFC 7914), which members verify, and bcrypt, for export to etcd
+ * (`../../snapshot-file/`). Users imported from etcd have only the bcrypt hash until their password changes.
  */
 import { randomBytes, scrypt, timingSafeEqual } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -13,13 +13,13 @@ const derive = promisify(scrypt) as (
   bytes: number,
   options: { N: number; r: number; p: number },
 ) => Promise<Buffer>;
-/** The cost of a hash: 16 MiB and some tens of milliseconds, off the thread that serves. */
+/** The scrypt cost: 16 MiB and tens of milliseconds, off the event loop. */
 const COST = { N: 16_384, r: 8, p: 1 };
 const BYTES = 32;
-/** How many of libuv's four threads passwords take at once: the log needs them too, when the disk is slow. */
+/** Hashing uses at most this many of libuv's four threads, because the log needs them too when the disk is slow. */
 const MAX_AT_ONCE = 2;
 
-/** The hashes with their salts and parameters. Members of the last release read the first one, and nothing behind it. */
+/** Returns both hashes with their salts and parameters. Members of the previous release read only the first. */
 export async function hashPassword(password: string): Promise<string> {
   const salt = randomBytes(16);
   const hash = await inTurn(() => derive(password, salt, BYTES, COST));
@@ -28,9 +28,9 @@ export async function hashPassword(password: string): Promise<string> {
 }
 
 /**
- * Whether this is the password.
- * @param stored its hash; null where nobody has a password, which takes as long as if one had
- * @param isWanted asked when its turn has come: where nobody waits any more, the answer is false at once
+ * Verifies a password.
+ * @param stored the stored hash; with null, verification fails but takes the usual time
+ * @param isWanted checked when the task leaves the queue; if false, hashing is skipped and the result is false
  */
 export async function isPassword(
   password: string,

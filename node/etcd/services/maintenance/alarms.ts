@@ -1,6 +1,6 @@
 /**
- * `Maintenance.Alarm`. NOSPACE follows the free space of the members' disks, and ends by itself when there is enough.
- * CORRUPT is raised when the leader finds that members hold different keys, and lifted by an administrator.
+ * `Maintenance.Alarm`. NOSPACE tracks the members' free disk space and clears automatically. CORRUPT is raised when the
+ * leader detects diverged data, and is cleared by an administrator.
  */
 
 import type { AuthorizedMember } from '../../../server/auth/authorized-member.ts';
@@ -49,7 +49,7 @@ async function answer(
     case DEACTIVATE:
       member.assertRoot();
       await etcd.assertAdministrator(call);
-      // NOSPACE cannot be lifted by a call, only by free space.
+      // NOSPACE cannot be disarmed. It clears when space is freed.
       if (!isAsked(request, CORRUPT) || request.memberID > Number.MAX_SAFE_INTEGER) return [];
       return liftCorrupt(member, Number(request.memberID), call);
     default:
@@ -73,7 +73,7 @@ function isAsked(request: AlarmRequest, kind: number): boolean {
   return request.alarm === NONE || request.alarm === kind;
 }
 
-/** The raised alarms: CORRUPT as this member has applied it, NOSPACE as the leader knows it. */
+/** The active alarms: CORRUPT from this member's applied state, and NOSPACE from the leader. */
 export async function raisedAlarms(member: Member, timeoutMs: number): Promise<readonly Alarm[]> {
   const withoutSpace = await member.membersWithoutSpace({ timeoutMs });
   return [...withoutSpace.map((memberID) => ({ memberID, alarm: NOSPACE })), ...corruptAlarms(member)];

@@ -91,8 +91,8 @@ async function moveLeader(etcd: EtcdContext, targetId: bigint, call: Call): Prom
 const CANCEL = 2;
 
 /**
- * Refuses to lower the version. Formats only rise here (docs/internals/architecture.md), so the refusals are those of an etcd
- * that has no older version to go to.
+ * Rejects downgrades, because the data format never decreases (docs/internals/architecture.md). The errors are those of
+ * an etcd with no valid downgrade target.
  */
 async function refuseDowngrade(action: number, version: string): Promise<never> {
   if (action === CANCEL) throw etcdError('noDowngrade');
@@ -100,7 +100,7 @@ async function refuseDowngrade(action: number, version: string): Promise<never> 
   throw etcdError(/^\d+\.\d+(\.\d+)?$/.test(version) ? 'badDowngradeTarget' : 'badDowngradeVersion');
 }
 
-/** The first 32 bits of a hexadecimal SHA-256 as a number: etcd's hashes have no more. */
+/** Truncates a hexadecimal SHA-256 to a 32-bit number, the size of etcd's hashes. */
 function firstBytes(hash: string): number {
   return Number.parseInt(hash.slice(0, 8), 16);
 }

@@ -1,4 +1,7 @@
-/** `Maintenance.Snapshot`: what an etcd would send, so that its own tools take it (../../snapshot-file/to-etcd.ts). */
+/**
+ * `Maintenance.Snapshot`: streams a snapshot in etcd's format, for use with etcd's tools
+ * (../../snapshot-file/to-etcd.ts).
+ */
 import type { EtcdContext } from '../../context.ts';
 import type { Call } from '../../grpc/call.ts';
 import type { Send } from '../../grpc/method.ts';
@@ -17,10 +20,7 @@ type SnapshotResponse = {
   readonly version: string;
 };
 
-/**
- * The largest part of a snapshot in one message. A client takes messages of up to 4 MiB unless told otherwise, and one
- * value may be larger than that.
- */
+/** Maximum snapshot bytes per message. Clients accept at most 4 MiB by default, and a single value can be larger. */
 const MAX_BLOB_BYTES = 1 << 20;
 
 export async function snapshot(etcd: EtcdContext, call: Call, send: Send<SnapshotResponse>): Promise<void> {
@@ -42,7 +42,7 @@ export async function snapshot(etcd: EtcdContext, call: Call, send: Send<Snapsho
   }
 }
 
-/** The store keeps all that was there when a snapshot was opened, for as long as it is open. */
+/** Times out a stalled client, because an open snapshot pins old data in the store. */
 async function inTime(room: Promise<void>, maxStallMs: number): Promise<void> {
   const { promise: stalled, reject } = Promise.withResolvers<never>();
   const timer = setTimeout(

@@ -1,4 +1,4 @@
-/** `Maintenance.Status`: this member's own view, which it gives even while it serves nothing else. */
+/** `Maintenance.Status`: this member's local view, available even when it serves no other calls. */
 import type { MemberStatus } from '../../../server/member-status.ts';
 import type { EtcdContext } from '../../context.ts';
 import type { HeaderMessage } from '../../proto/header.ts';
@@ -21,15 +21,12 @@ type StatusResponse = {
   readonly storageVersion: string;
 };
 
-/**
- * How long to wait for the leader's alarms: whoever asks for the status wants it at once, not when there is a leader
- * again.
- */
+/** Timeout for fetching alarms from the leader. It is short because status must respond promptly without a leader. */
 const ALARMS_TIMEOUT_MS = 500;
 
 export async function status(etcd: EtcdContext): Promise<StatusResponse> {
-  // A client compares this answer with what it was told before the member was started anew. One that does not catch up soon shows
-  // where it is, before the caller has given up.
+  // Wait to catch up, because clients compare this response with those from before a restart. If catching up is slow,
+  // report the current position before the client times out.
   await etcd.member.caughtUp({ timeoutMs: etcd.limits.requestTimeoutMs / 2 }).catch(() => undefined);
   const own = await etcd.member.status();
   const running = own.state === 'Parked' ? null : own;
@@ -45,7 +42,7 @@ export async function status(etcd: EtcdContext): Promise<StatusResponse> {
     },
     version: etcd.version,
     dbSize: size,
-    // All that RocksDB takes counts as in use: it gives back the rest by itself.
+    // Report all RocksDB space as in use, because RocksDB reclaims unused space automatically.
     dbSizeInUse: size,
     leader: running?.leader ?? 0,
     raftIndex: running?.commit ?? 0,

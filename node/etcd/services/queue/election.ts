@@ -1,6 +1,5 @@
 /**
- * `v3electionpb.Election`: the client at the head of the queue is elected, and the value of its key is what it
- * proclaims.
+ * `v3electionpb.Election`: the client at the head of the queue is the leader, and its key holds the proclaimed value.
  */
 import { RequestError } from '../../../server/request-error.ts';
 import type { KeyValue, LeaseId, Txn, TxnResult, Watch } from '../../../store/types.ts';
@@ -88,7 +87,7 @@ async function campaign(
 ): Promise<QueueEntry> {
   const place = await enqueue(etcd, name, lease, value, call);
   try {
-    // A second campaign of the same lease goes on from the first one's place, with its own value.
+    // A repeated campaign with the same lease keeps its position in the queue and updates the value.
     if (place.present !== null && !place.present.value.equals(value)) await proclaim(etcd, place, value, call);
     await waitForHead(etcd, place, call);
     return place;
@@ -114,14 +113,14 @@ function placeOf(leader: LeaderKey | null | undefined): Held {
   if (!leader) throw new GrpcError(Code.Unknown, '"leader" field must be provided');
   if (leader.key.length === 0) throw etcdError('emptyKey');
   const revision = Number(leader.rev);
-  // The caller shows no place in the queue: no key was ever created at revision 0.
+  // This cannot be a queue entry, because no key is created at revision 0.
   if (!Number.isSafeInteger(revision) || revision < 1 || leader.lease < 0n) {
     throw new GrpcError(Code.Unknown, 'election: not leader');
   }
   return { key: leader.key, revision, lease: leader.lease };
 }
 
-/** Tells who is elected and all that it proclaims, then who is elected next, until the caller has enough. */
+/** Streams the current leader and its proclamations, then each successor, until the client cancels. */
 async function observe(
   etcd: EtcdContext,
   prefix: Buffer,
@@ -150,8 +149,8 @@ async function observe(
 }
 
 /**
- * Follows the elected client. Resolves when somebody else may be elected: it has gone, or there was none and somebody
- * came.
+ * Follows the current leader. Resolves when leadership may have changed: the leader left, or a candidate joined an
+ * empty queue.
  */
 async function follow(
   watch: Watch,

@@ -1,4 +1,4 @@
-/** `v3lockpb.Lock`: the client at the head of the queue has the lock, for as long as its lease lives. */
+/** `v3lockpb.Lock`: the client at the head of the queue holds the lock while its lease is alive. */
 
 import { rangeOf } from '../../../store/reads/range-of.ts';
 import type { LeaseId } from '../../../store/types.ts';
@@ -37,7 +37,7 @@ async function lock(etcd: EtcdContext, { name, lease }: LockRequest, call: Call)
   try {
     await waitForHead(etcd, place, call);
   } catch (error) {
-    // The place is given up, because nobody else would ever do so, and all behind it would wait for its lease to end.
+    // Leave the queue. Otherwise all later waiters would be blocked until this lease expires.
     await dequeue(etcd, place, call).catch(() => undefined);
     throw error;
   }

@@ -1,6 +1,6 @@
 /**
- * A place in a queue of clients, as etcd's recipes keep it: a key under a common prefix, named after the lease of the
- * client that waits. The client with the oldest key is at the head. Lock and Election are such queues.
+ * An entry in the wait queue of Lock and Election. As in etcd's recipes, it is a key under a common prefix, named after
+ * the client's lease. The oldest key is the head.
  */
 import { RequestError } from '../../../server/request-error.ts';
 import { rangeOf } from '../../../store/reads/range-of.ts';
@@ -11,8 +11,8 @@ import type { Call } from '../../grpc/call.ts';
 import { write } from '../write.ts';
 
 /**
- * Time to live of the lease for a caller that brings none. Nobody keeps it alive, so a place that waits or was
- * forgotten lasts that long.
+ * TTL of the lease created for a caller that supplies none. Nothing renews it, so a waiting or abandoned entry expires
+ * after this time.
  */
 const OWN_LEASE_SECONDS = 60;
 
@@ -20,9 +20,9 @@ export type QueueEntry = {
   readonly prefix: Buffer;
   readonly key: Buffer;
   readonly lease: LeaseId;
-  /** The revision at which the place was created. */
+  /** The entry's create revision. */
   readonly revision: number;
-  /** The key that was there when this lease had the place already, else null. */
+  /** The existing key if this lease was already queued, otherwise null. */
   readonly present: KeyValue | null;
 };
 
@@ -30,7 +30,7 @@ export function prefixOf(name: Buffer): Buffer {
   return Buffer.concat([name, Buffer.from('/')]);
 }
 
-/** Takes a place in the queue: the one that this lease has already, or the last one. */
+/** Joins the end of the queue, or reuses this lease's existing entry. */
 export async function enqueue(
   etcd: EtcdContext,
   name: Buffer,
@@ -54,9 +54,9 @@ export async function enqueue(
 }
 
 /**
- * Waits for the head of the queue: resolves when no older key is left.
+ * Waits until the entry is at the head of the queue, that is, until no older key remains.
  *
- * @throws GrpcError, RequestError, also when the caller gives up
+ * @throws GrpcError, RequestError, also if the call is canceled
  */
 export async function waitForHead(etcd: EtcdContext, { prefix, revision }: QueueEntry, call: Call): Promise<void> {
   for (;;) {
@@ -73,8 +73,8 @@ export function head(etcd: EtcdContext, prefix: Buffer, call: Call): Promise<Ran
 }
 
 /**
- * Gives the place up, unless it is another one by now. It does so even for a caller that has gone: then it matters
- * most.
+ * Removes the entry, unless its key has been recreated. Also runs after the client has disconnected, when cleanup
+ * matters most.
  */
 export async function dequeue(
   etcd: EtcdContext,
@@ -90,7 +90,7 @@ export async function dequeue(
   return write(etcd, leave, 'Txn', call);
 }
 
-/** All keys of this prefix, which is never empty. */
+/** The range of all keys with this prefix, which must not be empty. */
 export function underPrefix(prefix: Buffer): Keys {
   const rangeEnd = Buffer.from(prefix);
   rangeEnd[rangeEnd.length - 1]! += 1;
@@ -139,7 +139,7 @@ async function waitUntilDeleted(etcd: EtcdContext, key: Buffer, readAt: number, 
     signal.throwIfAborted();
     throw etcdError('stopped');
   } catch (error) {
-    // A revision that is compacted was long ago: the next look tells whether the key is still there.
+    // If the revision was compacted, the next read shows whether the key still exists.
     if (!(error instanceof RequestError) || error.code !== 'compacted') throw error;
   } finally {
     signal.removeEventListener('abort', stop);

@@ -1,13 +1,13 @@
-/** Our .proto files as the descriptors that server reflection hands out: one file for each package. */
+/** Builds the file descriptors for server reflection from the .proto files, one file per package. */
 
 import type protobuf from 'protobufjs';
 import descriptor from 'protobufjs/ext/descriptor.js';
 import { protoRoot } from '../../proto/reflected.ts';
 
 export type Descriptors = {
-  /** The file of this name, then all that it imports; null when there is none. */
+  /** Returns the named file followed by its imports, or null if it does not exist. */
   byFile(name: string): readonly Uint8Array[] | null;
-  /** The file that declares this service, method, message, enum or field, then all that it imports. */
+  /** Returns the file that declares a service, method, message, enum or field, followed by its imports. */
   bySymbol(name: string): readonly Uint8Array[] | null;
 };
 
@@ -18,7 +18,7 @@ type File = { name: string; package: string; dependency: string[]; messageType: 
 
 export function describeProtos(): Descriptors {
   const root = protoRoot();
-  // `toDescriptor` is missing from the types of protobufjs.
+  // `toDescriptor` is missing from protobufjs's type declarations.
   const { file: files } = (root as unknown as Describing).toDescriptor('proto3');
   for (const file of files) {
     const imports = new Set<string>();
@@ -48,10 +48,7 @@ export function describeProtos(): Descriptors {
   };
 }
 
-/**
- * Completes the descriptor of a message: protobufjs leaves the types of fields relative, and does not say which files
- * they come from.
- */
+/** Completes a message descriptor. protobufjs leaves field types relative and omits the imports. */
 function complete(root: protobuf.Root, scope: string, message: Message, imports: Set<string>): void {
   const name = `${scope}.${message.name}`;
   const { fields } = root.lookupType(name);
@@ -65,8 +62,8 @@ function complete(root: protobuf.Root, scope: string, message: Message, imports:
 }
 
 /**
- * The package that a name belongs to: the longest namespace around it that is no type itself. Null when nothing has
- * this name.
+ * Returns the package of a symbol: the longest enclosing namespace that is not a type. Returns null for an unknown
+ * symbol.
  */
 function packageOf(root: protobuf.Root, name: string): string | null {
   let found = root.lookup(name);

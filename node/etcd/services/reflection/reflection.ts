@@ -1,4 +1,4 @@
-/** `grpc.reflection`: tells clients such as grpcurl, which have no .proto files, what this server offers. */
+/** `grpc.reflection`: describes the services to clients without .proto files, such as grpcurl. */
 import { answerEach, type Method, type Methods } from '../../grpc/method.ts';
 import { Code } from '../../grpc/status.ts';
 import { reflected } from '../../proto/reflected.ts';
@@ -15,7 +15,7 @@ type Request = {
 };
 type Answer = Readonly<Record<string, unknown>>;
 
-/** The two versions of reflection differ in name alone. @param services full names of the services that are offered */
+/** The two reflection versions differ only in name. @param services the fully qualified service names */
 export function reflectionMethods(services: () => readonly string[]): Methods {
   return Object.fromEntries(
     ['v1', 'v1alpha'].map((version) => [
@@ -25,7 +25,7 @@ export function reflectionMethods(services: () => readonly string[]): Methods {
   );
 }
 
-/** The descriptors are made when somebody first asks. */
+/** Built on first use. */
 let descriptors: Descriptors | null = null;
 
 function reflectionOf(packageName: string, services: () => readonly string[]): Method {

@@ -1,4 +1,4 @@
-/** Turns a create request into the options of a watch of the store, or tells why it cannot be had. */
+/** Converts a watch create request to the store's watch options, or returns why it is invalid. */
 import { isEmpty } from '../../../store/key-range.ts';
 import type { WatchOptions } from '../../../store/types.ts';
 import type { WatchCreateRequest } from '../../proto/watch-codec.ts';

@@ -1,9 +1,9 @@
-/** Cuts the events of a revision into parts, for a caller that asks for it because it takes no large messages. */
+/** Splits a revision's events into fragments, for clients that request fragmentation to avoid large messages. */
 import type { WatchedEvent } from '../../../store/types.ts';
 
 const EVENT_OVERHEAD_BYTES = 64;
 
-/** Returns at least one part; each has at most `maxBytes`, or a single event. */
+/** Returns at least one fragment. Each is at most `maxBytes`, unless it is a single event. */
 export function fragmentsOf(events: readonly WatchedEvent[], maxBytes: number): readonly (readonly WatchedEvent[])[] {
   const parts: WatchedEvent[][] = [];
   let part: WatchedEvent[] = [];

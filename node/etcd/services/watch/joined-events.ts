@@ -1,12 +1,12 @@
 /**
- * Joins the batches of a large revision, for a caller that takes all its events in one message. They are kept as the bytes that are
- * sent, some fifty for a delete, and count among the answers that the member holds for its clients.
+ * Combines the batches of a large revision, for clients that receive all of its events in one message. Events are held
+ * in encoded form (about 50 bytes per delete) and count toward the member's response budget.
  */
 import type { BufferedResponse, ResponseBudget } from '../../../server/response-budget.ts';
 import type { WatchedEvent } from '../../../store/types.ts';
 import { encodeWatchedEvents } from '../../proto/watch-codec.ts';
 
-/** The events of one revision are more than the caller can be sent in one message. */
+/** The events of one revision exceed the client's maximum message size. */
 export class RevisionTooLarge extends Error {
   readonly revision: number;
 
@@ -27,7 +27,7 @@ export class JoinedEvents {
   readonly #chunks: Buffer[] = [];
   #bytes = 0;
 
-  /** @param breakOff ends the watch when others need the room */
+  /** @param breakOff ends the watch when the response budget needs the memory back */
   constructor(revision: number, responseBudget: ResponseBudget, maxBytes: number, breakOff: () => void) {
     this.#revision = revision;
     this.#responseBudget = responseBudget;
@@ -35,7 +35,7 @@ export class JoinedEvents {
     this.#held = responseBudget.hold(0, breakOff, { isWhole: false });
   }
 
-  /** @throws RevisionTooLarge; RequestError `overloaded` while the member holds too much */
+  /** @throws RevisionTooLarge; RequestError `overloaded` if the response budget is exhausted */
   add(events: readonly WatchedEvent[]): void {
     this.#responseBudget.assertCapacity();
     const chunk = encodeWatchedEvents(events);
@@ -43,11 +43,11 @@ export class JoinedEvents {
     if (this.#bytes > this.#maxBytes) throw new RevisionTooLarge(this.#revision, this.#maxBytes);
     this.#chunks.push(chunk);
     this.#held.add(chunk.length);
-    // What has come shows that this goes on, as it does where a client has taken bytes.
+    // Count new events as progress, like bytes read by a client, so that the response is not considered stalled.
     this.#held.took(chunk.length, 0);
   }
 
-  /** Gives the events away: whoever sends them counts them from then on. */
+  /** Hands over the events. From here on, the sender accounts for them. */
   take(): readonly Buffer[] {
     this.#held.end();
     return this.#chunks;

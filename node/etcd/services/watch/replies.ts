@@ -1,21 +1,21 @@
 /**
- * Sends the answers of one stream of watches. etcd's client for Go joins fragments only while they come one right after the other:
- * an answer of another watch between them would be lost, or would have it forget the fragments before. So all others wait until
- * the last fragment was sent.
+ * Sends the responses of a watch stream. etcd's Go client reassembles only consecutive fragments: an interleaved
+ * response of another watch would be lost, or would discard the earlier fragments. Other watches therefore wait until
+ * the last fragment is sent.
  */
 import type { Send } from '../../grpc/method.ts';
 import type { WatchResponse } from '../../proto/watch-codec.ts';
 
 export class WatchReplies {
   readonly #send: Send<WatchResponse>;
-  /** The watch whose last answer was a fragment that others follow. */
+  /** The watch that is in the middle of sending fragments. */
   #fragmented: { readonly watchId: number; readonly end: PromiseWithResolvers<void> } | null = null;
 
   constructor(send: Send<WatchResponse>) {
     this.#send = send;
   }
 
-  /** Resolves when there is room for more; undefined when there is at once. */
+  /** Under backpressure, returns a promise that resolves when more can be sent. */
   readonly send: Send<WatchResponse> = (response, more) => {
     if (this.#mustWait(response)) return this.#sendLater(response, more);
     const isContinued = response.fragment === true;

@@ -1,6 +1,6 @@
 /**
- * One `Watch` call with its many watches. Each is a watch of the store, which is pulled only as fast as the caller
- * reads, so that the memory held for a slow caller stays bounded. The events of all of them go out on the one stream.
+ * One `Watch` call, which multiplexes many store watches on one stream. Each watch is pulled only as fast as the client
+ * reads, which bounds the memory for slow clients.
  */
 
 import { RequestError } from '../../../server/request-error.ts';
@@ -23,17 +23,17 @@ type Watching = {
   readonly startRevision: number;
   readonly isFragmented: boolean;
   readonly wantsProgress: boolean;
-  /** Whether nothing was sent to this watch since the last round of progress. */
+  /** Whether nothing was sent for this watch since the last progress interval. */
   isQuiet: boolean;
-  /** Whether the caller is to be told how far this watch is, when its mark comes. */
+  /** Whether to send a progress notification when this watch's next progress mark arrives. */
   isNotified: boolean;
-  /** What has come of a revision whose events come in several batches; null for a caller that takes fragments. */
+  /** The events collected so far of a revision that spans several batches. Null if the client accepts fragments. */
   joined: JoinedEvents | null;
 };
 
-/** Refusals because a right is missing: they end the one watch, and no other of the stream. */
+/** Permission errors, which cancel one watch without ending the stream. */
 const refusals: ReadonlySet<string> = new Set(['unauthenticated', 'auth_outdated', 'permission_denied']);
-/** The watch id of answers that concern no watch, or all of them. */
+/** The watch ID of responses that apply to no watch or to all watches. */
 const NO_WATCH = -1;
 
 export class WatchStream {
@@ -41,22 +41,19 @@ export class WatchStream {
   readonly #member: Member;
   readonly #send: Send<WatchResponse>;
   readonly #watching = new Map<number, Watching>();
-  /** Ids of watches that a compaction has ended. As in etcd they stay taken until the caller cancels them. */
+  /** IDs of watches ended by compaction. As in etcd, they remain in use until the client cancels them. */
   readonly #compacted = new Set<number>();
-  /**
-   * The watches whose marks are awaited before the caller can be told how far all of them are; null while it does not
-   * ask.
-   */
+  /** The watches whose progress marks a progress request is still waiting for. Null if no request is pending. */
   #unmarked: Set<Watching> | null = null;
   #lowestMark = 0;
   #nextId = 0;
   #progressTimer: NodeJS.Timeout | null = null;
   readonly #failed = Promise.withResolvers<never>();
-  /** Whether the call has ended. A watch may have failed it while further requests waited. */
+  /** Whether the call has ended. A watch can fail the call while requests are still queued. */
   #isOver = false;
   readonly #wasOpenedBeforeAuth: boolean;
 
-  /** @param member the member with the rights of the caller */
+  /** @param member the member, restricted to the caller's permissions */
   constructor(etcd: EtcdContext, member: Member, send: Send<WatchResponse>) {
     this.#etcd = etcd;
     this.#member = member;
@@ -65,8 +62,7 @@ export class WatchStream {
   }
 
   /**
-   * Serves the call until the caller has gone. One that has no more to ask, such as a script, still wants to be told
-   * what it watches.
+   * Serves the call until the client disconnects. A client that half-closes, such as a script, still receives events.
    */
   async serve(requests: AsyncIterable<WatchRequest>, call: Call): Promise<void> {
     const gone = new Promise<void>((resolve) => call.onAbort(() => resolve()));
@@ -120,7 +116,7 @@ export class WatchStream {
     this.#deliver(watching, call).catch(this.#failed.reject);
   }
 
-  /** Begins a watch. A text says why the caller may not read all of these keys. */
+  /** Starts a watch. Returns the cancel reason if the caller may not read the whole range. */
   async #watch(options: WatchOptions, call: Call): Promise<Watch | string> {
     try {
       return await this.#member.watch(options);
@@ -183,7 +179,7 @@ export class WatchStream {
           batch.events.length === 0 ? this.#marked(watching, batch) : this.#sendEvents(watching, batch, call);
         if (isSending !== undefined) await isSending;
       }
-      // The watch has ended and we have not closed it, so the member is ending it.
+      // The watch ended without being closed here, so the member is stopping.
       if (this.#isOpen(watching)) throw etcdError('stopped');
     } catch (error) {
       if (!this.#isOpen(watching)) return;
@@ -205,15 +201,15 @@ export class WatchStream {
   }
 
   /**
-   * What tells the caller to read its keys anew, and to watch from `compactRevision` on; null for errors after which it need not.
-   * Clients tell this from other ends by `compactRevision` alone.
+   * The response fields that make the client reread its keys and watch from `compactRevision`, or null if the error
+   * does not require that. Clients recognize this case only by `compactRevision`.
    */
   #endOfHistory(error: unknown): Pick<WatchResponse, 'compactRevision' | 'cancelReason'> | null {
     if (error instanceof RevisionTooLarge) {
       return { compactRevision: error.revision + 1, cancelReason: `etcdserver: ${error.message}` };
     }
     if (!(error instanceof RequestError) || error.code !== 'compacted') return null;
-    // As in etcd the answer has no reason.
+    // As in etcd, the response has no cancel reason.
     return { compactRevision: error.detail.compacted_revision ?? this.#etcd.member.position().compactedRevision };
   }
 
@@ -226,8 +222,8 @@ export class WatchStream {
   }
 
   /**
-   * Joins the batches of a revision to one message. etcd's clients go on after the revision of the last event that they got, so one
-   * that lost its connection between two messages of a revision would miss the rest of it.
+   * Combines the batches of a revision into one message. etcd clients resume after the revision of the last event
+   * received, so a disconnect between two messages of one revision would lose events.
    */
   #join(watching: Watching, { revision, events, isContinued }: WatchBatch, call: Call): Promise<void> | undefined {
     const breakOff = (): void => this.#failed.reject(etcdError('overloaded'));
@@ -245,12 +241,12 @@ export class WatchStream {
     const parts = fragmentsOf(events, this.#etcd.limits.maxRequestBytes);
     for (const [n, part] of parts.entries()) {
       await this.#send({ header, watchId, events: part, fragment: isContinued === true || n < parts.length - 1 });
-      // A watch that was cancelled must not begin fragments that nothing ends.
+      // A canceled watch must not start a fragment sequence that it will never finish.
       if (!this.#isOpen(watching)) return;
     }
   }
 
-  /** Asks every watch for a mark, which comes after all that it has yet to deliver. */
+  /** Requests a progress mark from every watch. Each mark arrives after that watch's pending events. */
   #askProgress(): void {
     if (this.#unmarked !== null || this.#watching.size === 0) return;
     this.#unmarked = new Set(this.#watching.values());
@@ -258,11 +254,11 @@ export class WatchStream {
     for (const { watch } of this.#unmarked) watch.requestProgress();
   }
 
-  /** Takes a mark: everything through `revision` was delivered to this watch. */
+  /** Handles a progress mark: the watch has delivered all events through `revision`. */
   async #marked(watching: Watching, { revision }: WatchBatch): Promise<void> {
     if (watching.isNotified) {
       watching.isNotified = false;
-      // As in etcd a watch that waits for a revision of the future is told nothing.
+      // As in etcd, a watch that starts at a future revision gets no notification.
       if (revision >= watching.startRevision) {
         await this.#send({ header: this.#etcd.header(revision), watchId: watching.id });
       }
@@ -273,8 +269,8 @@ export class WatchStream {
   }
 
   /**
-   * Tells the caller how far all watches are. As in etcd it is told nothing while one of them waits for a revision of
-   * the future.
+   * Responds to a progress request for all watches. As in etcd, sends nothing while any watch waits for a future
+   * revision.
    */
   async #tellProgress(): Promise<void> {
     if (this.#unmarked === null || this.#unmarked.size > 0) return;
@@ -309,8 +305,8 @@ export class WatchStream {
 }
 
 /**
- * The reason for a refusal because a right is missing, in the words that clientv3 looks for to come back with a new
- * token; null for any other error.
+ * Formats a permission error as the cancel reason that clientv3 matches to retry with a new token. Returns null for
+ * other errors.
  */
 function refusalIn(error: unknown, call: Call): string | null {
   if (!(error instanceof RequestError && refusals.has(error.code))) return null;
