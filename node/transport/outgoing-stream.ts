@@ -96,7 +96,7 @@ export class OutgoingStream {
     this.#otherAddress = advertised;
     const { id, address } = this.#peer;
     this.#options.log.warn(
-      { peer: id, listed: address, advertised, remedy: addressRemedy(id, advertised) },
+      { peer: id, listed: address, says: advertised, remedy: addressRemedy(id, advertised) },
       'peer_address_differs',
     );
   }
