@@ -41,7 +41,9 @@ const SLOWEST_FIRST: readonly string[] = [
 ];
 
 export function schedule(files: readonly string[]): Schedule {
-  const ordered = [...new Set([...SLOWEST_FIRST.filter((file) => files.includes(file)), ...files])];
+  const slowest = SLOWEST_FIRST.filter((file) => files.includes(file));
+  // Unit tests are short, so they come last and keep all workers busy until the end.
+  const ordered = [...new Set([...slowest, ...files.filter((file) => file.startsWith('test/')), ...files])];
   const endToEnd = ordered.filter((file) => file.startsWith(END_TO_END));
   return {
     local: ordered.filter((file) => !file.startsWith(END_TO_END)),

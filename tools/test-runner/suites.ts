@@ -63,6 +63,7 @@ const packaging: Suite = {
   'test/release/': ['git-history', 'helm', 'ssh-keygen'],
   'test/toolchain/': ['system-node'],
   'test/toolchain/bare-debian.test.ts': ['git-history', 'mmdebstrap'],
+  'tools/archive/tar.test.ts': ['debian-12'],
   'tools/image/debian-packages.test.ts': ['debian-12'],
   'tools/release/main.test.ts': ['git-history'],
 };
