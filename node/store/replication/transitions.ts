@@ -148,7 +148,9 @@ function fence(current: Replication, change: Change<'Fence'>, { clusterId }: Sto
       return failed('follower', `the fence of attempt ${attempt} has already been lifted`);
     }
     const promotion = role.state === 'Promoted' ? role.promotion : null;
-    return { ...current, role: { state: 'Fenced', source, attempt, promotion }, follower };
+    // A new epoch keeps delayed requests from the time when this cluster was a standby from taking effect again.
+    const ended = { ...follower, epoch: follower.epoch + 1 };
+    return { ...current, role: { state: 'Fenced', source, attempt, promotion }, follower: ended };
   }
   if (sourceOf(current) !== source) {
     return failed('follower', `the source is itself a standby or is fenced, and not in favor of cluster ${source}`);
