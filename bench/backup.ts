@@ -1,4 +1,7 @@
-/** What backups take, run as users run them: `npm run bench -- backup` and `npm run bench -- follow`. */
+/**
+ * Measures the cost of backups, using the same commands as users: `npm run bench -- backup` and `npm run bench --
+ * follow`.
+ */
 import { randomBytes } from 'node:crypto';
 import { join } from 'node:path';
 import type { BackupRecord } from '../backup/catalog/record.ts';
@@ -9,7 +12,10 @@ import { usageOf } from './process-usage.ts';
 
 const CLIENTS = 64;
 
-/** Times each command on a store that holds so much. Its values are hexadecimal digits, half of what random bytes would need. */
+/**
+ * Times each command on a store of the given size. The values are hexadecimal digits, which compress to half the size
+ * of random bytes.
+ */
 export async function measureBackup(gigabytes: number): Promise<void> {
   const cluster = await LocalCluster.form(3);
   try {
@@ -35,12 +41,12 @@ export async function measureBackup(gigabytes: number): Promise<void> {
   }
 }
 
-/** The members' processor time a put while their log is archived, and while it is not. */
+/** Measures the members' CPU time per put, with and without log archiving. */
 export async function measureFollow(rounds: number, measureMs: number): Promise<void> {
   const cluster = await LocalCluster.form(3, ['--log-archive-size=1GiB']);
   try {
     const figures = { archived: [] as number[], alone: [] as number[] };
-    // Processes that have just started are slower.
+    // Warm up: newly started processes are slower.
     await cpuMicrosecondsAPut(cluster, measureMs);
     for (let round = 0; round < rounds; round++) {
       figures.alone.push(await cpuMicrosecondsAPut(cluster, measureMs));
@@ -94,7 +100,7 @@ async function fillWith(cluster: LocalCluster, bytes: number): Promise<void> {
   await cluster.settled();
 }
 
-/** Resolves with what the command prints. */
+/** Times a command and resolves with its output. */
 async function timed(cluster: LocalCluster, args: readonly string[]): Promise<string> {
   const [startedMs, before] = [performance.now(), cpuSecondsOf(cluster)];
   const { code, stdout, stderr } = await run(args);

@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- failover`: measures how long writes stop when the leader dies (kill -9) or falls silent (SIGSTOP),
- * seen by a client that writes through another member all the time.
+ * `npm run bench -- failover`: measures how long writes stall when the leader crashes (kill -9) or hangs (SIGSTOP), as
+ * seen by a client that writes continuously through another member.
  */
 
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -10,12 +10,12 @@ import { putRequest } from './http-load.ts';
 
 const VALUE = Buffer.alloc(256, 'v');
 const SETTLE_MS = 1500;
-/** How long writes are watched: longer than any gap that would still be called a failover. */
+/** How long writes are observed. It exceeds any reasonable failover time. */
 const WATCH_MS = 8000;
 
 export type FailoverKind = 'killed' | 'silent';
 
-/** @returns the longest gap between acknowledged writes around each loss, in milliseconds */
+/** @returns the longest gap between acknowledged writes for each leader failure, in milliseconds */
 export async function measureFailovers(kind: FailoverKind, rounds: number): Promise<number[]> {
   const cluster = await LocalCluster.form(3);
   try {

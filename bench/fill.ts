@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- fill`: writes distinct keys as fast as the cluster takes them, and shows the memory that members
- * then have.
+ * `npm run bench -- fill`: writes distinct keys as fast as the cluster accepts them, and prints the members' memory
+ * usage.
  */
 import { LocalCluster } from '../test/harness/local-cluster.ts';
 import { HttpConnection } from './http-connection.ts';

@@ -1,6 +1,6 @@
 /**
- * One keep-alive connection that does no more than a benchmark needs: it writes a prepared request and finds the end of
- * the answer. Node's own client would cost more than the server under test.
+ * A minimal keep-alive HTTP connection for benchmarks: it writes a prepared request and finds the end of the response.
+ * Node's own client would use more CPU than the server under test.
  */
 import { connect, type Socket } from 'node:net';
 
@@ -11,7 +11,7 @@ const LENGTH_CAPITAL = Buffer.from('Content-Length: ');
 export class HttpConnection {
   readonly #socket: Socket;
   #buffered: Buffer | null = null;
-  /** Called once for each complete answer, in order. */
+  /** Called once for each complete response, in order. */
   onAnswer: (status: number) => void = () => {};
   onBroken: (error: Error) => void = () => {};
 

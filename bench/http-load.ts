@@ -1,13 +1,13 @@
-/** A closed loop of clients: each sends its next request when the last one is answered. */
+/** Closed-loop clients: each sends its next request when it receives the previous response. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HttpConnection } from './http-connection.ts';
 import { Latencies } from './latencies.ts';
 
 export type Load = {
-  /** Host and port of each member; clients are spread over them in turn. */
+  /** The host and port of each member. Clients are assigned round-robin. */
   readonly endpoints: readonly { readonly host: string; readonly port: number }[];
   readonly clients: number;
-  /** Requests that each connection keeps in flight; above 1 they are pipelined. */
+  /** The number of requests in flight per connection. Above 1, requests are pipelined. */
   readonly depth: number;
   readonly warmUpMs: number;
   readonly measureMs: number;
@@ -16,7 +16,7 @@ export type Load = {
 
 export type LoadResult = { readonly perSecond: number; readonly latencies: Latencies; readonly failures: number };
 
-/** @param onMeasure called when the warm-up is over and when the measurement is */
+/** @param onMeasure called at the end of the warm-up and at the end of the measurement */
 export async function drive(load: Load, onMeasure: (edge: 'start' | 'end') => Promise<void>): Promise<LoadResult> {
   const connections = await Promise.all(
     Array.from({ length: load.clients }, (_, i) => {

@@ -1,6 +1,6 @@
 /**
- * Measures what a member can do at best: one member inside this process, log and store on this machine's disk, called
- * without HTTP, protobuf or other members. The difference to a cluster is what its network and its peers cost.
+ * Measures a member's peak performance: one in-process member with its log and store on the local disk, and no HTTP,
+ * protobuf or peers. The difference from a cluster is the cost of the network and the peers.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -29,7 +29,7 @@ export class InProcessMember {
   readonly #directory: string;
   readonly #member: LocalMember;
 
-  /** Starts the member; resolves when it leads. */
+  /** Starts the member, and resolves when it is the leader. */
   static async start(): Promise<InProcessMember> {
     const directory = await mkdtemp(join(tmpdir(), 'quorate-in-process-'));
     const config = parseConfig({ 'data-dir': directory, name: 'm1' }, {}, () => '');
@@ -57,7 +57,7 @@ export class InProcessMember {
     this.#member = member;
   }
 
-  /** Measures a closed loop: each caller calls again when it has its answer. */
+  /** Measures a closed loop: each caller makes its next call when the previous one returns. */
   async measure(
     call: Call,
     callers: number,

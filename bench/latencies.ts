@@ -1,4 +1,4 @@
-/** Counts the latencies of a run in a fixed array of buckets: each is 1 % wide, from a microsecond to a minute. */
+/** A latency histogram with fixed buckets, each 1% wide, from one microsecond to one minute. */
 
 const GROWTH = 1.01;
 const BUCKETS = Math.ceil(Math.log(60e6) / Math.log(GROWTH)) + 1;
@@ -17,7 +17,7 @@ export class Latencies {
     return this.#total;
   }
 
-  /** @param fraction which percentile, such as 0.99 */
+  /** @param fraction the percentile, such as 0.99 */
   percentileMs(fraction: number): number {
     const rank = Math.ceil(this.#total * fraction);
     let seen = 0;

@@ -1,16 +1,16 @@
-/** Ends the processes that a benchmark has started and removes what they wrote, however it ends: by Ctrl-C, too. */
+/** Kills a benchmark's child processes and removes their files when it exits, including on Ctrl-C. */
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { constants, tmpdir } from 'node:os';
 import { join } from 'node:path';
 
-/** To be called before anything is started or written. */
+/** Call this before starting any process or writing any file. */
 export function leaveNothingBehind(): void {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-bench-'));
-  // Whoever asks for a temporary folder from here on gets one inside, and so do the processes that are started.
+  // From now on, this process and its children create their temporary directories inside this one.
   process.env['TMPDIR'] = directory;
   process.once('exit', () => {
     for (const pid of children()) process.kill(pid, 'SIGKILL');
-    // A process that is being killed may still write a file: the folder is then not empty at the first attempt.
+    // Retry, because a process that is being killed may still write a file into the directory.
     rmSync(directory, { recursive: true, force: true, maxRetries: 20 });
   });
   for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP'] as const) {
@@ -18,7 +18,7 @@ export function leaveNothingBehind(): void {
   }
 }
 
-/** The processes that this one has started and that still run; none where the system does not tell. */
+/** The running children of this process. Empty if the operating system does not report them. */
 function children(): number[] {
   try {
     return readFileSync(`/proc/${process.pid}/task/${process.pid}/children`, 'latin1')

@@ -1,4 +1,6 @@
-/** Closed loops of clients against the leader, as etcd's published figures are measured; any member would take them. */
+/**
+ * Closed-loop loads against the leader, matching the method of etcd's published figures. Any member would accept them.
+ */
 import { LocalCluster } from '../test/harness/local-cluster.ts';
 import { drive, getRequest, putRequest } from './http-load.ts';
 import { type Call, InProcessMember } from './in-process.ts';
@@ -69,7 +71,7 @@ async function measureCluster(measureMs: number, only: string): Promise<readonly
 
 async function measure(cluster: LocalCluster, scenario: Scenario, measureMs: number): Promise<Measured> {
   const leader = await cluster.leader();
-  // The loads go to the leader, as etcd's published figures are measured; any member would take them.
+  // Target the leader, as etcd's published benchmarks do, although any member would accept the requests.
   const endpoints = [{ host: '127.0.0.1', port: leader.port }];
   const host = `127.0.0.1:${leader.port}`;
   const requests = Array.from({ length: KEYS }, (_, i) =>

@@ -1,6 +1,6 @@
 /**
- * `npm run bench`: measures what a three-member cluster of real processes on this machine does, and which limit binds.
- * The load generator shares the machine with the members.
+ * `npm run bench`: measures the performance of a three-member cluster of real processes on this machine, and identifies
+ * the bottleneck. The load generator shares the machine with the members.
  */
 import { Command, InvalidArgumentError } from 'commander';
 import { parsePositive } from '../cli/values.ts';

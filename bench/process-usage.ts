@@ -1,15 +1,15 @@
-/** Reads from /proc what processes and their threads have used: Linux only. */
+/** Reads the resource usage of processes and threads from /proc. Linux only. */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 
-/** The kernel's clock ticks are always reported at this rate, whatever it runs at inside. */
+/** The kernel always reports ticks at this rate, regardless of its internal tick rate. */
 const TICKS_PER_SECOND = 100;
 
 export type Usage = { readonly cpuSeconds: number; readonly residentBytes: number };
 
 export type ThreadUsage = {
-  /** No other thread of the machine has it; that of a main thread is the id of its process. */
+  /** Unique on the machine. A main thread's ID equals its process ID. */
   readonly id: number;
-  /** At most 15 characters: the kernel cuts the rest off. */
+  /** The kernel truncates the name to 15 characters. */
   readonly name: string;
   readonly cpuSeconds: number;
 };
@@ -20,18 +20,18 @@ export function usageOf(pid: number): Usage {
   return { cpuSeconds, residentBytes: Number(resident?.[1] ?? 0) * 1024 };
 }
 
-/** The most memory that the process has had since `forgetPeak`, or since it began. */
+/** The peak resident memory of the process since `forgetPeak`, or since it started. */
 export function peakResidentBytes(pid: number): number {
   const peak = /VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${pid}/status`, 'latin1'));
   return Number(peak?.[1] ?? 0) * 1024;
 }
 
 export function forgetPeak(pid: number): void {
-  // proc(5): 5 sets the peak to what the process has at this moment.
+  // proc(5): writing 5 resets the peak to the current resident size.
   writeFileSync(`/proc/${pid}/clear_refs`, '5');
 }
 
-/** The threads that the process has at this moment; null where the system does not tell. */
+/** The current threads of the process, or null if the operating system does not report them. */
 export function threadsOf(pid: number): ThreadUsage[] | null {
   const directory = `/proc/${pid}/task`;
   if (!existsSync(directory)) return null;
@@ -39,13 +39,13 @@ export function threadsOf(pid: number): ThreadUsage[] | null {
     try {
       return [parseStat(readFileSync(`${directory}/${id}/stat`, 'latin1'))];
     } catch {
-      // The thread has ended since the folder was listed.
+      // The thread exited after the directory was listed.
       return [];
     }
   });
 }
 
-/** Reads the `stat` of a process or of a thread. Its name is in parentheses, and may have some itself. */
+/** Parses the `stat` file of a process or thread. The name is in parentheses and may itself contain parentheses. */
 export function parseStat(stat: string): ThreadUsage {
   const nameEnd = stat.lastIndexOf(')');
   const fields = stat.slice(nameEnd + 2).split(' ');

@@ -1,4 +1,4 @@
-/** Makes the table that the benchmark prints, in Markdown. */
+/** Formats the benchmark results as a Markdown table. */
 import { availableParallelism, cpus, release } from 'node:os';
 
 export type Measured = {
@@ -15,10 +15,10 @@ export type Measured = {
   readonly limit: string;
 };
 
-/** From this load on a thread, or the machine, has nothing left. */
+/** The utilization at which a thread or the machine counts as saturated. */
 export const SATURATED = 0.9;
 
-/** Tells what kept the figure from being higher, by what was used up. */
+/** Identifies the bottleneck from the resource that was saturated. */
 export function bindingLimit(leaderCores: number, memberCores: number, loadCores: number): string {
   const machineCores = availableParallelism();
   if (memberCores + loadCores > SATURATED * machineCores) return 'the machine’s cores';

@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- take-over`: measures how long writers wait while a cluster takes over from a running etcd. They send at a steady
- * rate, and go on at the cluster as soon as the etcd refuses them.
+ * `npm run bench -- take-over`: measures how long writers stall during a switchover from a running etcd to a cluster.
+ * The writers send at a steady rate, and move to the cluster as soon as etcd rejects their writes.
  */
 import { once } from 'node:events';
 import { type ClientHttp2Session, connect } from 'node:http2';
@@ -13,7 +13,10 @@ import { sendPut } from './etcd/send-put.ts';
 const KEYS = 10_000;
 const TICK_MS = 5;
 
-/** @returns for each round the time from the last write that the etcd took to the first one of the cluster, in milliseconds */
+/**
+ * @returns for each round, the milliseconds between the last write that etcd accepted and the first that the cluster
+ * accepted
+ */
 export async function measureTakeOvers(rounds: number, writesPerSecond: number): Promise<number[]> {
   const pauses: number[] = [];
   for (let round = 0; round < rounds; round += 1) pauses.push(await measureTakeOver(writesPerSecond));
@@ -47,7 +50,7 @@ async function connected(url: string): Promise<ClientHttp2Session> {
   return session;
 }
 
-/** The writes that one of the two has acknowledged. */
+/** The writes that one of the two systems has acknowledged. */
 type Acknowledged = { count: number; firstMs: number; lastMs: number };
 
 class SteadyWriters {

@@ -22,7 +22,7 @@ test('every field, including status fields, has a description for kubectl explai
   assert.deepEqual(silent, []);
 });
 
-test('every list and map with validation rules is bounded, which bounds the cost of the rules', () => {
+test('every list with validation rules is bounded, which bounds the cost of the rules', () => {
   const unbounded = fieldsOf('spec', schema.properties['spec']!)
     .filter(([, field]) => field['x-kubernetes-validations'] !== undefined)
     .filter(([, field]) => (field['type'] === 'array' ? field['maxItems'] === undefined : false))

@@ -1,6 +1,6 @@
 /**
- * A client of the etcd v3 API over one connection, for loads that share processors with the members: answers that
- * nobody looks at are not decoded.
+ * An etcd v3 client over one connection, for load generators that share CPUs with the members. Unused responses are not
+ * decoded.
  */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -11,17 +11,17 @@ import type { Message } from '../../node/etcd/testing/grpc-client.ts';
 import { type MemberProcess, urlOf } from '../etcd/member-process.ts';
 import { requestFrame } from './request-frame.ts';
 
-/** So much of an answer may be on its way: with HTTP/2's default of 64 KiB, large pages would wait for the client. */
+/** The flow control window. With HTTP/2's default of 64 KiB, large pages would stall waiting for the client. */
 const WINDOW_BYTES = 16 * 2 ** 20;
 const FRAME_HEAD_BYTES = 5;
 const TIMEOUT_MS = 60_000;
-/** Some members read all keys to count them or to give up their history, and there may be ten million. */
+/** Some members scan all keys for a count or a compaction, and there may be ten million. */
 const LONG_TIMEOUT_MS = 60 * TIMEOUT_MS;
 
 export type RangeReply = {
   readonly header: { readonly revision: bigint };
   readonly kvs: readonly { readonly key: Buffer; readonly value: Buffer; readonly version: bigint }[];
-  /** How many keys the range has, whatever `limit` was. */
+  /** The number of keys in the range, regardless of `limit`. */
   readonly count: bigint;
 };
 
@@ -41,7 +41,7 @@ export class EtcdClient {
     });
     await once(session, 'connect');
     session.setLocalWindowSize(WINDOW_BYTES);
-    // Each call tells of a lost connection itself.
+    // Each call reports a lost connection itself.
     session.on('error', () => {});
     return new EtcdClient(session);
   }
@@ -60,13 +60,13 @@ export class EtcdClient {
     return putReply.decode(await this.#call('KV/Put', 'PutRequest', request)).header.revision;
   }
 
-  /** Puts all of these in one transaction. */
+  /** Puts all items in one transaction. */
   async putAll(items: readonly { readonly key: string | Buffer; readonly value: Buffer }[]): Promise<void> {
     const success = items.map(({ key, value }) => ({ request_put: { key: Buffer.from(key), value } }));
     await this.#call('KV/Txn', 'TxnRequest', { success });
   }
 
-  /** @param request fields of `RangeRequest`, as `limit` */
+  /** @param request fields of `RangeRequest`, such as `limit` */
   async range(key: string | Buffer, request: Message = {}): Promise<RangeReply> {
     const asked = { key: Buffer.from(key), ...request };
     return rangeReply.decode(await this.#call('KV/Range', 'RangeRequest', asked, LONG_TIMEOUT_MS));
@@ -77,7 +77,7 @@ export class EtcdClient {
     return Number((await this.range(prefix, request)).count);
   }
 
-  /** Deletes the keys from this one to the end of the prefix; resolves with their number. */
+  /** Deletes the keys from `key` to the end of the prefix, and resolves with their number. */
   async deleteFrom(key: string, prefix: string): Promise<number> {
     const request = { key: Buffer.from(key), range_end: endOf(prefix) };
     return Number(deleteReply.decode(await this.#call('KV/DeleteRange', 'DeleteRangeRequest', request)).deleted);
@@ -95,7 +95,7 @@ export class EtcdClient {
     return statusReply.decode(await this.#call('Maintenance/Status', 'StatusRequest', {})).isLearner;
   }
 
-  /** Opens a call whose messages the caller reads and writes. */
+  /** Opens a raw stream whose messages the caller reads and writes. */
   open(path: string, timeoutMs: number | null = null): ClientHttp2Stream {
     return this.#session.request({
       ':method': 'POST',
@@ -106,7 +106,7 @@ export class EtcdClient {
     });
   }
 
-  /** @throws GrpcError with what the member says, or Unavailable when the connection is lost */
+  /** @throws GrpcError with the member's error, or Unavailable if the connection is lost */
   #call(path: string, type: string, request: Message, timeoutMs: number = TIMEOUT_MS): Promise<Buffer> {
     return new Promise((resolve, reject) => {
       if (this.#session.destroyed) throw new GrpcError(Code.Unavailable, 'the connection is lost');
@@ -125,14 +125,14 @@ export class EtcdClient {
         if (code === Code.Ok) resolve(Buffer.concat(chunks).subarray(FRAME_HEAD_BYTES));
         else reject(new GrpcError(code, decodeURIComponent(String(end['grpc-message'] ?? 'the connection is lost'))));
       });
-      // A member that stands still does not keep to its side of the time limit.
+      // A stalled member does not enforce the deadline on its side.
       stream.setTimeout(2 * timeoutMs, () => stream.close());
       stream.end(requestFrame(type, request));
     });
   }
 }
 
-/** The first key after all that begin with the prefix, whose last byte is below 0xff. */
+/** The range end for a prefix. The last byte of the prefix must be below 0xff. */
 export function endOf(prefix: string | Buffer): Buffer {
   const end = Buffer.from(prefix);
   end[end.length - 1]! += 1;

@@ -1,9 +1,9 @@
-/** Encodes requests as frames of gRPC. */
+/** Encodes requests as gRPC frames. */
 import { type ReflectedCodec, reflected } from '../../node/etcd/proto/reflected.ts';
 import { ProtoWriter } from '../../node/etcd/proto/writer.ts';
 import type { Message } from '../../node/etcd/testing/grpc-client.ts';
 
-/** One for all frames: each writer has a buffer of 16 KiB. */
+/** Shared by all frames, because each writer allocates a 16 KiB buffer. */
 const writer = new ProtoWriter();
 const codecs = new Map<string, ReflectedCodec<Message>>();
 

@@ -1,4 +1,4 @@
-/** Many watches in one call of `Watch.Watch`; each has an id that its owner chose. */
+/** Multiplexes many watches over one `Watch.Watch` stream. The caller chooses the watch IDs. */
 import type { ClientHttp2Stream } from 'node:http2';
 import { BufferBudget } from '../../node/etcd/grpc/buffer-budget.ts';
 import { MessageReader } from '../../node/etcd/grpc/message-reader.ts';
@@ -25,7 +25,7 @@ const MAX_REPLY_BYTES = 2 ** 30;
 export class WatchStream {
   readonly #stream: ClientHttp2Stream;
 
-  /** @param onEnd is called when the member ends the call, or the connection is lost */
+  /** @param onEnd called when the member ends the stream or the connection is lost */
   constructor(client: EtcdClient, onReply: (reply: WatchReply) => void, onEnd: () => void = () => {}) {
     this.#stream = client.open('Watch/Watch');
     const budget = new BufferBudget(MAX_REPLY_BYTES, new GrpcError(Code.ResourceExhausted, 'too much at once'));
@@ -38,7 +38,7 @@ export class WatchStream {
     this.#stream.on('close', onEnd);
   }
 
-  /** @param request fields of `WatchCreateRequest`, as `key` */
+  /** @param request fields of `WatchCreateRequest`, such as `key` */
   watch(id: number, request: Message): void {
     this.#stream.write(requestFrame('WatchRequest', { create_request: { watch_id: id, ...request } }));
   }

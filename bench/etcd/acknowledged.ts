@@ -1,4 +1,4 @@
-/** Checks after each round that every acknowledged write is there, on every member, even on the one that was killed. */
+/** Verifies after each round that every member, including the killed one, has every acknowledged write. */
 import { until } from '../../test/harness/until.ts';
 import type { Load } from './loads.ts';
 import { type MemberProcess, type RunningCluster, withClient } from './member-process.ts';
@@ -9,7 +9,7 @@ export class Acknowledged {
   readonly #keys = new Set<string>();
   #sequential = 0;
 
-  /** @param failures how many of its requests have an unknown fate; `benchmark` does not say which */
+  /** @param failures the number of requests with an unknown outcome; `benchmark` does not identify them */
   add({ name, fillsKeys, total }: Load, failures: number): void {
     if (!fillsKeys) return;
     if (failures > 0)
@@ -21,7 +21,7 @@ export class Acknowledged {
     for (const key of keys) this.#keys.add(Buffer.from(key).toString('latin1'));
   }
 
-  /** @throws Error when a key is missing */
+  /** @throws Error if a key is missing */
   async check(cluster: RunningCluster): Promise<number> {
     const expected = new Set(this.#keys);
     for (let n = 0; n < this.#sequential; n++) expected.add(sequentialKey(n));
@@ -46,8 +46,8 @@ export class Acknowledged {
 }
 
 /**
- * Resolves when the member has caught up: a linearizable read is answered once everything that was committed before it
- * is there.
+ * Checks whether the member has caught up. A linearizable read returns only after the member has applied all earlier
+ * commits.
  */
 async function hasCaughtUp(member: MemberProcess): Promise<true | null> {
   return withClient(member, ({ kv }) => kv.range({ key: Buffer.from([0]) })).then(
@@ -56,7 +56,7 @@ async function hasCaughtUp(member: MemberProcess): Promise<true | null> {
   );
 }
 
-/** The n-th key that `benchmark` writes: a zigzag varint in 8 bytes, as a string of latin1. */
+/** The n-th key that `benchmark` writes: a zigzag varint in 8 bytes, as a latin1 string. */
 export function sequentialKey(n: number): string {
   const key = Buffer.alloc(8);
   let rest = n * 2;

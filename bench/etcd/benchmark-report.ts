@@ -1,4 +1,4 @@
-/** Reads the output of etcd's `benchmark --precise`. */
+/** Parses the output of etcd's `benchmark --precise`. */
 
 export type BenchmarkReport = {
   readonly perSecond: number;
@@ -8,11 +8,10 @@ export type BenchmarkReport = {
 };
 
 /**
- * Reads the summaries of a run, of which there may be more than one: reads and writes of a mixed load, puts and the
- * watches that see them. Rates are added; of latencies the last summary's count, which is that of the writes, or of the
- * watches. A percentile that it leaves out is zero: the event was there before the answer to its put.
- *
- * @throws Error when there is no summary
+ * Parses the summaries of a run. There may be several: reads and writes in a mixed load, or puts and their watches.
+ * Rates are summed. Latencies come from the last summary, which covers the writes or the watches. An omitted percentile
+ * is zero: the event arrived before the response to its put.
+ * @throws Error if there is no summary
  */
 export function parseReport(output: string): BenchmarkReport {
   const rates = numbers(output, /Requests\/sec:\s+([\d.e+-]+)/g);

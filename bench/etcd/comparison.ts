@@ -1,13 +1,13 @@
-/** Makes a table of the ratios of two systems from their rounds. */
+/** Builds a table that compares two systems over several rounds. */
 import type { Cost } from './run-load.ts';
 
-/** The results of one system, one item a round. */
+/** The results of one system, with one item per round. */
 export type Rounds = {
   readonly costs: ReadonlyMap<string, readonly Cost[]>;
   readonly gapsMs: readonly number[];
 };
 
-/** The ratio of the medians: above 1 the first system is better, whichever way the figure counts. */
+/** The ratio of the medians, oriented so that a value above 1 means that the first system is better. */
 export function ratio(ours: readonly number[], theirs: readonly number[], higherIsBetter: boolean): number {
   const [mine, other] = [median(ours), median(theirs)];
   if (mine === other) return 1;
@@ -35,7 +35,7 @@ const columns: readonly Column[] = [
   { title: 'resident MiB', of: (cost) => cost.residentBytes / 2 ** 20, digits: 0, up: false },
 ];
 
-/** The comparison as a table in Markdown. Each cell has our median, theirs, and in bold the ratio. */
+/** The comparison as a Markdown table. Each cell shows our median, their median, and the ratio in bold. */
 export function table(ours: Rounds, theirs: Rounds): string {
   const lines = [
     `| load | ${columns.map(({ title }) => title).join(' | ')} |`,
@@ -52,7 +52,10 @@ export function table(ours: Rounds, theirs: Rounds): string {
   return lines.join('\n');
 }
 
-/** One cell. It has a dash where there is nothing to compare: a load at a given rate, a time too short to be seen. */
+/**
+ * Formats one cell. A dash means that there is nothing to compare: the load has a fixed rate, or the time is too short
+ * to measure.
+ */
 function cell(
   ours: readonly (number | null)[],
   theirs: readonly (number | null)[],

@@ -1,6 +1,6 @@
-/** The loads of the comparison, in the words of etcd's `benchmark`. */
+/** The loads of the comparison, defined as arguments for etcd's `benchmark`. */
 
-/** What a load finds: members with few keys, the same speaking TLS alone, or members with very many keys. */
+/** The cluster that a load runs against: one with few keys, the same with TLS only, or one with very many keys. */
 export type Setting = 'few keys' | 'TLS' | 'many keys';
 
 export type Load = {
@@ -9,22 +9,22 @@ export type Load = {
   readonly clients: number;
   readonly connections: number;
   readonly command: readonly string[];
-  /** How many requests, or watched puts, the load makes; `totalFlag` is the command's flag for that. */
+  /** The number of requests or watched puts. `totalFlag` is the flag that sets it. */
   readonly total: number;
   readonly totalFlag: string;
   /** Whether each request writes one of the keys 0 to `total`. */
   readonly fillsKeys: boolean;
-  /** Whether requests are made at a given rate, not as fast as possible. */
+  /** Whether requests are sent at a fixed rate instead of as fast as possible. */
   readonly isPaced: boolean;
-  /** From 0 to this, each key that the load writes is watched by one client while it runs. */
+  /** During the load, the keys from 0 to this number are each watched by one client. */
   readonly watchedKeys: number;
 };
 
-/** A key with a value of 8 bytes, which is written before the loads begin. */
+/** A key with an 8-byte value, written before the loads start. */
 export const RANGED_KEY = 'range-01';
 export const VALUE_BYTES = 256;
 const SIZES = ['--key-size=8', `--val-size=${VALUE_BYTES}`];
-/** The share of requests in a quick run, which shows that everything works, not how fast. */
+/** The fraction of requests in a quick run, which is a smoke test and not a measurement. */
 const QUICK_SHARE = 0.1;
 
 export function loadsOf(isQuick: boolean): Load[] {
@@ -76,13 +76,13 @@ export function loadsOf(isQuick: boolean): Load[] {
   return isQuick ? all.map((each) => ({ ...each, total: Math.ceil(each.total * QUICK_SHARE) })) : all;
 }
 
-/** The load that both systems get before anything is measured: code is then compiled, and heaps have grown. */
+/** The warm-up load for both systems, so that code is compiled and heaps have grown before measurements start. */
 export function warmUp(isQuick: boolean): Load {
   const total = isQuick ? 5_000 : 50_000;
   return { ...put(total), name: 'warm-up', clients: 64, connections: 16 };
 }
 
-/** How many keys there are in the setting `many keys`. */
+/** The number of keys in the `many keys` setting. */
 export function manyKeys(isQuick: boolean): number {
   return isQuick ? 1_000_000 * QUICK_SHARE : 1_000_000;
 }

@@ -1,7 +1,7 @@
 /**
- * `npm run bench:etcd`: compares three members of etcd with three of Quorate, in turn, on the same disk and with every
- * write synced, under etcd's own `benchmark`. It prints the ratio of the medians: above 1, Quorate is better. It needs
- * `etcd` and `benchmark` on PATH. The load generator shares the machine with the members.
+ * `npm run bench:etcd`: compares three etcd members with three Quorate members using etcd's own `benchmark`. The
+ * systems take turns on the same disk and fsync every write. It prints the ratio of the medians; above 1, Quorate is
+ * better. `etcd` and `benchmark` must be on PATH. The load generator shares the machine with the members.
  */
 import { mkdtemp } from 'node:fs/promises';
 import { availableParallelism, cpus, release, tmpdir } from 'node:os';
@@ -49,7 +49,7 @@ const loads = loadsOf(options.quick).filter(({ name }) =>
 type Recorded = { readonly costs: Map<string, Cost[]>; readonly gapsMs: number[] };
 const recorded = new Map<System, Recorded>([quorate, etcd].map((system) => [system, { costs: new Map(), gapsMs: [] }]));
 for (let round = 0; round < rounds; round++) {
-  // The systems alternate, so that what the machine does meanwhile favours neither.
+  // Alternate the order, so that background activity on the machine favors neither system.
   for (const system of round % 2 === 0 ? [etcd, quorate] : [quorate, etcd]) {
     await runRound(system, recorded.get(system)!, `round ${round + 1} of ${rounds}, ${system.name}`);
   }
@@ -96,7 +96,7 @@ async function runSetting(system: System, setting: Setting, { costs, gapsMs }: R
   }
 }
 
-/** Writes the keys that `benchmark` puts to when it is told of so many. */
+/** Writes every key of the key space that `benchmark` uses in the `many keys` setting. */
 async function fillWithKeys(cluster: RunningCluster): Promise<void> {
   await fillStore(cluster, {
     keys: manyKeys(options.quick),

@@ -1,36 +1,36 @@
-/** A cluster as the comparison sees it, whichever system serves it. */
+/** The cluster interface of the comparison, common to both systems. */
 import type { ChildProcess } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { Etcd3 } from 'etcd3';
 import { until } from '../../test/harness/until.ts';
 
-/** On a machine with much else to do, three processes of Node may take more than a minute to start. */
+/** On a busy machine, three Node processes can take more than a minute to start. */
 const PATIENCE_MS = 5 * 60_000;
 
 export type MemberProcess = {
   /** The address of the member's client port, `host:port`. */
   readonly endpoint: string;
-  /** The file with the authority of its certificate; null where it speaks without TLS. */
+  /** The path of the CA certificate, or null if the member does not use TLS. */
   readonly caPath: string | null;
   readonly process: () => ChildProcess;
-  /** Starts the member again, with the data that it has. */
+  /** Restarts the member with its existing data. */
   readonly restart: () => void;
 };
 
-/** Three members on this machine, on the disk of the temporary folder, every write synced. */
+/** Three members on this machine, which store their data in the temporary directory and fsync every write. */
 export type RunningCluster = {
   readonly members: readonly MemberProcess[];
-  /** Starts one more member, with an empty folder, which becomes a voter. */
+  /** Starts an additional member with an empty data directory. It becomes a voter. */
   readonly add: () => Promise<MemberProcess>;
   readonly stop: () => Promise<void>;
 };
 
 export type StartOptions = {
-  /** The most that the heap of each member may grow to, where the system has such a limit; absent: its default. */
+  /** The heap limit of each member, if the system has one. If absent, the system's default applies. */
   readonly heapMiB?: number;
-  /** The time that a message takes from one member to another and back; absent: they are as near as loopback. */
+  /** The round-trip time between members. If absent, no delay is added to loopback. */
   readonly roundTripMs?: number;
-  /** The certificate that all members show to clients and to each other, and its authority; absent: no TLS. */
+  /** The certificate that all members present to clients and peers, and its CA. If absent, TLS is disabled. */
   readonly tls?: { readonly certPath: string; readonly keyPath: string; readonly caPath: string };
 };
 
@@ -40,7 +40,7 @@ export async function leaderOf({ members }: RunningCluster): Promise<MemberProce
   const ask = async (): Promise<MemberProcess | null> => {
     for (const member of members) {
       const status = await withClient(member, (etcd) => etcd.maintenance.status()).catch(() => null);
-      // A member that waits for its cluster to form has the id 0, and so has the leader that it does not know.
+      // Before the cluster is bootstrapped, a member reports 0 as both its own ID and the leader's.
       if (status !== null && status.leader !== '0' && status.leader === status.header.member_id) return member;
     }
     return null;
@@ -54,7 +54,7 @@ export async function withClient<T>(member: MemberProcess, use: (etcd: Etcd3) =>
     ...(member.caPath === null ? {} : { credentials: { rootCertificate: readFileSync(member.caPath) } }),
     grpcOptions: {
       'grpc.max_receive_message_length': -1,
-      // This client cannot ask for the certificate of an address.
+      // This client cannot verify a certificate against an IP address.
       ...(member.caPath === null ? {} : { 'grpc.ssl_target_name_override': 'localhost' }),
     },
   });

@@ -1,4 +1,4 @@
-/** Runs one load against one cluster, and measures what it costs the members. */
+/** Runs one load against one cluster and measures the members' resource usage. */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { type ThreadUsage, threadsOf, type Usage, usageOf } from '../process-usage.ts';
@@ -8,17 +8,17 @@ import { leaderOf, type RunningCluster } from './member-process.ts';
 import { type ThreadTimes, threadTimes } from './thread-times.ts';
 
 export type Cost = Omit<BenchmarkReport, 'perSecond'> & {
-  /** Requests a second; null for a load at a given rate. */
+  /** Requests per second, or null for a fixed-rate load. */
   readonly perSecond: number | null;
-  /** Processor time of all members together. */
+  /** The total CPU time of all members. */
   readonly cpuUsPerRequest: number;
-  /** Which threads that time went to; null where they cannot be read. */
+  /** That CPU time by kind of thread, or null if thread statistics are unavailable. */
   readonly threads: ThreadTimes | null;
-  /** Memory of the member that has most. */
+  /** The highest resident memory of any member. */
   readonly residentBytes: number;
 };
 
-/** Runs a load. A single client speaks to the leader; more are spread over all members. */
+/** Runs a load. A single client connects to the leader; multiple clients are spread over all members. */
 export async function runLoad(cluster: RunningCluster, load: Load): Promise<Cost> {
   const leader = await leaderOf(cluster);
   const members = [leader, ...cluster.members.filter((member) => member !== leader)];

@@ -1,10 +1,10 @@
-/** Sends a put over the etcd API, for measurements in which no write waits for the one before. */
+/** Sends a put over the etcd API, for open-loop measurements in which no write waits for the previous one. */
 import type { ClientHttp2Session, IncomingHttpHeaders } from 'node:http2';
 import { frame } from '../../node/etcd/testing/grpc-client.ts';
 
 const VALUE = Buffer.alloc(256, 'v');
 
-/** @param answered is not called where the connection breaks first */
+/** @param answered not called if the connection breaks first */
 export function sendPut(session: ClientHttp2Session, key: string, answered: (isAcknowledged: boolean) => void): void {
   const stream = session.request({
     ':method': 'POST',
@@ -15,7 +15,7 @@ export function sendPut(session: ClientHttp2Session, key: string, answered: (isA
   const look = ({ 'grpc-status': status }: IncomingHttpHeaders): void => {
     if (status !== undefined) answered(status === '0');
   };
-  // A refusal may come in the headers already.
+  // An error status may already arrive in the headers.
   stream.on('response', look);
   stream.on('trailers', look);
   stream.on('error', () => {});

@@ -1,19 +1,19 @@
-/** Tells which kinds of threads of Quorate's members the processor time of a load went to. */
+/** Breaks down the CPU time that Quorate's members spend on a load by kind of thread. */
 import type { ThreadUsage } from '../process-usage.ts';
 
 type Kind = 'leaderMain' | 'followerMain' | 'v8' | 'libuv' | 'rocksDb' | 'other';
 
-/** Seconds of processor time, of all members together. */
+/** CPU seconds, summed over all members. */
 export type ThreadTimes = Readonly<Record<Kind, number>>;
 
-/** What a load cost in one round. */
+/** The cost of a load in one round. */
 type Round = {
   readonly cpuUsPerRequest: number;
-  /** Null where threads could not be read. */
+  /** Null if thread statistics were unavailable. */
   readonly threads: ThreadTimes | null;
 };
 
-/** Parts of the names that Node and RocksDB give their threads. */
+/** Substrings of the thread names that Node and RocksDB use. */
 const NAMES: readonly (readonly [string, Kind])[] = [
   ['V8Worker', 'v8'],
   ['libuv-worker', 'libuv'],
@@ -21,12 +21,11 @@ const NAMES: readonly (readonly [string, Kind])[] = [
 ];
 
 /**
- * Divides what the members took during a load.
- *
+ * Breaks down the members' CPU time during a load.
  * @param before all their threads before the load
- * @param after all their threads after it
- * @param pids their processes, the leader's first
- * @param cpuSeconds what these processes took during the load
+ * @param after all their threads after the load
+ * @param pids their process IDs, starting with the leader's
+ * @param cpuSeconds the CPU time of these processes during the load
  */
 export function threadTimes(
   before: readonly ThreadUsage[],
@@ -37,10 +36,10 @@ export function threadTimes(
   const earlier = new Map(before.map((thread) => [thread.id, thread.cpuSeconds]));
   const times = { leaderMain: 0, followerMain: 0, v8: 0, libuv: 0, rocksDb: 0, other: 0 };
   for (const thread of after) {
-    // A new thread may have the id of one that has ended, and less time than that had.
+    // A new thread may reuse the ID of an exited thread that had more CPU time.
     times[kindOf(thread, pids)] += Math.max(0, thread.cpuSeconds - (earlier.get(thread.id) ?? 0));
   }
-  // What no thread accounts for went to threads that ended during the load, or is a rounding of their ticks.
+  // The remainder belongs to threads that exited during the load, or results from rounding to ticks.
   times.other += Math.max(0, cpuSeconds - sumOf(times));
   return times;
 }
@@ -60,9 +59,9 @@ const columns: readonly { readonly title: string; readonly of: (times: ThreadTim
 ];
 
 /**
- * A table in Markdown of the microseconds that a request takes of each kind of thread; null where threads could not be
- * read. The figures are of the round whose processor time is the median, so that they add up to that: the medians of
- * each kind would not.
+ * A Markdown table of the microseconds per request for each kind of thread, or null if thread statistics are
+ * unavailable. The figures come from the round with the median CPU time, so that they add up to that total, which
+ * per-kind medians would not.
  */
 export function threadTable(loads: ReadonlyMap<string, readonly Round[]>): string | null {
   const lines = [
@@ -81,15 +80,15 @@ export function threadTable(loads: ReadonlyMap<string, readonly Round[]>): strin
   return lines.join('\n');
 }
 
-/** The round in the middle by processor time, or the two whose mean is the median. */
+/** The round with the median CPU time, or the two middle rounds if their number is even. */
 function medianRounds(rounds: readonly Round[]): Round[] {
   const sorted = [...rounds].sort((a, b) => a.cpuUsPerRequest - b.cpuUsPerRequest);
   return sorted.slice(Math.floor((sorted.length - 1) / 2), Math.floor(sorted.length / 2) + 1);
 }
 
 /**
- * The share that some threads have in the time of all. Their seconds would not do: the kernel rounds those of each, so
- * that together they may be more than their processes'.
+ * The fraction of the total CPU time that some threads used. Absolute times are unsuitable: the kernel rounds each
+ * thread's time, so their sum can exceed that of the processes.
  */
 function shareOf(times: ThreadTimes, of: (times: ThreadTimes) => number): number {
   const sum = sumOf(times);

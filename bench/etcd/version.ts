@@ -1,4 +1,4 @@
-/** Tells which etcd is measured. */
+/** Determines the version of the etcd under test. */
 import { execFileSync } from 'node:child_process';
 
 /** The version of the `etcd` on PATH, such as `3.7.4`. */

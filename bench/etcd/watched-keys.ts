@@ -1,4 +1,4 @@
-/** Watches on the keys that a load writes, which must get one event for each of its puts. */
+/** Watches the keys that a load writes, and verifies that each put produces one event. */
 
 import { until } from '../../test/harness/until.ts';
 import { EtcdClient, endOf } from '../client/etcd-client.ts';
@@ -7,7 +7,7 @@ import { sequentialKey } from './acknowledged.ts';
 import type { Load } from './loads.ts';
 import type { RunningCluster } from './member-process.ts';
 
-/** @returns what `run` resolves with, which carries out the load; the watches are spread over all members */
+/** @returns the result of `run`, which executes the load; the watches are spread over all members */
 export async function withWatchedKeys<T>(
   { members }: RunningCluster,
   { watchedKeys, total }: Load,
@@ -40,8 +40,8 @@ export async function withWatchedKeys<T>(
 }
 
 /**
- * What all keys begin with that `benchmark` writes for this number. It writes each into the buffer of the one before,
- * so a short number is followed by what a longer one has left there.
+ * The common prefix of the keys that `benchmark` writes for this number. It reuses its key buffer, so a short number
+ * may be followed by leftover bytes of a longer one.
  */
 function startOfKey(n: number): Buffer {
   return Buffer.from(sequentialKey(n).replace(/(?!^)\0+$/, ''), 'latin1');

@@ -1,7 +1,7 @@
 /**
- * Measures how long writes stop when the leader is killed with -9, seen through another member. Writes are sent at a
- * steady rate, and none waits for the one before: so one that is lost with the leader does not count as a gap as long
- * as its timeout.
+ * Measures how long writes through another member stall when the leader is killed with SIGKILL. Writes are sent at a
+ * steady rate without waiting for each other, so that the timeout of a write lost with the leader does not inflate the
+ * gap.
  */
 import { connect } from 'node:http2';
 import { leaderOf, type RunningCluster } from './member-process.ts';
@@ -9,7 +9,7 @@ import { sendPut } from './send-put.ts';
 
 const INTERVAL_MS = 5;
 const WRITES_BEFORE = 200;
-/** How many writes are sent after the kill: more than can be under way at that moment. */
+/** The number of writes sent after the kill, which exceeds the number that can be in flight at that moment. */
 const WRITES_AFTER = 400;
 
 export type WriteGap = { readonly gapMs: number; readonly acknowledged: readonly string[] };

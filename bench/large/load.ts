@@ -1,14 +1,14 @@
-/** What a large load is: it does something to a cluster, checks that nothing of it is lost, and reports figures. */
+/** The interface of a large load: it runs against a cluster, verifies that no data is lost, and reports figures. */
 import type { RunningCluster, StartOptions } from '../etcd/member-process.ts';
 
-/** The unit of a figure. Less is better, but of rates and of limits. */
+/** The unit of a figure. Lower is better, except for rates and limits. */
 export type Unit = '/s' | 'bytes' | 'operations' | 's' | 'ms' | 'µs' | 'MiB' | '';
 
 export type Figure = { readonly what: string; readonly value: number; readonly unit: Unit };
 
 export type Outcome = {
   readonly figures: readonly Figure[];
-  /** Why the load did not come to its end; null when it did. */
+  /** Why the load did not finish, or null if it did. */
   readonly failure: string | null;
 };
 
@@ -16,16 +16,16 @@ export type Report = (what: string, value: number, unit: Unit) => void;
 
 export type Load = {
   readonly name: string;
-  /** Says what is done, in the words of the table. */
+  /** Describes the load for the results table. */
   readonly describe: (size: number) => string;
-  /** How much of it a full run makes: keys, watches, leases, clients. */
+  /** The number of keys, watches, leases or clients in a full-size run. */
   readonly size: number;
-  /** Whether it begins with an empty store, or with the keys of `store/fill.ts`. */
+  /** Whether the load starts with an empty store or with the keys of `loads/fill.ts`. */
   readonly startsWith: 'nothing' | 'keys';
   readonly members?: StartOptions;
   /**
-   * Rejects when something is missing that was acknowledged, or a request fails that should not. All members run when
-   * it has ended, unless they died by themselves.
+   * Rejects if an acknowledged write is missing or a request fails unexpectedly. Afterward, all members are running,
+   * unless they crashed on their own.
    */
   readonly run: (cluster: RunningCluster, size: number, report: Report) => Promise<void>;
 };

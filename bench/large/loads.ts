@@ -1,4 +1,4 @@
-/** All large loads, in the order in which they run: those that begin with many keys follow each other on one store. */
+/** All large loads, in execution order. The loads that need many keys run consecutively on one store. */
 import type { Load } from './load.ts';
 import { compaction } from './loads/compaction.ts';
 import { connections } from './loads/connections.ts';
@@ -22,7 +22,7 @@ export const largeLoads: readonly Load[] = [
   restart,
   firstReads,
   pages,
-  // What follows changes the keys.
+  // The following loads modify the keys.
   compaction,
   join,
   deletePrefixInSmallContainer,

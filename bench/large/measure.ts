@@ -1,4 +1,6 @@
-/** `npm run bench -- large`: loads of a size that stops clusters, beside etcd where it is asked for. */
+/**
+ * `npm run bench -- large`: runs loads large enough to stall a cluster, and optionally compares the results with etcd.
+ */
 import { InvalidArgumentError } from 'commander';
 import { isInstalled } from '../../tools/run-command.ts';
 import { etcd } from '../etcd/etcd.ts';
@@ -9,7 +11,7 @@ import { largeLoads } from './loads.ts';
 import { runLoads, titleOf } from './run.ts';
 import { table } from './table.ts';
 
-/** @param scale of the full size, at which there are ten million keys */
+/** @param scale the fraction of the full size, which is ten million keys */
 export async function measureLarge(loads: readonly Load[], scale: number, isBesideEtcd: boolean): Promise<void> {
   if (isBesideEtcd) {
     if (!isInstalled('etcd')) {
@@ -28,7 +30,7 @@ export async function measureLarge(loads: readonly Load[], scale: number, isBesi
   console.log(`\n${table(rows)}`);
 }
 
-/** Reads names of loads, separated by commas, for commander. */
+/** Parses a comma-separated list of load names for commander. */
 export function parseLoads(names: string): readonly Load[] {
   const wanted = names.split(',');
   const unknown = wanted.find((name) => !largeLoads.some((load) => load.name === name));

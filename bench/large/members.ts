@@ -1,4 +1,4 @@
-/** What loads do to members and ask of them, whichever system they are of. */
+/** The operations and measurements that loads perform on the members of either system. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { endProcess } from '../../test/harness/end-process.ts';
 import { until } from '../../test/harness/until.ts';
@@ -6,12 +6,12 @@ import { EtcdClient } from '../client/etcd-client.ts';
 import { leaderOf, type MemberProcess, type RunningCluster } from '../etcd/member-process.ts';
 import { forgetPeak, peakResidentBytes, usageOf } from '../process-usage.ts';
 
-/** The largest stores take so long for what they do in one piece. */
+/** A single operation on the largest stores can take this long. */
 const PATIENCE_MS = 60 * 60 * 1000;
-/** Members are at rest when they use no more than this share of a core together, for so long. */
+/** The members are idle when together they use at most this fraction of a core for this long. */
 const REST = { cores: 0.25, seconds: 1 };
 
-/** Waits until there is an answer. @throws Error as soon as a member has ended by itself */
+/** Polls until `ask` returns a result. @throws Error as soon as a member exits unexpectedly */
 export function waitFor<T>(
   { members }: Pick<RunningCluster, 'members'>,
   what: string,
@@ -25,7 +25,7 @@ export function waitFor<T>(
   return until(what, askOfLiving, { timeoutMs: patienceMs, maxIntervalMs: 20 });
 }
 
-/** Waits for the end of what earlier loads have left to do in the background, which would be held against the next one. */
+/** Waits for background work from earlier loads to finish, so that it does not distort the next one. */
 export async function waitForRest(cluster: RunningCluster): Promise<void> {
   await waitFor(cluster, 'the members to come to rest', async () => {
     const cpuBefore = cpuSecondsOf(cluster.members);
@@ -34,7 +34,7 @@ export async function waitForRest(cluster: RunningCluster): Promise<void> {
   });
 }
 
-/** @throws Error that names the members that have ended */
+/** @throws Error that names the members that have exited */
 export function assertAllRun(members: readonly MemberProcess[]): void {
   const ended = members.filter((member) => !isRunning(member));
   if (ended.length === 0) return;
@@ -54,7 +54,7 @@ export async function followerOf(cluster: RunningCluster): Promise<MemberProcess
   return cluster.members.find((member) => member !== leader)!;
 }
 
-/** Kills a member with -9 and starts it again; resolves as soon as it answers a read that is up to date. */
+/** Kills a member with SIGKILL and restarts it. Resolves as soon as it serves a linearizable read. */
 export async function killAndRestart(cluster: RunningCluster, member: MemberProcess): Promise<void> {
   await endProcess(member.process());
   member.restart();
@@ -72,7 +72,7 @@ export async function withEtcdClient<T>(member: MemberProcess, use: (client: Etc
   }
 }
 
-/** @returns what `use` resolves with, on one client for each of the members */
+/** Calls `use` with one client per member, and returns its result. */
 export async function withClients<T>(
   members: readonly MemberProcess[],
   use: (clients: readonly EtcdClient[]) => Promise<T>,
@@ -85,17 +85,17 @@ export async function withClients<T>(
   }
 }
 
-/** Processor time of all these members, since they began. */
+/** The total CPU time of these members since they started. */
 export function cpuSecondsOf(members: readonly MemberProcess[]): number {
   return members.reduce((sum, member) => sum + usageOf(member.process().pid!).cpuSeconds, 0);
 }
 
-/** Memory of the member that has most at this moment. */
+/** The highest current resident memory of any member. */
 export function residentMiB(members: readonly MemberProcess[]): number {
   return Math.max(...members.map((member) => usageOf(member.process().pid!).residentBytes)) / 2 ** 20;
 }
 
-/** The most memory that one of the members had while this ran. */
+/** The peak resident memory of any member during `run`. */
 export async function peakMiBDuring(members: readonly MemberProcess[], run: () => Promise<void>): Promise<number> {
   for (const member of members) forgetPeak(member.process().pid!);
   await run();

@@ -1,4 +1,4 @@
-/** Two clients that have nothing to do with a load, and notice how long it keeps a member from answering them. */
+/** Two clients, independent of the load, that measure how long the load keeps a member from responding. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '../client/etcd-client.ts';
 import type { MemberProcess } from '../etcd/member-process.ts';
@@ -7,7 +7,7 @@ import type { Report } from './load.ts';
 const PAUSE_MS = 5;
 const VALUE = Buffer.from('v');
 
-/** Reports the longest times in which no put, and no linearizable read, was answered while this ran. */
+/** Reports the longest periods during `run` without a successful put and without a successful linearizable read. */
 export async function besideOthers<T>(member: MemberProcess, report: Report, run: () => Promise<T>): Promise<T> {
   const others = await EtcdClient.connect(member);
   let isOver = false;
@@ -15,7 +15,7 @@ export async function besideOthers<T>(member: MemberProcess, report: Report, run
     let answeredMs = performance.now();
     let longestMs = 0;
     while (!isOver) {
-      // A request that fails is no answer: the gap goes on.
+      // A failed request does not end the gap.
       const isAnswered = await ask().then(
         () => true,
         () => false,

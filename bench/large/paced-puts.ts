@@ -1,4 +1,4 @@
-/** Writes at a given rate, for as long as the members keep up with it: only so many puts wait for their answer. */
+/** Writes at a fixed rate as long as the members keep up. The number of puts in flight is limited. */
 import type { EtcdClient } from '../client/etcd-client.ts';
 import { valueSentNow } from './returning-watches.ts';
 
@@ -21,7 +21,7 @@ export class PacedPuts {
         const put = clients[n % clients.length]!.put(keyOf(n), valueSentNow(VALUE_BYTES))
           .then(
             () => void this.#acknowledged++,
-            // A put may time out while a member is lost; the figure is how many do not.
+            // A put may time out while a member is down. Only successful puts are counted.
             () => {},
           )
           .finally(() => this.#waiting.delete(put));
@@ -34,7 +34,7 @@ export class PacedPuts {
     return this.#acknowledged;
   }
 
-  /** Resolves when every put has its answer. */
+  /** Resolves when all pending puts have completed. */
   async stop(): Promise<void> {
     clearInterval(this.#timer);
     await Promise.all(this.#waiting);

@@ -1,6 +1,6 @@
 /**
- * Watches that survive the member they hang on: they go on at the next one, from the revision after the last that they
- * saw, as those of etcd's own clients do.
+ * Watches that survive the failure of their member. Like those of etcd's clients, they resume on the next member from
+ * the revision after the last one that they saw.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EtcdClient } from '../client/etcd-client.ts';
@@ -9,14 +9,14 @@ import type { MemberProcess } from '../etcd/member-process.ts';
 
 const STREAMS = 10;
 const RECONNECT_MS = 50;
-/** An event that took longer to come was read from history: its watch has not caught up. */
+/** An event with a longer delay was read from history, which means that its watch has not caught up. */
 const LIVE_MS = 1000;
 
 type Watch = {
   readonly id: number;
   readonly key: string;
   nextRevision: bigint;
-  /** How often its key had been written when the last event was. */
+  /** The version of the key in the last event. */
   version: number;
   isLive: boolean;
 };
@@ -31,7 +31,7 @@ export class ReturningWatches {
 
   /**
    * @param keys the key of each watch
-   * @param members the first is the one that all watches begin at
+   * @param members all watches start on the first member
    */
   constructor(keys: readonly string[], members: readonly MemberProcess[]) {
     this.#members = members;
@@ -42,31 +42,37 @@ export class ReturningWatches {
     }
   }
 
-  /** Whether a member has taken each watch. One that begins later than a put would miss it. */
+  /** Whether all watches have been created. A watch created after a put would miss it. */
   get areCreated(): boolean {
     return this.#watches.every(({ nextRevision }) => nextRevision > 0n);
   }
 
-  /** How many watches get events as they happen. @throws Error when one has missed an event, or got one twice */
+  /**
+   * The number of watches that receive events in real time. @throws Error if a watch missed an event or received one
+   * twice
+   */
   get live(): number {
     if (this.#fault !== null) throw this.#fault;
     return this.#watches.filter(({ isLive }) => isLive).length;
   }
 
-  /** The longest time from the sending of a put until its watch had the event. */
+  /** The longest time from sending a put until its watch received the event. */
   get longestDelayMs(): number {
     return this.#longestDelayMs;
   }
 
-  /** From here on only those count as live that get a new event, and only new events count for the delay. */
+  /**
+   * Resets the statistics: a watch counts as live only after its next event, and only new events count toward the
+   * delay.
+   */
   forgetLive(): void {
     this.#longestDelayMs = 0;
     for (const watch of this.#watches) watch.isLive = false;
   }
 
   /**
-   * Tells of a watch that has not seen the last put of its key; null when all have.
-   * @param versions how often each key was written
+   * Describes a watch that has not seen the last put of its key, or returns null if all have.
+   * @param versions the current version of each key
    */
   behind(versions: ReadonlyMap<string, number>): string | null {
     if (this.#fault !== null) throw this.#fault;
@@ -117,7 +123,7 @@ export class ReturningWatches {
   }
 }
 
-/** The value of a watched key: it tells when it was sent. */
+/** A value for a watched key, which contains the time at which it was sent. */
 export function valueSentNow(bytes: number): Buffer {
   const value = Buffer.alloc(bytes);
   value.writeDoubleLE(performance.now());

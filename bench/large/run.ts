@@ -1,11 +1,11 @@
-/** Runs large loads against one system, one after the other. A load that fails is an outcome, not an end. */
+/** Runs large loads against one system in sequence. A failed load is recorded and does not stop the run. */
 import type { RunningCluster, System } from '../etcd/member-process.ts';
 import type { Figure, Load, Outcome } from './load.ts';
 import { fill } from './loads/fill.ts';
 import { assertAllRun } from './members.ts';
 import { textOf } from './table.ts';
 
-/** Prints what is done and what came of it, since each may take an hour. */
+/** Prints progress and results as it goes, because each load may take an hour. */
 export async function runLoads(system: System, loads: readonly Load[], scale: number): Promise<Map<Load, Outcome>> {
   const outcomes = new Map<Load, Outcome>();
   let cluster: RunningCluster | null = null;
@@ -28,7 +28,7 @@ export async function runLoads(system: System, loads: readonly Load[], scale: nu
     for (const figure of outcome.figures) console.log(`  ${figure.what}: ${textOf(figure)}`);
     if (outcome.failure !== null) console.log(`  failed: ${outcome.failure}`);
     outcomes.set(load, outcome);
-    // Whatever went wrong may go on, and would be held against the next load.
+    // Start a new cluster after a failure, whose effects could distort the next load.
     if (outcome.failure !== null) hasKeys = false;
   }
   await cluster?.stop();
@@ -46,7 +46,7 @@ export async function runLoad(load: Load, cluster: RunningCluster, size: number)
   }
 }
 
-/** A member that has ended explains whatever else went wrong. */
+/** If a member has exited, that is the root cause of any other error. */
 function reasonOf(error: Error, { members }: RunningCluster): string {
   try {
     assertAllRun(members);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { table } from './table.ts';
 
-test('of each figure there is a ratio, above 1 where Quorate is better, and a failure is a line of its own', () => {
+test('each figure has a ratio, above 1 if Quorate is better, and a failure has its own row', () => {
   const quorate = {
     figures: [
       { what: 'keys written', value: 3000, unit: '/s' },

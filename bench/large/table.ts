@@ -1,17 +1,17 @@
-/** Makes the table of the large loads, in Markdown. */
+/** Formats the results of the large loads as a Markdown table. */
 import { ratio } from '../etcd/comparison.ts';
 import type { Figure, Outcome, Unit } from './load.ts';
 
 export type Row = {
   readonly load: string;
   readonly quorate: Outcome;
-  /** Null where etcd was not measured. */
+  /** Null if etcd was not measured. */
   readonly etcd: Outcome | null;
 };
 
 const MORE_IS_BETTER: ReadonlySet<Unit> = new Set(['/s', 'bytes', 'operations']);
 
-/** One line a figure, and one more where a load failed; of ratios above 1, Quorate is better. */
+/** One row per figure, plus one if a load failed. A ratio above 1 means that Quorate is better. */
 export function table(rows: readonly Row[]): string {
   const lines = ['| load | | Quorate | etcd | ratio |', '|---|---|--:|--:|--:|'];
   for (const { load, quorate, etcd } of rows) {
@@ -24,7 +24,7 @@ export function table(rows: readonly Row[]): string {
   return lines.join('\n');
 }
 
-/** What either has a figure of: one may have failed before it came so far. */
+/** The figures that either system reported. One of them may have failed before it reported all. */
 function figuresOf(quorate: Outcome, etcd: Outcome | null): readonly string[] {
   return [...new Set([...quorate.figures, ...(etcd?.figures ?? [])].map(({ what }) => what))];
 }

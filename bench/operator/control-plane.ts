@@ -1,7 +1,7 @@
 /**
- * Runs a Kubernetes control plane without nodes: real etcd, API server and, for the benchmark, the controllers of
- * StatefulSets and budgets, on loopback. Everything lies in a folder that is removed at the end. The programs are those
- * on PATH.
+ * Runs a Kubernetes control plane without nodes on loopback: a real etcd, an API server and, for the benchmark, the
+ * StatefulSet and disruption controllers. The programs come from PATH, and all files are in a directory that is removed
+ * at the end.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { generateKeyPairSync, randomBytes } from 'node:crypto';
@@ -30,7 +30,7 @@ export class ControlPlane {
   #etcd: RealEtcd | null = null;
   #apiServer: { readonly args: readonly string[]; process: ChildProcess } | null = null;
 
-  /** @throws Error that says which program is missing, or where the log of a program is that does not start */
+  /** @throws Error that names the missing program, or the log file of a program that fails to start */
   static async start({ hasControllers = true } = {}): Promise<ControlPlane> {
     for (const program of hasControllers ? [...always, 'kube-controller-manager'] : always) {
       try {
@@ -55,29 +55,29 @@ export class ControlPlane {
     this.kubeconfig = path.join(directory, 'kubeconfig');
   }
 
-  /** The address of etcd, whose gRPC gateway takes JSON (etcd.io, api_grpc_gateway). */
+  /** The URL of etcd, whose gRPC gateway accepts JSON (etcd.io, api_grpc_gateway). */
   get etcdUrl(): string {
     return this.#etcd!.url;
   }
 
-  /** Ends etcd, so that another store can serve at its address. */
+  /** Stops etcd, so that another store can listen on its address. */
   async stopEtcd(): Promise<void> {
     await this.#etcd!.stop();
   }
 
-  /** Ends the API server as `kill -9` does. */
+  /** Kills the API server with SIGKILL. */
   async killApiServer(): Promise<void> {
     await endProcess(this.#apiServer!.process);
   }
 
-  /** Starts the API server again, on the same port and etcd. Resolves when it answers. */
+  /** Restarts the API server with the same port and etcd. Resolves when it responds. */
   async startApiServer(): Promise<void> {
     const { args } = this.#apiServer!;
     this.#apiServer!.process = this.#run('kube-apiserver', args);
     await this.#untilItAnswers();
   }
 
-  /** Freezes the API server: it stays, and its connections with it, and says nothing. */
+  /** Freezes the API server: its connections stay open, but it does not respond. */
   freezeApiServer(): void {
     this.#apiServer!.process.kill('SIGSTOP');
   }
@@ -86,7 +86,7 @@ export class ControlPlane {
     this.#apiServer!.process.kill('SIGCONT');
   }
 
-  /** A connection for the benchmark itself, with no limit worth the name. */
+  /** A connection for the benchmark itself, with practically no rate limit. */
   async connect(): Promise<HttpKubeApi> {
     const server = await kubeconfigApiServer({ files: [this.kubeconfig] });
     const rate = { perSecond: 2000, burst: 2000 };
@@ -121,7 +121,7 @@ export class ControlPlane {
       `--cert-dir=${file('certificates')}`,
       `--token-auth-file=${file('tokens')}`,
       '--authorization-mode=RBAC',
-      // Pods are admitted without the Secrets and accounts that only controllers left out here would make.
+      // Admit pods without Secrets and service accounts, because the controllers that create those do not run here.
       '--disable-admission-plugins=ServiceAccount',
       '--service-cluster-ip-range=10.96.0.0/12',
       '--service-account-issuer=https://kubernetes.default.svc',
@@ -157,7 +157,7 @@ export class ControlPlane {
   }
 }
 
-/** True once objects of this kind can be listed, else null; to be used with `until`. */
+/** Returns true once objects of this kind can be listed, and null before that. For use with `until`. */
 export async function isServed(api: KubeApi, kind: Kind<KubeObject>): Promise<true | null> {
   try {
     await api.list(kind, {}, { resourceVersion: '0' });

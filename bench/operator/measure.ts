@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- operator`: runs one operator over many RaftClusters, with a real API server, and members and nodes
- * that are modelled. The operator runs compiled, as in the image. Its resident memory and its own metrics are measured.
+ * `npm run bench -- operator`: runs one operator with many RaftClusters, a real API server, and modeled members and
+ * nodes. The operator runs compiled, as in the image. The benchmark records its resident memory and its own metrics.
  */
 import { type ChildProcess, execFileSync, spawn } from 'node:child_process';
 import { openSync, readFileSync } from 'node:fs';
@@ -27,10 +27,10 @@ import { ModelledNodes } from './modelled-nodes.ts';
 const NAMESPACE = 'bench';
 const IMAGE = 'quorate:bench';
 const MIB = 2 ** 20;
-/** How long it may take on a machine that it shares with a control plane. */
+/** Generous, because the operator shares the machine with a control plane. */
 const TIMEOUT_MS = 1_800_000;
 
-/** @param restMs how long the operator is watched once there is nothing to do */
+/** @param restMs how long the operator is measured once it is idle */
 export async function measureOperator(clusters: number, restMs: number): Promise<void> {
   const began: { stop(): Promise<void> }[] = [];
   try {
@@ -101,8 +101,8 @@ class OperatorProcess {
       'operator',
       `--kubeconfig=${kubeconfig}`,
       `--namespace=${NAMESPACE}`,
-      // No lease is used: a starved machine would lose it, and with it the process, which is no figure of the
-      // operator's.
+      // Disable leader election: on an overloaded machine, the operator would lose its Lease and exit, which says
+      // nothing about its performance.
       '--leader-election=false',
       `--image=${IMAGE}`,
       `--listen=127.0.0.1:${port}`,
@@ -126,14 +126,14 @@ class OperatorProcess {
     this.#port = port;
   }
 
-  /** @throws Error when the process has ended */
+  /** @throws Error if the process has exited */
   usage(): Usage {
     const { exitCode } = this.#process;
     if (exitCode !== null) throw new Error(`the operator ended with ${exitCode}: ${this.#lastLine()}`);
     return usageOf(this.#process.pid!);
   }
 
-  /** The most memory that the process has had since it began. */
+  /** The peak resident memory of the process since it started. */
   peakBytes(): number {
     const peak = /VmHWM:\s+(\d+) kB/.exec(readFileSync(`/proc/${this.#process.pid}/status`, 'latin1'));
     return Number(peak?.[1] ?? 0) * 1024;

@@ -1,6 +1,6 @@
 /**
- * Models members as the operator meets them, all behind one socket: the host name in a request says which one is asked.
- * They answer what founding, status and the configuration take; there is no log and no data behind it.
+ * Models the members' API as the operator uses it. All members share one socket, and the request's host name selects
+ * the member. They serve bootstrap, status and configuration requests, and have no log or data.
  */
 import { createServer, type Server } from 'node:http';
 import { networkInterfaces } from 'node:os';
@@ -8,10 +8,13 @@ import type { ApiBootstrap, ApiCluster, ApiMember, ApiStatus } from '../../clien
 import { ports } from '../../operator/api/names.ts';
 
 export class ModelledMembers {
-  /** All pods have this address: one of this machine's own, since the API server takes no loopback in EndpointSlices. */
+  /**
+   * The address of all pods. It is a non-loopback address of this machine, because the API server rejects loopback
+   * addresses in EndpointSlices.
+   */
   readonly address: string;
   readonly #server: Server;
-  /** The record that each member has accepted, by `NAMESPACE/POD`. */
+  /** The bootstrap record that each member has accepted, by `NAMESPACE/POD`. */
   readonly #accepted = new Map<string, ApiBootstrap>();
 
   static async start(): Promise<ModelledMembers> {
@@ -42,11 +45,11 @@ export class ModelledMembers {
           .end(JSON.stringify(answer ?? { code: 'no_leader', message: 'the cluster has not formed' }));
       });
     });
-    // Connections are kept longer than the operator keeps them, as real members do.
+    // Like real members, keep idle connections open longer than the operator does.
     this.#server.keepAliveTimeout = 5000;
   }
 
-  /** Whether the member would answer clients. */
+  /** Whether the member would serve clients. */
   isServing(namespace: string, pod: string): boolean {
     return this.#hasFormed(namespace, this.#accepted.get(`${namespace}/${pod}`));
   }

@@ -1,4 +1,4 @@
-/** Models what kubelets and provisioners would report: pods that run and become ready, claims that are bound. */
+/** Models the status updates of kubelets and provisioners: pods start and become ready, and claims are bound. */
 import { type PersistentVolumeClaim, type Pod, persistentVolumeClaimKind, podKind } from '../../operator/kube/kinds.ts';
 import type { Kind, KubeApi, KubeObject, Stored } from '../../operator/kube/types.ts';
 import type { ModelledMembers } from './modelled-members.ts';
@@ -21,7 +21,7 @@ export class ModelledNodes {
     this.#ended.catch(() => undefined);
   }
 
-  /** @throws the error that has ended it before */
+  /** @throws the error that stopped the loop earlier, if any */
   async stop(): Promise<void> {
     this.#isRunning = false;
     await this.#ended;

@@ -1,11 +1,11 @@
-/** Deletes some of many keys and gives up all that has been, while others write and read. */
+/** Deletes a fraction of many keys and compacts the whole history, while other clients write and read. */
 import { leaderOf } from '../../etcd/member-process.ts';
 import type { Load } from '../load.ts';
 import { cpuSecondsOf, secondsSince, withEtcdClient } from '../members.ts';
 import { besideOthers } from '../other-clients.ts';
 import { KEYS_PREFIX, keyOf } from '../store/fill-store.ts';
 
-/** Keys are deleted in pieces, because a delete of many at once is a load of its own. */
+/** Keys are deleted in batches, because one large delete is a separate load. */
 const PIECE_KEYS = 1000;
 const SHARE = 0.05;
 

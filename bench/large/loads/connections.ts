@@ -1,4 +1,4 @@
-/** Many connections, of which each makes a put; then all of them at the same moment. */
+/** Opens many connections and sends a put on each, then sends another put on all of them at once. */
 
 import { EtcdClient } from '../../client/etcd-client.ts';
 import type { Load } from '../load.ts';

@@ -1,4 +1,4 @@
-/** Deletes many small keys with one request, as `etcdctl del --prefix` does, while others write and read. */
+/** Deletes many small keys with one request, as `etcdctl del --prefix` does, while other clients write and read. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { WatchStream } from '../../client/watch-stream.ts';
 import { leaderOf, type StartOptions } from '../../etcd/member-process.ts';
@@ -11,7 +11,7 @@ const VALUE_BYTES = 64;
 const ASK_AGAIN_MS = 200;
 
 export const deletePrefix: Load = loadOf('delete', 'defaults', {});
-/** V8 gets half of what a container has: cli/memory-flags.ts. */
+/** V8 gets half of the container's memory; see cli/memory-flags.ts. */
 export const deletePrefixInSmallContainer: Load = loadOf('delete-small', 'the heap of a container of 512 MiB', {
   heapMiB: 256,
 });
@@ -35,7 +35,7 @@ function loadOf(name: string, setting: string, members: StartOptions): Load {
         await waitFor(cluster, 'a watch of the last key', async () => watch.isCreated || null);
         const startedMs = performance.now();
         const deleteAll = async (): Promise<void> => {
-          // The request may time out, and is carried out all the same: all keys go together, so one tells of all.
+          // The request may time out and still be applied. The delete is atomic, so checking one key is enough.
           await client!.deleteFrom(KEYS_PREFIX, KEYS_PREFIX).catch(() => 0);
           await waitFor(cluster, 'the keys to go', async () => {
             const last = await client!.range(keyOf(keys - 1)).catch(() => null);
@@ -44,7 +44,8 @@ function loadOf(name: string, setting: string, members: StartOptions): Load {
             return null;
           });
           report('time until they are gone', secondsSince(startedMs), 's');
-          // A member may answer first and make the events afterwards: others must be served then, too.
+          // A member may respond first and generate the events afterward. It must serve other clients during that time
+          // too.
           await waitFor(cluster, 'the event of the last key', async () => watch.isTold || null);
           report('time until a watch of the last key is told', secondsSince(startedMs), 's');
         };

@@ -1,4 +1,4 @@
-/** Clients beside the leader put one value after the other, while its followers are in other regions. */
+/** Clients near the leader send sequential puts, while the followers are in other regions. */
 import { leaderOf } from '../../etcd/member-process.ts';
 import { Latencies } from '../../latencies.ts';
 import type { Load } from '../load.ts';

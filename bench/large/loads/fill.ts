@@ -1,4 +1,4 @@
-/** Fills a store; the loads that need many keys go on with it. */
+/** Fills a store, which the loads that need many keys then reuse. */
 import { leaderOf } from '../../etcd/member-process.ts';
 import type { Load } from '../load.ts';
 import { cpuSecondsOf, residentMiB, secondsSince, withEtcdClient } from '../members.ts';

@@ -1,4 +1,4 @@
-/** Counts and lists many keys right after a start, when a member has nothing of them in memory; then again. */
+/** Counts and lists many keys right after a restart, when the member's caches are cold, and then again. */
 import { endOf } from '../../client/etcd-client.ts';
 import type { Load } from '../load.ts';
 import { cpuSecondsOf, followerOf, killAndRestart, withEtcdClient } from '../members.ts';

@@ -1,4 +1,4 @@
-/** A member joins, and is sent all keys. */
+/** A new member joins and receives all keys. */
 
 import { leaderOf } from '../../etcd/member-process.ts';
 import type { Load } from '../load.ts';
@@ -19,7 +19,7 @@ export const join: Load = {
     const member = await cluster.add();
     await waitFor(cluster, 'the new member to vote and serve', () =>
       withEtcdClient(member, async (client) => {
-        // Whoever answers a read that is up to date has everything that was committed before.
+        // A member that serves a linearizable read has applied all earlier commits.
         await client.range('any');
         return (await client.isLearner()) ? null : true;
       }).catch(() => null),

@@ -1,4 +1,4 @@
-/** Clients that each put values as large as are allowed, one after the other. */
+/** Each client sends sequential puts with values of the maximum size. */
 import type { Load } from '../load.ts';
 import { peakMiBDuring, secondsSince, withClients } from '../members.ts';
 import { makeValue } from '../store/values.ts';

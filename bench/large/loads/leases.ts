@@ -1,4 +1,4 @@
-/** Leases with a key each end at the same moment, as those of a rack that loses its network. */
+/** Many leases with one key each expire at once, as when a rack loses its network. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Load } from '../load.ts';
 import { followerOf, secondsSince, waitFor, withClients } from '../members.ts';
@@ -7,7 +7,7 @@ import { besideOthers } from '../other-clients.ts';
 const PREFIX = 'lease/';
 const VALUE = Buffer.from('v');
 const WORKERS = 200;
-/** The slowest rate at which leases are expected to be made: all must be there before the first ends. */
+/** The lowest expected rate of lease grants. All leases must exist before the first one expires. */
 const LEASES_PER_SECOND = 500;
 const LEAST_SECONDS = 10;
 const ASK_AGAIN_MS = 100;

@@ -1,4 +1,4 @@
-/** The largest value and transaction that are taken, and that one byte or operation more is refused and does no harm. */
+/** Finds the largest accepted value and transaction, and checks that one more byte or operation is rejected safely. */
 
 import { leaderOf } from '../../etcd/member-process.ts';
 import type { Load } from '../load.ts';
@@ -6,7 +6,7 @@ import { withEtcdClient } from '../members.ts';
 import { makeValue } from '../store/values.ts';
 
 const REQUEST_BYTES = 1.5 * 2 ** 20;
-/** What key, lease and framing may take of a request. */
+/** The maximum overhead of the key, lease and framing in a request. */
 const MOST_OVERHEAD_BYTES = 128;
 const OPERATIONS = 128;
 
@@ -36,7 +36,7 @@ export const limits: Load = {
   },
 };
 
-/** @returns the largest size that is taken, by halves: `least` is, and `tooMany` is not */
+/** @returns the largest accepted size, found by binary search; `least` must be accepted and `tooMany` rejected */
 async function largest(isTaken: (size: number) => Promise<boolean>, least: number, tooMany: number): Promise<number> {
   if (!(await isTaken(least))) throw new Error(`${least} is refused`);
   if (await isTaken(tooMany)) throw new Error(`${tooMany} is taken`);

@@ -1,4 +1,4 @@
-/** Lists one prefix after the other and deletes most of its keys: whatever remembers lists must let go of them. */
+/** Lists each prefix in turn and deletes most of its keys. Any cache of range results must release them. */
 
 import { endOf } from '../../client/etcd-client.ts';
 import type { Load } from '../load.ts';

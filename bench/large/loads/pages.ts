@@ -1,4 +1,4 @@
-/** Lists many keys page by page, all of one revision, as kube-apiserver does. */
+/** Lists many keys page by page at one revision, as kube-apiserver does. */
 import { endOf } from '../../client/etcd-client.ts';
 import type { Load } from '../load.ts';
 import { followerOf, secondsSince, withEtcdClient } from '../members.ts';

@@ -1,4 +1,7 @@
-/** Kills all members with -9 at once and starts them again, as after a loss of power: they start, read their logs, and elect. */
+/**
+ * Kills all members at once with SIGKILL and restarts them, as after a power failure. They replay their logs and elect
+ * a leader.
+ */
 import { endProcess } from '../../../test/harness/end-process.ts';
 import type { Load } from '../load.ts';
 import { cpuSecondsOf, secondsSince, waitFor, withEtcdClient } from '../members.ts';

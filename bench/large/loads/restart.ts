@@ -1,4 +1,7 @@
-/** Kills a follower with -9 and starts it again: it serves when it has read its log, however large its store is. */
+/**
+ * Kills a follower with SIGKILL and restarts it. It serves requests once it has replayed its log, regardless of the
+ * size of its store.
+ */
 import type { Load } from '../load.ts';
 import { cpuSecondsOf, followerOf, killAndRestart, residentMiB, secondsSince } from '../members.ts';
 

@@ -1,4 +1,4 @@
-/** The member that many watches hang on is killed while others write, and the watches go on at the other members. */
+/** Kills a member that serves many watches while clients write. The watches resume on the other members. */
 import { endProcess } from '../../../test/harness/end-process.ts';
 import { endOf } from '../../client/etcd-client.ts';
 import type { Load } from '../load.ts';
@@ -7,15 +7,15 @@ import { PacedPuts } from '../paced-puts.ts';
 import { ReturningWatches } from '../returning-watches.ts';
 
 const PREFIX = 'watched/';
-/** Each watched key is written once in this time; others are written ten times as often. */
+/** Each watched key is written once per round. Unwatched keys receive ten times as many puts. */
 const ROUND_SECONDS = 5;
 const OTHER_PUTS = 10;
-/** More watches than this share their keys, so that the puts do not become more with them. */
+/** Beyond this number, watches share keys, so that the put rate does not grow with the number of watches. */
 const MOST_WATCHED_KEYS = 500;
 const OTHER_KEYS = 10_000;
-/** Watches that are late for so long do not catch up before the writes end. */
+/** Watches that still lag after this time will not catch up while the writes continue. */
 const PATIENCE_SECONDS = 120;
-/** Once the writes have ended, an event that does not come in this time never will. */
+/** After the writes stop, an event that does not arrive within this time is considered lost. */
 const LAST_EVENTS_SECONDS = 30;
 
 export const watchesReturn: Load = {
@@ -45,7 +45,7 @@ export const watchesReturn: Load = {
           await waitFor({ members: survivors }, 'the watches', allLive, PATIENCE_SECONDS * 1000).catch(() => null);
           const seconds = secondsSince(killedMs);
           report('time until all watches are live again', seconds, 's');
-          // That time is a round of writes at the least, however soon the watches are back.
+          // That time is at least one round of writes, no matter how quickly the watches resume.
           report('longest delay of an event', watches.longestDelayMs / 1000, 's');
           report(`watches that are not within ${PATIENCE_SECONDS} s`, size - watches.live, '');
           report('puts of others meanwhile', (others.acknowledged - putsBefore) / seconds, '/s');

@@ -1,4 +1,4 @@
-/** Many watches over few connections, as kubelets behind one API server are; some of their keys are written. */
+/** Many watches over a few connections, like kubelets behind one API server. Some of the watched keys are written. */
 
 import { WatchStream } from '../../client/watch-stream.ts';
 import type { Load } from '../load.ts';

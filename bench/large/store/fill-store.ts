@@ -1,4 +1,4 @@
-/** Writes many keys, in mixed order and a hundred a transaction, as fast as the members take them. */
+/** Writes many keys in shuffled order, 100 per transaction, as fast as the members accept them. */
 import type { RunningCluster } from '../../etcd/member-process.ts';
 import { waitFor, withClients } from '../members.ts';
 import { makeValue } from './values.ts';
@@ -6,7 +6,7 @@ import { makeValue } from './values.ts';
 export const KEYS_PREFIX = 'data/';
 const KEYS_PER_TRANSACTION = 100;
 const WRITERS = 16;
-/** Has no divisor in common with a round number of keys: so each key comes once. */
+/** Coprime with any round number of keys, so that each key is written exactly once. */
 const STRIDE = 7_368_787;
 
 export type Filled = { readonly slowestMs: number; readonly repeated: number };
@@ -37,7 +37,7 @@ export async function fillStore(cluster: RunningCluster, { keys, keyOf, valueByt
           client.putAll(items).then(
             () => true,
             () => {
-              // Members that are overloaded may refuse writes, or let them time out.
+              // Overloaded members may reject writes or let them time out.
               repeated += 1;
               return null;
             },
