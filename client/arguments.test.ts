@@ -1,4 +1,6 @@
-/** Tests that no call takes what it cannot mean: each is made with wrong arguments, and a real member keeps its keys. */
+/**
+ * Calls every client method with invalid arguments, and checks that the call fails and the member's keys are unchanged.
+ */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { startTestApi } from '../node/api/testing/start-test-api.ts';
@@ -15,7 +17,7 @@ const incarnation = 'ab'.repeat(16);
 const clusterId = '00000000000000c1';
 const founders = [{ id: 1, name: 'm', peer_address: 'h:1', incarnation }];
 
-/** Arguments that each call takes, without its options: none of them is left out here. */
+/** Valid arguments for every method, without options. */
 const calls: { readonly [Call in Name]: readonly unknown[] } = {
   get: ['kept'],
   put: ['kept', 'overwritten'],
@@ -64,7 +66,7 @@ const calls: { readonly [Call in Name]: readonly unknown[] } = {
   readiness: [],
 };
 
-/** What no argument may be: neither text, number nor the record that a call wants. */
+/** Values that are invalid for every argument. */
 const neverRight = [null, true, { misspelt: 1 }, [Number.NaN]];
 const notBytes = [5, Number.NaN, undefined, null, true, {}, [1, 2], new Date(0), new Uint16Array(1), () => 'text'];
 
@@ -75,7 +77,7 @@ async function start(t: TestContext) {
   return client;
 }
 
-/** Makes the call, and takes the first item where it answers with several. */
+/** Makes the call. If it returns an iterator, reads the first item. */
 async function make(client: Client, name: Name, args: readonly unknown[]): Promise<unknown> {
   const answer = (client[name] as (...args: readonly unknown[]) => unknown).call(client, ...args);
   if (typeof answer !== 'object' || answer === null || !(Symbol.asyncIterator in answer)) return answer;
@@ -89,14 +91,14 @@ const refused = (message: RegExp) => (error: unknown) => {
   return true;
 };
 
-test('every call of the client has its row', () => {
+test('the argument table covers every client method', () => {
   const methods = Object.getOwnPropertyNames(Client.prototype).filter(
     (name) => name !== 'constructor' && name !== 'at',
   );
   assert.deepEqual(Object.keys(calls).sort(), methods.sort());
 });
 
-test('no call takes an option that it does not know, or one of another type', async (t) => {
+test('every call rejects unknown options and options of the wrong type', async (t) => {
   const client = await start(t);
   for (const [name, args] of Object.entries(calls) as [Name, readonly unknown[]][]) {
     const keys = name === 'watch' || name === 'follow' ? { key: 'kept' } : {};
@@ -108,17 +110,17 @@ test('no call takes an option that it does not know, or one of another type', as
   assert.equal((await client.get('kept'))?.value, 'as it was');
 });
 
-test('programs may give all calls the same limits and consistency, also those to which they mean nothing', async (t) => {
+test('every call accepts timeoutMs and consistency, even if it ignores them', async (t) => {
   const client = await start(t);
   const shared = { timeoutMs: 5_000, consistency: 'serializable' } as const;
   await client.put('kept', 'as it was', shared);
   assert.equal(await client.watch({ key: 'kept', ...shared }).start(), 4);
   await (await acquireLock(client, 'a', { ttlSeconds: 5, ...shared })).unlock();
-  // What has no value means nothing to any call.
+  // Options set to undefined are ignored.
   await client.deletePrefix('b', { ...shared, ifRevision: undefined } as object);
 });
 
-test('no call takes an argument of another type', async (t) => {
+test('every call rejects arguments of the wrong type', async (t) => {
   const client = await start(t);
   for (const [name, args] of Object.entries(calls) as [Name, readonly unknown[]][]) {
     for (const at of args.keys())
@@ -133,7 +135,7 @@ test('no call takes an argument of another type', async (t) => {
   assert.equal((await client.get('kept'))?.value, 'as it was');
 });
 
-test('keys and values are text or bytes, wherever they stand', async (t) => {
+test('keys and values must be strings or bytes in every position', async (t) => {
   const client = await start(t);
   const places: Record<string, (wrong: never) => unknown> = {
     'get key': (wrong) => client.get(wrong),
@@ -161,7 +163,7 @@ test('keys and values are text or bytes, wherever they stand', async (t) => {
   assert.equal((await client.get('kept'))?.value, 'as it was');
 });
 
-test('bytes may come as any kind of buffer', async (t) => {
+test('any kind of byte buffer is accepted', async (t) => {
   const client = await start(t);
   const { buffer } = Uint8Array.of(104, 105);
   for (const value of ['hi', Buffer.from('hi'), buffer, new Uint8ClampedArray(buffer), new Int8Array(buffer)]) {
@@ -171,7 +173,7 @@ test('bytes may come as any kind of buffer', async (t) => {
   }
 });
 
-test('options are of the type that they have', async (t) => {
+test('each option rejects values of the wrong type', async (t) => {
   const client = await start(t);
   const wrong: Record<string, () => unknown> = {
     ifAbsent: () => client.put('kept', 'v', { ifAbsent: 'yes' as never }),
@@ -188,12 +190,12 @@ test('options are of the type that they have', async (t) => {
   for (const [name, call] of Object.entries(wrong)) {
     await assert.rejects(async () => call(), refused(new RegExp(`${name}'? is .*must be`)), name);
   }
-  // Digits are sent as digits, whatever they were.
+  // A number, a string of digits and a bigint are sent the same way.
   for (const revision of [2, '2', 2n])
     assert.equal((await client.get('kept', { revision: revision as never }))?.version, 1);
 });
 
-test('locks, elections, forming and joining refuse the same', async (t) => {
+test('locks, elections, bootstrap and join validate their arguments', async (t) => {
   const client = await start(t);
   const lead = async () => undefined;
   for (const name of [5, null, undefined, Buffer.from('a')] as never[]) {
@@ -211,7 +213,7 @@ test('locks, elections, forming and joining refuse the same', async (t) => {
   assert.equal(await client.count(), 1);
 });
 
-test('a client is made of options that it knows', () => {
+test('createClient validates its options', () => {
   const url = 'http://127.0.0.1:2379';
   const make = (options: object) => () => createClient(options as never);
   assert.throws(

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AuthApi } from './auth-api.ts';
 
-test('a change of users has all the time that its call was given', async (t) => {
+test('a user change gets the full timeout of its call', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const slow: typeof fetch = async (_url, init) => {
     t.mock.timers.tick(30_000);
@@ -15,18 +15,18 @@ test('a change of users has all the time that its call was given', async (t) => 
   await assert.rejects(change(20_000), { code: 'unreachable' });
 });
 
-/** The first member answers so, and the second takes everything. */
+/** The first member responds with this error, and the second accepts every call. */
 function withFirstMember(status: number, message: string): AuthApi {
   const fetch: typeof globalThis.fetch = async (url) =>
     new Request(url).url.startsWith('http://a') ? Response.json({ message }, { status }) : Response.json({});
   return new AuthApi({ endpoints: ['http://a', 'http://b'], fetch });
 }
 
-test('a change that a member refuses because it stops goes to the next one', async () => {
+test('a change rejected by a stopping member is retried on the next member', async () => {
   await assert.doesNotReject(withFirstMember(503, 'etcdserver: server stopped').change('role/add', {}));
 });
 
-test('a fault of a member ends a call at once', async () => {
+test('an internal error fails the call without a retry', async () => {
   await assert.rejects(withFirstMember(500, 'a fault').read('user/list', {}), { code: 'internal' });
 });
 

@@ -28,7 +28,7 @@ function views(...statuses: (ApiStatus | null)[]): InitialMemberView[] {
   return statuses.map((status, at) => ({ endpoint: `http://m${at + 1}`, name: `m${at + 1}`, status }));
 }
 
-test('empty founders get one record, the same in whatever order they are listed', async () => {
+test('empty initial members get the same bootstrap record in any listing order', async () => {
   const [a, b, c] = [empty('m1'), empty('m2'), empty('m3')];
   const record = await foundingRecord([a, b, c]);
   assert.deepEqual(await foundingRecord([c, a, b]), record);
@@ -50,14 +50,14 @@ test('empty founders get one record, the same in whatever order they are listed'
   assert.notEqual(wiped.cluster_id, record.cluster_id);
 });
 
-test('one founder away is waited for, however many of the others are there', async () => {
+test('bootstrap waits for an unavailable initial member even if all others are available', async () => {
   assert.deepEqual(await nextBootstrapStep(views(empty('m1'), empty('m2'), null)), {
     kind: 'Wait',
     message: "waiting for 'm3' at http://m3",
   });
 });
 
-test('a forming that broke off goes on with exactly the record that some have accepted', async () => {
+test('an interrupted bootstrap resumes with the record that was already accepted', async () => {
   const accepted: ApiBootstrap = {
     cluster_id: 'ffffffffffffffff',
     founders: ['m1', 'm2', 'm3'].map((name, at) => ({
@@ -73,7 +73,7 @@ test('a forming that broke off goes on with exactly the record that some have ac
   assert.deepEqual(await nextBootstrapStep(all), { kind: 'Formed', clusterId: 'ffffffffffffffff' });
 });
 
-test('a founder whose data was wiped is refused, with what to do about its old place', async () => {
+test('an initial member whose data was wiped is rejected with instructions for replacing it', async () => {
   const record = await foundingRecord([empty('m1'), empty('m2'), empty('m3')]);
   const withMembers = {
     ...founded('m1', record),
@@ -86,14 +86,14 @@ test('a founder whose data was wiped is refused, with what to do about its old p
   assert.match(step.message, /remove 3 first, or start it with --join and --replace 3/);
 });
 
-test('a founder that starts or stops is waited for', async () => {
+test('bootstrap waits for an initial member that is starting or stopping', async () => {
   for (const reason of ['Starting', 'Stopped'] as const) {
     const step = await nextBootstrapStep(views(empty('m1'), { ...empty('m2'), reason }));
     assert.deepEqual(step, { kind: 'Wait', message: "waiting for 'm2' at http://m2 (it is starting or stopping)" });
   }
 });
 
-test('a member of a cluster that was not founded by a record makes the others stay out', async () => {
+test('bootstrap is rejected if a member belongs to a cluster but has no bootstrap record', async () => {
   const joined: ApiStatus = { ...empty('m1'), state: 'Member', cluster_id: 'aaaaaaaaaaaaaaaa' };
   const step = await nextBootstrapStep(views(joined, empty('m2')));
   assert.ok(step.kind === 'Refuse');
@@ -122,14 +122,14 @@ for (const [why, statuses, message] of [
     /give all members the same --initial-cluster/,
   ],
 ] as [string, ApiStatus[], RegExp][]) {
-  test(`founders do not become a cluster: ${why}`, async () => {
+  test(`bootstrap is rejected: ${why}`, async () => {
     const step = await nextBootstrapStep(views(...statuses));
     assert.ok(step.kind === 'Refuse');
     assert.match(step.message, message);
   });
 }
 
-test('formCluster sends every founder the same record and waits for those that come late', async () => {
+test('formCluster waits for late initial members and sends all of them the same record', async () => {
   const accepted = new Map<string, ApiBootstrap>();
   const start = (name: string) =>
     FakeMember.start((response, asked) => {
@@ -147,7 +147,7 @@ test('formCluster sends every founder the same record and waits for those that c
   assert.deepEqual(accepted.get('m1'), accepted.get('m2'));
 });
 
-test('formCluster ends when its signal says so, having sent nothing while one was away', async () => {
+test('formCluster can be aborted, and sends nothing while a member is unavailable', async () => {
   await using member = await FakeMember.start(json(200, empty('m1')));
   const client = createClient({ endpoints: [member.url] });
   const controller = new AbortController();

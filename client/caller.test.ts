@@ -13,7 +13,7 @@ function isCode(code: string): (error: unknown) => boolean {
   return (error) => error instanceof QuorateError && error.code === code;
 }
 
-test('a call goes to the next endpoint when nobody listens at the first, and later calls start there', async () => {
+test('a call fails over after a refused connection, and later calls start at the new endpoint', async () => {
   await using member = await FakeMember.start(put);
   const client = createClient({ endpoints: [await deadEndpoint(), member.url] });
   const retried: string[] = [];
@@ -23,7 +23,7 @@ test('a call goes to the next endpoint when nobody listens at the first, and lat
   assert.deepEqual(retried, ['unreachable']);
 });
 
-test('a write whose connection broke is sent again elsewhere with the same idempotency key', async () => {
+test('a write whose connection broke is retried on another member with the same idempotency key', async () => {
   await using first = await FakeMember.start(hangUp);
   await using second = await FakeMember.start(inTurn(failure(504, 'outcome_unknown'), put));
   await createClient({ endpoints: [first.url, second.url] }).put('a', '1');
@@ -33,13 +33,13 @@ test('a write whose connection broke is sent again elsewhere with the same idemp
   assert.match(keys[0] as string, /.{16}/);
 });
 
-test('a write whose answer was lost may have happened, though all later attempts were refused', async (t) => {
+test('a write whose response was lost has an unknown outcome even if all retries were rejected', async (t) => {
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);
   const refusal = { status: 503, code: 'no_leader' };
   const answers = [{ status: 504, code: 'timeout' }];
   let asked = 0;
-  // Answers that come at once: an attempt that the end of the call cuts short would have an error of its own.
+  // Respond immediately, because an attempt cut short by the deadline would produce a different error.
   const fetch = async (): Promise<Response> => {
     asked += 1;
     nowMs += 30_000;
@@ -49,11 +49,11 @@ test('a write whose answer was lost may have happened, though all later attempts
   const client = createClient({ endpoints: ['http://a'], timeoutMs: 60_000, fetch });
   await assert.rejects(client.put('a', '1'), isCode('outcome_unknown'));
   assert.ok(asked > 1);
-  // The member goes on refusing: what was never taken has not happened.
+  // If every attempt is rejected, the write was definitely not applied.
   await assert.rejects(client.put('a', '2'), isCode('no_leader'));
 });
 
-test('a write whose answer was lost may be what reached the limit that refuses it when it is sent again', async () => {
+test('a write whose response was lost has an unknown outcome if its retry exceeds a quota', async () => {
   const answers = [
     { status: 504, code: 'timeout' },
     { status: 409, code: 'limit_reached' },
@@ -68,7 +68,7 @@ test('a write whose answer was lost may be what reached the limit that refuses i
   await assert.rejects(client.put('a', '2'), isCode('limit_reached'));
 });
 
-test('only a refusal that comes after the look at its idempotency key settles a write whose answer was lost', async () => {
+test('only an error raised after the idempotency check resolves the outcome of a write whose response was lost', async () => {
   const codeAfterLoss = async (code: string): Promise<string> => {
     const answers = ['timeout', code];
     const fetch = async () => Response.json({ error: { code: answers.shift(), message: 'refused' } }, { status: 400 });
@@ -80,7 +80,7 @@ test('only a refusal that comes after the look at its idempotency key settles a 
   for (const code of ['precondition_failed', 'lease_not_found']) assert.equal(await codeAfterLoss(code), code);
 });
 
-test('a member that hangs leaves one write in doubt, and the next is told what the others say', async () => {
+test('a hung member gives only one write an unknown outcome, and the next write goes to another member', async () => {
   const fetch: typeof globalThis.fetch = async (url) =>
     new Request(url).url.startsWith('http://a')
       ? Response.json({ error: { code: 'timeout', message: 'no answer' } }, { status: 504 })
@@ -90,7 +90,7 @@ test('a member that hangs leaves one write in doubt, and the next is told what t
   await assert.rejects(client.put('a', '1'), isCode('no_space'));
 });
 
-test('a write without a key is sent again where a host could not be reached, but not where it was lost meanwhile', async () => {
+test('a write without an idempotency key is retried if the connection failed, but not if it broke', async () => {
   const attemptsAfter = async (syscall: string): Promise<number> => {
     let attempts = 0;
     const fetch = async () => {
@@ -107,7 +107,7 @@ test('a write without a key is sent again where a host could not be reached, but
   );
 });
 
-test('two writes have two idempotency keys, and reads have none', async () => {
+test('each write gets its own idempotency key, and reads get none', async () => {
   await using member = await FakeMember.start(put);
   const client = createClient({ endpoints: [member.url] });
   await client.put('a', '1');
@@ -118,7 +118,7 @@ test('two writes have two idempotency keys, and reads have none', async () => {
   assert.equal(read, undefined);
 });
 
-test('a write without an idempotency key is not sent again when its outcome is unknown, one with a key of its own is', async () => {
+test('after an unknown outcome, a write is retried only if it has an idempotency key', async () => {
   await using first = await FakeMember.start(hangUp);
   await using second = await FakeMember.start(put);
   const endpoints = [first.url, second.url];
@@ -128,7 +128,7 @@ test('a write without an idempotency key is not sent again when its outcome is u
   assert.equal(second.asked[0]!.headers['idempotency-key'], 'order 17');
 });
 
-test('a write that is not sent again leaves the member that hangs to nobody after it', async (t) => {
+test('after a write that cannot be retried, the next call avoids the hung member', async (t) => {
   const time = mockTime(t);
   await using silent = await FakeMember.start(() => time.advance(500));
   await using member = await FakeMember.start(put);
@@ -137,7 +137,7 @@ test('a write that is not sent again leaves the member that hangs to nobody afte
   assert.equal((await client.put('a', '1', { idempotencyKey: null })).revision, 7);
 });
 
-test('a write is not sent again once members may have forgotten it, however much time it is given', async (t) => {
+test('a write is not retried after its idempotency key may have expired, regardless of the timeout', async (t) => {
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);
   const sentAtMs: number[] = [];
@@ -151,7 +151,7 @@ test('a write is not sent again once members may have forgotten it, however much
   assert.deepEqual(sentAtMs, [0, 200_000, 400_000]);
 });
 
-test('a change of membership is not sent again when its outcome is unknown', async () => {
+test('a membership change is not retried after an unknown outcome', async () => {
   for (const outcome of [hangUp, failure(504, 'timeout')]) {
     await using first = await FakeMember.start(outcome);
     await using second = await FakeMember.start(json(200, { config_index: 9 }));
@@ -161,13 +161,13 @@ test('a change of membership is not sent again when its outcome is unknown', asy
   }
 });
 
-test('a change of membership that was refused for want of a leader is sent again', async () => {
+test('a membership change is retried after no_leader', async () => {
   await using member = await FakeMember.start(inTurn(failure(503, 'no_leader'), json(200, { config_index: 9 })));
   assert.deepEqual(await createClient({ endpoints: [member.url] }).removeMember(3), { config_index: 9 });
   assert.equal(member.asked.length, 2);
 });
 
-test('a member that is parked or stopping, or is not the leader, is left for the next one at once', async () => {
+test('a call fails over immediately from a member that is parked, stopping or not the leader', async () => {
   for (const [status, code] of [
     [503, 'parked'],
     [503, 'stopping'],
@@ -176,20 +176,20 @@ test('a member that is parked or stopping, or is not the leader, is left for the
     await using first = await FakeMember.start(failure(status, code));
     await using second = await FakeMember.start(put);
     await createClient({ endpoints: [first.url, second.url] }).put('a', '1');
-    // When it is answered 421, fetch itself asks twice, as its standard says.
+    // The Fetch standard retries a 421 response once.
     assert.equal(first.asked.length, code === 'not_leader' ? 2 : 1);
     assert.equal(second.asked.length, 1);
   }
 });
 
-test('Retry-After is kept', async () => {
+test('Retry-After is honored', async () => {
   await using member = await FakeMember.start(inTurn(failure(429, 'overloaded', { 'retry-after': '1' }), put));
   const startMs = performance.now();
   await createClient({ endpoints: [member.url] }).put('a', '1');
   assert.ok(performance.now() - startMs >= 1000);
 });
 
-test('an error that a retry would not mend is thrown as it came', async () => {
+test('a permanent error is thrown unchanged', async () => {
   await using member = await FakeMember.start(failure(412, 'precondition_failed'));
   await assert.rejects(
     createClient({ endpoints: [member.url, await deadEndpoint()] }).put('a', '1', { ifAbsent: true }),
@@ -206,7 +206,7 @@ test('an error that a retry would not mend is thrown as it came', async () => {
   assert.equal(member.asked[0]!.headers['if-none-match'], '*');
 });
 
-test('when no member answers, the error says so of each', async (t) => {
+test('when no member responds, the error lists each endpoint', async (t) => {
   const endpoints = [await deadEndpoint(), await deadEndpoint()];
   const fetch = mockTime(t).slowFetch(1_000);
   await assert.rejects(createClient({ endpoints, timeoutMs: 2_000, fetch }).get('a'), (error) => {
@@ -216,7 +216,7 @@ test('when no member answers, the error says so of each', async (t) => {
   });
 });
 
-test('without a member that answers a call ends after seconds, unless it was given more time', async (t) => {
+test('when no member responds, a call fails within seconds unless it has an explicit timeout', async (t) => {
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);
   const refuse = async () => {
@@ -230,7 +230,7 @@ test('without a member that answers a call ends after seconds, unless it was giv
   };
   assert.equal(await secondsOf({}, refuse), 10);
   assert.equal(await secondsOf({ timeoutMs: 30_000 }, refuse), 30);
-  // A member without a leader says so: one will be elected.
+  // A member without a leader still responds, and an election will follow.
   const body = JSON.stringify({ error: { code: 'not_ready', message: 'not yet' } });
   const unready = async () => {
     nowMs += 20_000;
@@ -239,7 +239,7 @@ test('without a member that answers a call ends after seconds, unless it was giv
   assert.equal(await secondsOf({}, unready), 60);
 });
 
-test('where one member answers that there is no leader, it is not said that none answered', async (t) => {
+test('the error does not claim that no member responded if one reported no_leader', async (t) => {
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);
   const body = JSON.stringify({ error: { code: 'no_leader', message: 'no leader is known' } });
@@ -252,7 +252,7 @@ test('where one member answers that there is no leader, it is not said that none
   await assert.rejects(call, { message: 'no leader is known; http://b: connection refused' });
 });
 
-test('an attempt that the deadline cut short does not hide why the one before it failed', async (t) => {
+test('an attempt cut short by the deadline does not hide the previous error', async (t) => {
   const time = mockTime(t);
   await using member = await FakeMember.start(inTurn(hangUp, () => time.advance(1_000)));
   // The client sets the timer for its backoff right after `onRetry`.
@@ -262,7 +262,7 @@ test('an attempt that the deadline cut short does not hide why the one before it
   assert.equal(member.asked.length, 2);
 });
 
-test('a member that does not answer is given up after the attempt timeout', async (t) => {
+test('an unresponsive member is abandoned after the attempt timeout', async (t) => {
   const time = mockTime(t);
   await using silent = await FakeMember.start(() => time.advance(500));
   await using member = await FakeMember.start(put);
@@ -271,7 +271,7 @@ test('a member that does not answer is given up after the attempt timeout', asyn
   assert.equal(member.asked[0]!.query.get('timeout'), '0.45');
 });
 
-test('in a short call a silent member leaves the next one its share, unless a repeat might write twice', async (t) => {
+test('a short timeout is divided among the endpoints, unless a retry could write twice', async (t) => {
   const time = mockTime(t);
   await using silent = await FakeMember.start(() => time.advance(500));
   await using member = await FakeMember.start(put);
@@ -284,7 +284,7 @@ test('in a short call a silent member leaves the next one its share, unless a re
   assert.equal(member.asked.length, 1);
 });
 
-test('an abort ends the call with its reason, also while it waits to retry', async () => {
+test('an abort fails the call with its reason, even during backoff', async () => {
   await using silent = await FakeMember.start(() => undefined);
   const reason = new Error('enough');
   for (const endpoints of [[silent.url], [await deadEndpoint()]]) {
@@ -295,7 +295,7 @@ test('an abort ends the call with its reason, also while it waits to retry', asy
   }
 });
 
-test('an answer that breaks off half way is asked for again', async () => {
+test('a truncated response is retried', async () => {
   const half = (response: import('node:http').ServerResponse) => {
     response.writeHead(200, { 'content-length': '100' });
     response.write('{"revision"', () => response.destroy());
@@ -304,7 +304,7 @@ test('an answer that breaks off half way is asked for again', async () => {
   assert.equal((await createClient({ endpoints: [member.url] }).put('a', '1')).revision, 7);
 });
 
-test('a port that does not speak HTTP, as that for peers, is named', async (t) => {
+test('the error identifies a port that does not speak HTTP, such as the peer port', async (t) => {
   await using peers = createServer(
     (socket) =>
       void socket
@@ -319,8 +319,8 @@ test('a port that does not speak HTTP, as that for peers, is named', async (t) =
   await assert.rejects(call, /does not speak HTTP; check that this is a member's client port/);
 });
 
-test('something that is not Quorate is named', async () => {
-  // As Kubernetes answers in place of a member. It does not say whether the member saw the request.
+test('the error identifies a server that is not Quorate', async () => {
+  // An error from Kubernetes instead of a member. It does not say whether the member received the request.
   const status = { kind: 'Status', status: 'Failure', message: 'no endpoints available', code: 503 };
   await using proxy = await FakeMember.start(json(503, status));
   const write = createClient({ endpoints: [proxy.url] }).put('a', '1', { idempotencyKey: null });
@@ -330,19 +330,19 @@ test('something that is not Quorate is named', async () => {
   await assert.rejects(createClient({ endpoints: [other.url] }).get('a'), isCode('invalid_answer'));
 });
 
-test('options that cannot work are refused when the client is made', () => {
+test('createClient rejects invalid options', () => {
   assert.throws(() => createClient({ endpoints: [] }), isCode('invalid_request'));
   assert.throws(() => createClient({ endpoints: ['127.0.0.1'] }), /is not a URL such as http/);
   assert.throws(() => createClient({ endpoints: ['http://a'], timeoutMs: 60_001 }), isCode('invalid_request'));
 });
 
-test('the token travels as a bearer token', async () => {
+test('the token is sent as a bearer token', async () => {
   await using member = await FakeMember.start(put);
   await createClient({ endpoints: [member.url], token: 'secret' }).put('a', '1');
   assert.equal(member.asked[0]!.headers.authorization, 'Bearer secret');
 });
 
-test('a member that closes its connections, as one does before it stops, is left while it still answers', async () => {
+test('the client leaves a draining member after a successful response with Connection: close', async () => {
   await using first = await FakeMember.start(json(200, { revision: 7 }, { connection: 'close' }));
   await using second = await FakeMember.start(put);
   const client = createClient({ endpoints: [first.url, second.url] });
@@ -350,7 +350,7 @@ test('a member that closes its connections, as one does before it stops, is left
   assert.deepEqual([first.asked.length, second.asked.length], [1, 2]);
 });
 
-test('such a member is left after a refusal, too', async () => {
+test('the client leaves a draining member after an error response', async () => {
   const absent = { error: { code: 'key_not_found', message: 'no such key' } };
   await using first = await FakeMember.start(json(404, absent, { connection: 'close' }));
   await using second = await FakeMember.start(json(404, absent));
@@ -359,7 +359,7 @@ test('such a member is left after a refusal, too', async () => {
   assert.deepEqual([first.asked.length, second.asked.length], [1, 2]);
 });
 
-test('a watch, a snapshot and the log are opened at one member at a time', async (t) => {
+test('watch, snapshot and log streams are opened on one member at a time', async (t) => {
   t.mock.timers.enable({ apis: ['setTimeout'] });
   const asked: string[] = [];
   const fetch: typeof globalThis.fetch = (url, init) => {

@@ -9,7 +9,7 @@ import { FakeMember, failure, json } from './testing/fake-member.ts';
 import { mockTime } from './testing/mock-time.ts';
 import { compare, operation } from './transaction.ts';
 
-test('get reads value and revisions of a key', async () => {
+test('get returns the value and revisions of a key', async () => {
   await using member = await FakeMember.start((response) =>
     response
       .writeHead(200, {
@@ -36,7 +36,7 @@ test('get reads value and revisions of a key', async () => {
   assert.equal(member.asked[0]!.query.get('revision'), '12');
 });
 
-test('the revision is found in the ETag that a proxy has made of it, and missed before a write where it has none', async () => {
+test('the revision is parsed from an ETag altered by a proxy, and a missing ETag fails a conditional write', async () => {
   for (const etag of ['W/"81"', '"81-gzip"']) {
     await using member = await FakeMember.start((response) => response.writeHead(200, { etag }).end('v'));
     const found = await createClient({ endpoints: [member.url] }).get('a');
@@ -50,12 +50,12 @@ test('the revision is found in the ETag that a proxy has made of it, and missed 
   assert.equal(without.asked.length, 1);
 });
 
-test('get of an absent key is null', async () => {
+test('get returns null for a missing key', async () => {
   await using member = await FakeMember.start(failure(404, 'key_not_found'));
   assert.equal(await createClient({ endpoints: [member.url] }).get('nothing'), null);
 });
 
-test('keys of every kind reach the path or the query unchanged', async () => {
+test('any key is encoded losslessly in the path or the query', async () => {
   await using member = await FakeMember.start(json(200, { revision: 2 }));
   const client = createClient({ endpoints: [member.url] });
   const inPath = ['a', 'a/b c', '.ü/...', 'a:b@c'];
@@ -74,7 +74,7 @@ test('keys of every kind reach the path or the query unchanged', async () => {
   );
 });
 
-test('half a surrogate pair and an empty key are refused before anything is sent', async () => {
+test('a lone surrogate and an empty key are rejected before a request is sent', async () => {
   await using member = await FakeMember.start(json(200, { revision: 2 }));
   const client = createClient({ endpoints: [member.url] });
   await assert.rejects(client.put('\ud800', ''), /surrogate/);
@@ -82,7 +82,7 @@ test('half a surrogate pair and an empty key are refused before anything is sent
   assert.equal(member.asked.length, 0);
 });
 
-test('a range goes on with the cursor until there is no more', async () => {
+test('a range follows the cursor to the last page', async () => {
   const item = (key: string) => ({ key, value: key, create_revision: 2, mod_revision: 2, version: 1 });
   await using member = await FakeMember.start((response, asked) => {
     const isFirst = asked.query.get('cursor') === null;
@@ -95,7 +95,7 @@ test('a range goes on with the cursor until there is no more', async () => {
   assert.equal(member.asked[1]!.query.get('limit'), '1');
 });
 
-test('a transaction travels in the types of the API, bytes as base64', async () => {
+test('a transaction is sent in the API format, with bytes as base64', async () => {
   await using member = await FakeMember.start(
     json(200, {
       revision: 5,
@@ -126,7 +126,7 @@ test('a logged item shows its key and value', () => {
   assert.equal(shown, "{ key: 'a', value: 'b', createRevision: 2, modRevision: 3, version: 2, lease: null }");
 });
 
-test('bytes that are not text survive a key-value', () => {
+test('KeyValue preserves binary data', () => {
   const item = KeyValue.fromApi({
     key_base64: '/wA=',
     value: '\ufeffx',
@@ -139,7 +139,7 @@ test('bytes that are not text survive a key-value', () => {
   assert.deepEqual(JSON.parse(JSON.stringify(item)).key_base64, '/wA=');
 });
 
-test('statuses asks every endpoint and tells which do not answer', async () => {
+test('statuses queries every endpoint and reports the unreachable ones', async () => {
   await using member = await FakeMember.start(json(200, { name: 'm1' }));
   await using other = await FakeMember.start(failure(500, 'internal'));
   const [first, second] = await createClient({ endpoints: [member.url, other.url] }).statuses();
@@ -147,7 +147,7 @@ test('statuses asks every endpoint and tells which do not answer', async () => {
   assert.ok(second && 'error' in second && second.error.code === 'internal');
 });
 
-test('a backup that breaks off half way is an error, not a short backup', async () => {
+test('a broken snapshot stream throws instead of ending early', async () => {
   await using member = await FakeMember.start((response) => {
     response.writeHead(200);
     response.write('first half', () => response.destroy());
@@ -158,7 +158,7 @@ test('a backup that breaks off half way is an error, not a short backup', async 
   }, isUnreachable);
 });
 
-test('a backup from a member that hangs half way is an error soon', async (t) => {
+test('a snapshot stream fails promptly if the member hangs', async (t) => {
   const time = mockTime(t);
   await using member = await FakeMember.start((response, { path }) => {
     if (path === '/v1/snapshot') response.writeHead(200).write('first half');

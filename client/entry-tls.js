@@ -1,2 +1,2 @@
-/** The module that `quorate/client/tls` names; entry.js explains why. */
+/** The entry point of `quorate/client/tls`. See entry.js. */
 export * from '#client/tls';

@@ -1,6 +1,6 @@
 /**
- * The module that `quorate/client` names. The package.json beside this file says that `#client` is the source. An npm
- * package does not hold that file; its own package.json says that `#client` is the compiled code. So no build can go
- * stale in a checkout.
+ * The entry point of `quorate/client`. In a checkout, the package.json next to this file maps `#client` to the source,
+ * so there is no build that could go stale. The npm package omits that file, and its own package.json maps `#client` to
+ * the compiled code.
  */
 export * from '#client';

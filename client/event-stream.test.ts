@@ -19,7 +19,7 @@ function start(t: TestContext, isAlive: (time: number) => boolean) {
   return { stream, asked, passSeconds };
 }
 
-test('a silent member is asked whether it lives, and the stream ends when it does not', async (t) => {
+test('an idle stream probes the member, and ends if the probe fails', async (t) => {
   const { stream, asked, passSeconds } = start(t, (time) => time < 3);
   assert.equal((await stream.next())?.event, 'progress');
   const next = stream.next();
@@ -28,7 +28,7 @@ test('a silent member is asked whether it lives, and the stream ends when it doe
   assert.equal(asked.length, 3);
 });
 
-test('whoever answers, a stream ends that has been silent for longer than any member is', async (t) => {
+test('a stream that stays idle too long ends even if probes succeed', async (t) => {
   const { stream, passSeconds } = start(t, () => true);
   await stream.next();
   const next = stream.next();

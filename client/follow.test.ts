@@ -10,13 +10,13 @@ async function start(t: TestContext): Promise<Client> {
 
 const values = (items: ReadonlyMap<string, KeyValue>) => [...items].map(([key, { value }]) => `${key}=${value}`).sort();
 
-test('a prefix is read, then followed from the next revision on', async (t) => {
+test('follow reads a prefix, then watches from the next revision', async (t) => {
   const client = await start(t);
   await client.put('config/a', '1');
   await client.put('other', 'x');
   const following = client.follow({ prefix: 'config/' });
   assert.deepEqual(values((await following.next()).value!), ['config/a=1']);
-  // These come between the read and the watch, which has not begun yet.
+  // These writes happen after the read and before the watch starts.
   await client.put('config/b', '2');
   await client.delete('config/a');
   await client.put('other', 'y');
@@ -27,7 +27,7 @@ test('a prefix is read, then followed from the next revision on', async (t) => {
   await following.return();
 });
 
-test('a key is followed from before it is there, and through its deletion', async (t) => {
+test('follow tracks a key through creation and deletion', async (t) => {
   const client = await start(t);
   for (const key of ['a', Uint8Array.of(97, 255)]) {
     const following = client.follow({ key });
@@ -42,7 +42,7 @@ test('a key is followed from before it is there, and through its deletion', asyn
   }
 });
 
-test('keys that are not text are all there', async (t) => {
+test('follow keeps binary keys distinct', async (t) => {
   const client = await start(t);
   const keys = [Uint8Array.of(255), Uint8Array.of(254), '\ufffd', '/w=='];
   for (const key of keys) await client.put(key, 'x');
@@ -53,7 +53,7 @@ test('keys that are not text are all there', async (t) => {
   }
 });
 
-test('it goes on where history was compacted past it', async (t) => {
+test('follow recovers when its next revision has been compacted', async (t) => {
   const client = await start(t);
   await client.put('a', '1');
   const following = client.follow({ prefix: '' });
@@ -68,7 +68,7 @@ test('it goes on where history was compacted past it', async (t) => {
   await following.return();
 });
 
-test('an abort ends it without an error', async (t) => {
+test('an abort ends follow without an error', async (t) => {
   const client = await start(t);
   const controller = new AbortController();
   let steps = 0;

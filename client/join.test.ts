@@ -27,7 +27,7 @@ function clusterOf(...members: ApiMember[]): ApiCluster {
 
 const joined: ApiStatus = { ...newcomer, state: 'Member', cluster_id: 'aaaaaaaaaaaaaaaa' };
 
-test('an empty member is added, told, caught up and promoted, each when it is due', () => {
+test('an empty member is added, sent its join record, caught up and promoted, in that order', () => {
   assert.deepEqual(nextJoinStep(newcomer, clusterOf(member(1)), 9, {}), { kind: 'Add' });
   const cluster = clusterOf(member(1), member(3, 'Learner', 'new'));
   assert.deepEqual(nextJoinStep(newcomer, cluster, 9, {}), { kind: 'Tell', id: 3 });
@@ -42,12 +42,12 @@ test('an empty member is added, told, caught up and promoted, each when it is du
   assert.deepEqual(nextJoinStep({ ...joined, applied: 9 }, promoted, 9, {}), { kind: 'Joined', id: 3 });
 });
 
-test('a member that was added by its address alone is claimed', () => {
+test('a joining member claims an entry that was added by address only', () => {
   const place = { ...member(3, 'Learner', ''), name: '' };
   assert.deepEqual(nextJoinStep(newcomer, clusterOf(member(1), place), 9, {}), { kind: 'Add' });
 });
 
-test('a name or address of another data folder is refused unless it is to be replaced', () => {
+test('a name or address held by another data directory is rejected unless replace is set', () => {
   const byName = nextJoinStep(newcomer, clusterOf(member(1), member(3)), 9, {});
   assert.ok(byName.kind === 'Refuse');
   assert.match(byName.message, /name 'm3' is in use by member 3.*remove member 3 first, or use --replace 3/);
@@ -60,7 +60,7 @@ test('a name or address of another data folder is refused unless it is to be rep
   });
 });
 
-test('members of other clusters, removed ones and damaged ones are refused', () => {
+test('members of other clusters, removed members and damaged members cannot join', () => {
   for (const [status, message] of [
     [{ ...joined, cluster_id: 'bbbbbbbbbbbbbbbb' }, /belongs to cluster b+/],
     [joined, /was removed from cluster a+/],
@@ -72,7 +72,7 @@ test('members of other clusters, removed ones and damaged ones are refused', () 
   }
 });
 
-test('joinCluster brings a member in though the add lost its answer and the first promotion came too early', async () => {
+test('joinCluster succeeds after a lost add response and a premature promotion', async () => {
   let cluster = clusterOf(member(1));
   let status: ApiStatus = newcomer;
   let promotions = 0;
@@ -107,7 +107,7 @@ test('joinCluster brings a member in though the add lost its answer and the firs
   assert.deepEqual(steps, ['Adding', 'Promoting', 'Promoting']);
 });
 
-test('joinCluster waits for a newcomer that is just being stopped', async () => {
+test('joinCluster waits for a new member that is stopping', async () => {
   await using fresh = await FakeMember.start(json(200, { ...newcomer, reason: 'Stopped' }));
   const ending = new AbortController();
   const waits: string[] = [];
@@ -122,7 +122,7 @@ test('joinCluster waits for a newcomer that is just being stopped', async () => 
   assert.deepEqual(waits, ["waiting to join: 'm3' is starting or stopping"]);
 });
 
-test('joinCluster says once why it waits for a cluster that does not answer', async () => {
+test('joinCluster reports once that it is waiting for an unreachable cluster', async () => {
   await using fresh = await FakeMember.start(json(200, newcomer));
   let tries = 0;
   const ending = new AbortController();

@@ -11,7 +11,7 @@ function leases(keepAlive: (id: string) => Promise<{ ttlSeconds: number }>) {
   return { revoked, keepAlive, revokeLease: async (id: string) => void revoked.push(id) };
 }
 
-test('a lease is renewed several times within its life, and revoked on release', async (t) => {
+test('a lease is renewed several times per TTL, and revoked on release', async (t) => {
   const time = mockTime(t);
   let count = 0;
   const fake = leases(async () => {
@@ -30,7 +30,7 @@ test('a lease is renewed several times within its life, and revoked on release',
   assert.equal(lease.lost.aborted, false);
 });
 
-test('a lease that no member renews is lost when its time is over, and not before', async () => {
+test('a lease that cannot be renewed is lost when its TTL expires, and not before', async () => {
   const startMs = performance.now();
   const fake = leases(async () => {
     throw new QuorateError('no_leader', 'nobody leads');
@@ -41,7 +41,7 @@ test('a lease that no member renews is lost when its time is over, and not befor
   assert.equal(lease.lost.reason.code, 'lease_lost');
 });
 
-test('a lease that is gone at the members is lost at once', async (t) => {
+test('a lease is lost immediately if the cluster no longer has it', async (t) => {
   const time = mockTime(t);
   const fake = leases(async () => {
     throw new QuorateError('lease_not_found', 'no lease 7', { status: 404 });

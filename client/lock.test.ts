@@ -11,7 +11,7 @@ async function start(t: TestContext): Promise<Client> {
 
 const holderOf = async (client: Client, name: string) => (await lockHolder(client, name))?.value ?? null;
 
-test('whoever tries a lock has it if it is free, and leaves nothing behind if not', async (t) => {
+test('tryLock acquires a free lock, and leaves nothing behind if the lock is held', async (t) => {
   const client = await start(t);
   const lock = await tryLock(client, 'job', { value: 'first' });
   assert.equal(await tryLock(client, 'job', { value: 'second' }), null);
@@ -24,13 +24,13 @@ test('whoever tries a lock has it if it is free, and leaves nothing behind if no
   assert.deepEqual(await client.leases(), []);
 });
 
-test('of many who try at once, one has the lock', async (t) => {
+test('exactly one of many concurrent tryLock calls succeeds', async (t) => {
   const client = await start(t);
   const tried = await Promise.all(Array.from({ length: 20 }, () => tryLock(client, 'job')));
   assert.equal(tried.filter((lock) => lock !== null).length, 1);
 });
 
-test('ordinary keys below its name, and locks there, do not keep a lock from anybody', async (t) => {
+test('unrelated keys and nested locks under the name of a lock do not block it', async (t) => {
   const client = await start(t);
   const { id: lease } = await client.grantLease(60);
   await client.put('jobs/1', 'mine');
@@ -43,10 +43,10 @@ test('ordinary keys below its name, and locks there, do not keep a lock from any
   assert.equal(await holderOf(client, 'jobs'), null);
 });
 
-test("locks of etcd's clients stand in the same line", async (t) => {
+test('etcd clients share the same lock queue', async (t) => {
   const etcd = await startTestEtcd(t);
   const client = createClient({ endpoints: [etcd.url] });
-  // Of this id the decimal digits are others than the hexadecimal ones.
+  // This ID differs in decimal and hexadecimal.
   await client.grantLease(60, { id: '255' });
   await client.put('job/ff', 'etcd', { lease: '255' });
   assert.equal(await tryLock(client, 'job'), null);
@@ -57,7 +57,7 @@ test("locks of etcd's clients stand in the same line", async (t) => {
   await lock.unlock();
 });
 
-test('a job has the lock for as long as it runs', async (t) => {
+test('withLock holds the lock while the job runs', async (t) => {
   const client = await start(t);
   let running = 0;
   const job = async () => {
@@ -73,7 +73,7 @@ test('a job has the lock for as long as it runs', async (t) => {
   assert.equal(await lockHolder(client, 'job'), null);
 });
 
-test('a lock can be had after members were away for longer than its lease lives', async (t) => {
+test('a lock can be acquired after an outage longer than its TTL', async (t) => {
   const { url } = await startTestApi(t);
   const now = performance.now.bind(performance);
   let awayMs = 0;
@@ -86,14 +86,14 @@ test('a lock can be had after members were away for longer than its lease lives'
   assert.equal(await withLock(createClient({ endpoints: [url], fetch }), 'job', () => 'result'), 'result');
 });
 
-test('the result of a job does not wait for as long as its lease lives', async (t) => {
+test('withLock caps the unlock timeout for a long TTL', async (t) => {
   const client = await start(t);
   const revoke = t.mock.method(client, 'revokeLease');
   await withLock(client, 'job', () => 'result', { ttlSeconds: 3600 });
   assert.deepEqual(revoke.mock.calls[0]!.arguments[1], { timeoutMs: 60_000 });
 });
 
-test('a job is told by its signal that the lock is lost, and so is who waits for it', async (t) => {
+test('losing the lock aborts the signal of the job and rejects withLock', async (t) => {
   const client = await start(t);
   const lost = withLock(
     client,

@@ -1,4 +1,4 @@
-/** Tests clients of a cluster that has users. */
+/** Tests the client against a cluster with authentication enabled. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { type TestContext, test } from 'node:test';
@@ -19,12 +19,12 @@ async function start(t: TestContext) {
     etcd,
     endpoints: [etcd.url],
     logIns: () => etcd.calls.filter((call) => call.startsWith('/etcdserverpb.Auth/Authenticate')).length,
-    /** Makes the user's tokens void, as their time does. */
+    /** Invalidates the user's tokens, to simulate expiry. */
     voidTokens: () => etcd.asRoot('UserChangePassword', 'AuthUserChangePasswordRequest', { name: user, password }),
   };
 }
 
-test('a client logs in once for many calls, and again when its token is refused', async (t) => {
+test('a client logs in once for many calls, and again when its token is rejected', async (t) => {
   const { endpoints, logIns, voidTokens } = await start(t);
   const client = createClient({ endpoints, user, password });
   const before = logIns();
@@ -36,7 +36,7 @@ test('a client logs in once for many calls, and again when its token is refused'
   }
 });
 
-test('leases are renewed and watches begin when the token has become void', async (t) => {
+test('lease renewals and new watches work after the token becomes invalid', async (t) => {
   const { etcd, endpoints, voidTokens } = await start(t);
   const client = createClient({ endpoints, user, password });
   const lease = await client.holdLease(3);
@@ -55,7 +55,7 @@ test('leases are renewed and watches begin when the token has become void', asyn
   await lease.release();
 });
 
-test('a user may administer the cluster, whatever client certificate the connection has', async () => {
+test('the client logs in when an administrative call is denied to its certificate', async () => {
   await using member = await FakeMember.start((response, asked) => {
     if (asked.path === '/v3/auth/authenticate') json(200, { token: 'of-user' })(response, asked);
     else if (asked.headers.authorization === 'Bearer of-user') json(200, { config_index: 9 })(response, asked);
@@ -66,12 +66,12 @@ test('a user may administer the cluster, whatever client certificate the connect
   assert.equal(member.asked.length, 3);
 });
 
-test('a call may be given time without end', async (t) => {
+test('a call accepts an infinite timeout', async (t) => {
   const { endpoints } = await start(t);
   await createClient({ endpoints, user, password }).get('a', { timeoutMs: Number.POSITIVE_INFINITY });
 });
 
-test('a function gives the token, and another one when that is refused', async (t) => {
+test('a token function is called again when its token is rejected', async (t) => {
   const { etcd, endpoints, voidTokens } = await start(t);
   let asked = 0;
   const token = async () => {
@@ -86,7 +86,7 @@ test('a function gives the token, and another one when that is refused', async (
   assert.equal(asked, 2);
 });
 
-test('who may not log in is told so, each time', async (t) => {
+test('invalid credentials fail every call with unauthenticated', async (t) => {
   const { endpoints } = await start(t);
   const client = createClient({ endpoints, user, password: 'wrong' });
   for (let time = 0; time < 2; time++) {
@@ -97,7 +97,7 @@ test('who may not log in is told so, each time', async (t) => {
   await assert.rejects(refused, { code: 'unauthenticated', message: 'the token is not valid' });
 });
 
-test('an abort ends the wait for a token, and other calls get it all the same', async (t) => {
+test('aborting the wait for a token does not affect other calls', async (t) => {
   const { etcd, endpoints } = await start(t);
   const token = Promise.withResolvers<string>();
   const client = createClient({ endpoints, token: () => token.promise });
@@ -113,7 +113,9 @@ test('an abort ends the wait for a token, and other calls get it all the same', 
   assert.ok((await other).revision > 0);
 });
 
-/** Gives the answers in turn, and the last one from then on. They come at once, so that no deadline cuts one short. */
+/**
+ * Returns the responses in order, then repeats the last one. They are immediate, so that no deadline cuts one short.
+ */
 function answering(calls: readonly Answer[], logIns: readonly Answer[]): typeof fetch {
   const left = { calls: [...calls], logIns: [...logIns] };
   return async (url) => {
@@ -131,7 +133,7 @@ const loggedIn = () => Response.json({ token: 'of-user' });
 const noLeader = () => Response.json({ code: 14, message: 'etcdserver: no leader' }, { status: 503 });
 const wrongPassword = () => Response.json({ code: 3, message: 'authentication failed' }, { status: 400 });
 
-test('a write whose answer was lost may have happened, whatever comes of logging in after that', async () => {
+test('a write whose response was lost has an unknown outcome regardless of a later login', async () => {
   const put = (who: Omit<ClientOptions, 'endpoints'>, calls: readonly Answer[], logIn: Answer = loggedIn) => {
     const fetch = answering([lost, tokenRefused, ...calls], [logIn]);
     return createClient({ endpoints: ['http://a', 'http://b'], fetch, ...who }).put('a', '1');
@@ -152,18 +154,18 @@ test('a write whose answer was lost may have happened, whatever comes of logging
   const tokens = ['void'];
   const token = () => tokens.shift() ?? Promise.reject(new Error('no file'));
   await assert.rejects(put({ token }, []), unknown('no file'));
-  // A member that has looked at the write knows what became of it.
+  // A member that evaluated the write knows its outcome.
   const failed = put({ user, password }, [refusal(412, 'precondition_failed')]);
   await assert.rejects(failed, { code: 'precondition_failed' });
 });
 
-test('a log-in whose answer was lost has written nothing, and a wrong password is called so', async () => {
+test('a lost login response does not hide a wrong password behind an unknown outcome', async () => {
   const fetch = answering([tokenRefused], [lost, wrongPassword]);
   const client = createClient({ endpoints: ['http://a', 'http://b'], fetch, user, password });
   await assert.rejects(client.put('a', '1'), { code: 'unauthenticated', message: 'authentication failed' });
 });
 
-test('where logging in has used up the time of a call, the error says so, and not that no member answered', async (t) => {
+test('the error names the login if it used up the timeout of the call', async (t) => {
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);
   const fetch: typeof globalThis.fetch = async (url, init) => {
@@ -182,7 +184,7 @@ test('where logging in has used up the time of a call, the error says so, and no
   });
 });
 
-test('a log-in waits for a leader, and says that there is none where none comes', async (t) => {
+test('a login waits for a leader, and reports no_leader if none is elected', async (t) => {
   const { etcd, endpoints } = await start(t);
   etcd.member.isLeaderLost = true;
   const refused = Promise.withResolvers<QuorateError>();
@@ -198,7 +200,7 @@ test('a log-in waits for a leader, and says that there is none where none comes'
   assert.equal(await patient, null);
 });
 
-test('a log-in that is late is explained by the member that has answered, not by one that is away', async () => {
+test('a slow login reports the error of a responding member instead of an unreachable one', async () => {
   const asked = Promise.withResolvers<void>();
   const away = () => {
     throw new Error('away');
@@ -217,7 +219,7 @@ test('a log-in that is late is explained by the member that has answered, not by
   await assert.rejects(first, { code: 'unauthenticated' });
 });
 
-test('a log-in that gives up tells of the missing leader, though the member that it asked last is away', async (t) => {
+test('a failed login reports the missing leader even if the last member tried was unreachable', async (t) => {
   let nowMs = 0;
   t.mock.method(performance, 'now', () => nowMs);
   const awayUntilTheEnd = () => {
@@ -229,7 +231,7 @@ test('a log-in that gives up tells of the missing leader, though the member that
   await assert.rejects(client.put('a', '1'), { code: 'no_leader', message: /http:\/\/a has no leader/ });
 });
 
-test('a log-in does not begin at members that have just left the call without an answer', async () => {
+test('a login skips members that just failed to respond to the call', async () => {
   const asked: string[] = [];
   const fetch: typeof globalThis.fetch = async (url) => {
     const { host, pathname } = new URL(new Request(url).url);
@@ -242,7 +244,7 @@ test('a log-in does not begin at members that have just left the call without an
   assert.deepEqual(asked, ['a', 'b', 'c', 'c']);
 });
 
-test('a client has a token, or a user with a password', () => {
+test('a client takes either a token, or a user and a password', () => {
   const endpoints = ['http://127.0.0.1:2379'];
   for (const half of [{ user }, { password }, { user, password, token: 'a' }])
     assert.throws(() => createClient({ endpoints, ...half }), /both user and password, or a token/);

@@ -8,7 +8,7 @@ import { createClient } from './client.ts';
 import { mockTime } from './testing/mock-time.ts';
 import { tlsFetch } from './tls.ts';
 
-test('a certificate that was renewed on disk is shown on the next connection', async (t) => {
+test('a certificate renewed on disk is used for the next connection', async (t) => {
   const issuingCa = await makeCa('authority');
   const [server, own] = [makeTlsPaths(t), makeTlsPaths(t)];
   await issue(issuingCa, server, ['127.0.0.1']);
@@ -24,7 +24,7 @@ test('a certificate that was renewed on disk is shown on the next connection', a
     key: readFileSync(own.keyPath, 'utf8'),
   });
   const client = createClient({ endpoints: [url], fetch: tlsFetch(read) });
-  // The watch keeps its connection, so that the next call needs another one.
+  // The watch occupies its connection, so the next call opens a new one.
   const watch = client.watch({ key: 'a' });
   await watch.start();
   rmSync(own.keyPath);
@@ -34,7 +34,7 @@ test('a certificate that was renewed on disk is shown on the next connection', a
   await watch.close();
 });
 
-test('what was mistaken about TLS is said', async (t) => {
+test('errors explain TLS configuration mistakes', async (t) => {
   const issuingCa = await makeCa('authority');
   const [server, own] = [makeTlsPaths(t), makeTlsPaths(t)];
   await issue(issuingCa, server, ['127.0.0.1']);

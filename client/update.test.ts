@@ -4,7 +4,7 @@ import { QuorateError } from './errors.ts';
 import { KeyValue } from './key-value.ts';
 import { update } from './update.ts';
 
-test('many who change a key at the same moment do not all come back at once', async () => {
+test('concurrent updates of a key back off instead of retrying all at once', async () => {
   const atOnce = 200;
   let revision = 0;
   let value = 0;

@@ -32,9 +32,9 @@ async function take(watch: Watch, count: number): Promise<number[]> {
   return revisions;
 }
 
-test('a watch that broke goes on behind the last revision delivered, at the next member, without repeats', async () => {
+test('a broken watch resumes on the next member after the last delivered revision, without duplicates', async () => {
   await using first = await FakeMember.start(eventStream([progress(4), change(5), change(6)], 'end'));
-  // This stream repeats revision 6 and one from before: neither may be delivered again.
+  // This stream repeats revision 6 and an earlier one. Neither may be delivered again.
   await using second = await FakeMember.start(
     eventStream([progress(6), change(6), change(3), change(7), change(9)], 'open'),
   );
@@ -50,7 +50,7 @@ test('a watch that broke goes on behind the last revision delivered, at the next
   assert.equal(second.asked[0]!.query.get('start_revision'), '7');
 });
 
-test('a watch from now keeps its beginning when the first stream breaks before any event', async () => {
+test('a watch keeps its start revision if the stream breaks before the first event', async () => {
   let connections = 0;
   await using member = await FakeMember.start((response, asked) => {
     const events = connections++ === 0 ? ([progress(41)] as const) : ([progress(41), change(42)] as const);
@@ -65,7 +65,7 @@ test('a watch from now keeps its beginning when the first stream breaks before a
   );
 });
 
-test('marks of progress move the point to go on from', async () => {
+test('progress events advance the resume revision', async () => {
   let connections = 0;
   await using member = await FakeMember.start((response, asked) => {
     if (connections++ === 0) eventStream([progress(4), change(5), progress(90)], 'end')(response, asked);
@@ -76,7 +76,7 @@ test('marks of progress move the point to go on from', async () => {
   assert.equal(member.asked[1]!.query.get('start_revision'), '91');
 });
 
-test('history that is gone ends the watch with the revision from which there is some', async () => {
+test('compaction ends a watch with the compacted revision', async () => {
   const gone = { error: { code: 'compacted', message: 'gone', compacted_revision: 50 } };
   const inStream = eventStream([progress(3), change(4), ['failure', gone]], 'end');
   const atOpen: Answering = (response) => response.writeHead(410).end(JSON.stringify(gone));
@@ -102,7 +102,7 @@ test('an abort ends the iteration without an error', async () => {
   assert.deepEqual(seen, [2]);
 });
 
-test('a watch that is closed ends the iteration, and is not begun again', async () => {
+test('closing a watch ends the iteration without reconnecting', async () => {
   await using member = await FakeMember.start(
     inTurn(eventStream([change(2)], 'open'), eventStream([change(3)], 'open')),
   );
@@ -115,7 +115,7 @@ test('a watch that is closed ends the iteration, and is not begun again', async 
   assert.equal(member.asked.length, 1);
 });
 
-test('events cut anywhere on the wire are put together again', async () => {
+test('events split at any byte are reassembled', async () => {
   const text = `event: progress\r\ndata: {"revision":1}\r\n\r\n: still here\n\nevent: events\nid: 2\ndata: ${JSON.stringify(change(2)[1]).replace('v2', 'ü€😀')}\n\n`;
   const bytes = Buffer.from(text);
   await using member = await FakeMember.start((response) => {
@@ -134,7 +134,7 @@ test('events cut anywhere on the wire are put together again', async () => {
   }
 });
 
-test('a watch leaves a member that hangs, and goes on at the next one', async (t) => {
+test('a watch fails over from a hung member', async (t) => {
   const time = mockTime(t);
   await using hanging = await FakeMember.start((response, asked) => {
     if (asked.path === '/v1/watch') eventStream([progress(4)], 'open')(response, asked);
@@ -148,7 +148,7 @@ test('a watch leaves a member that hangs, and goes on at the next one', async (t
   await turn();
   time.advance(6_000);
   await until('the liveness check', () => hanging.asked.length === 2);
-  // Time passes only until the client has sent its request to the next member.
+  // Advance the clock only until the client has sent its request to the next member.
   while (fetch.mock.callCount() < 3) {
     time.advance(100);
     await turn();
@@ -160,7 +160,7 @@ test('a watch leaves a member that hangs, and goes on at the next one', async (t
   );
 });
 
-test('members that are away are not asked without a pause, however short a call may be', async (t) => {
+test('a watch backs off from unavailable members even with a very short call timeout', async (t) => {
   await using member = await FakeMember.start(eventStream([progress(4)], 'end'));
   const ending = new AbortController();
   const { signal } = ending;
@@ -168,7 +168,7 @@ test('members that are away are not asked without a pause, however short a call 
   let isAway = false;
   const fetch: typeof globalThis.fetch = async (url, init) => {
     if (!isAway) return globalThis.fetch(url, init);
-    // Without a pause there would be no turn for this test, either.
+    // Without a backoff, the retry loop would starve this test.
     if (++refusals === 50) ending.abort();
     throw Object.assign(new Error('refused'), { code: 'ECONNREFUSED' });
   };

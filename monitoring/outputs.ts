@@ -1,4 +1,4 @@
-/** The files that the chart ships, made from the alerts and dashboards of this folder. */
+/** The files that the chart ships, generated from the alerts and dashboards in this directory. */
 import { stringify } from 'yaml';
 import { memberAlerts } from './alerts/member-alerts.ts';
 import { operatorAlerts } from './alerts/operator-alerts.ts';
@@ -8,7 +8,7 @@ import { membersDashboard } from './dashboards/members.ts';
 import { operatorDashboard } from './dashboards/operator.ts';
 import type { Dashboard } from './dashboards/types.ts';
 
-/** The files of a folder that holds nothing else: contents by path below it. */
+/** A fully generated directory, with file contents by relative path. */
 export type Output = { readonly directory: string; readonly files: ReadonlyMap<string, string> };
 
 export const monitoringOutputs: readonly Output[] = [

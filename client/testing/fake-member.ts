@@ -1,4 +1,4 @@
-/** An HTTP server that answers as a test tells it to, and remembers what it was asked. */
+/** An HTTP server with scripted responses that records the requests it receives. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { ApiErrorCode } from '../types.ts';
@@ -69,16 +69,16 @@ export function failure(status: number, code: ApiErrorCode, headers: Record<stri
   return json(status, { error: { code, message: `made to answer ${code}` } }, headers);
 }
 
-/** Ends the connection after the request was read and before an answer, so that its outcome is unknown. */
+/** Closes the connection after reading the request and before responding, so that the outcome is unknown. */
 export const hangUp: Answering = (response) => response.destroy();
 
-/** Gives each answer in turn, and the last one from then on. */
+/** Returns the responses in order, then repeats the last one. */
 export function inTurn(...answers: Answering[]): Answering {
   let next = 0;
   return (response, asked) => answers[Math.min(next++, answers.length - 1)]!(response, asked);
 }
 
-/** Answers with a watch that sends these events, written as given, and then stays open or ends. */
+/** Responds with a watch stream that sends these events verbatim, then stays open or ends. */
 export function eventStream(
   events: readonly (readonly [name: string, data: object])[],
   then: 'open' | 'end',
@@ -90,7 +90,7 @@ export function eventStream(
   };
 }
 
-/** An address at which nobody listens. */
+/** An address with no listener. */
 export async function deadEndpoint(): Promise<string> {
   const member = await FakeMember.start(hangUp);
   const { url } = member;

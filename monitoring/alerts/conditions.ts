@@ -1,12 +1,12 @@
-/** Conditions of RaftClusters, as the operator reports them. */
+/** Queries for the RaftCluster conditions that the operator exports. */
 import { series } from './series.ts';
 
 /**
- * A query that gives 1 for each cluster whose condition has this status, and nothing for the others. The leading
- * operator alone reports them; the largest of two is taken, for the moment in which the lead changes.
+ * A query that returns 1 for each cluster whose condition has this status, and no series for the others. Only the
+ * leading operator exports conditions; `max` removes duplicates during a leader change.
  *
- * @param labels as for `Alert.expr`
- * @param wanted reasons for which the status is as somebody has asked for it: nobody is told then
+ * @param labels see `Alert.expr`
+ * @param wanted condition reasons that must not trigger the alert
  */
 export function condition(
   type: string,

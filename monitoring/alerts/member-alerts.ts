@@ -1,4 +1,4 @@
-/** The alerts about members, from what the members themselves say, for clusters on Kubernetes and elsewhere. */
+/** Alerts based on the members' own metrics, for clusters inside and outside Kubernetes. */
 import { applyLagging } from './members/apply-lagging.ts';
 import { certificateExpired } from './members/certificate-expired.ts';
 import { certificateExpiring } from './members/certificate-expiring.ts';

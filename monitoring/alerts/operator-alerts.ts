@@ -1,4 +1,4 @@
-/** The alerts of the operator: about itself, and about what it sees of its clusters. */
+/** Alerts based on the operator's metrics, about the operator itself and its clusters. */
 import { backupOverdue } from './operator/backup-overdue.ts';
 import { clusterDegraded } from './operator/cluster-degraded.ts';
 import { clusterIdConflict } from './operator/cluster-id-conflict.ts';

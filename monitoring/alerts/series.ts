@@ -1,12 +1,12 @@
-/** Writes one metric with its matchers in PromQL. */
+/** Builds PromQL selectors and quantile queries. */
 
-/** @param labels as for `Alert.expr` */
+/** @param labels see `Alert.expr` */
 export function series(metric: string, labels: string, ...more: readonly string[]): string {
   const matchers = [labels, ...more].filter((matcher) => matcher !== '').join(',');
   return matchers === '' ? metric : `${metric}{${matchers}}`;
 }
 
-/** A quantile of a histogram, for each set of `by`, over the last five minutes. */
+/** A histogram quantile over the last five minutes, grouped by the labels in `by`. */
 export function quantile(q: number, histogram: string, labels: string, by: string): string {
   return `histogram_quantile(${q}, sum by (${by}, le) (rate(${series(`${histogram}_bucket`, labels)}[5m])))`;
 }

@@ -1,22 +1,27 @@
-/** An alert, and the Prometheus rule that is made of it. Each alert is one file, and has a page in docs/runbooks. */
+/**
+ * The alert type and its conversion to a Prometheus rule. Each alert has its own file and a runbook in docs/runbooks.
+ */
 
 /**
- * How urgent an alert is. `critical`: clients feel it, or data is at stake: wake someone. `warning`: in working hours.
- * `info`: good to know.
+ * `critical`: clients are affected or data is at risk; page the on-call engineer. `warning`: handle during working
+ * hours. `info`: informational only.
  */
 export type Severity = 'critical' | 'warning' | 'info';
 
 export type Alert = {
-  /** The alert's name, which is also that of its page: docs/runbooks/NAME.md. */
+  /** The alert's name, which also names its runbook: docs/runbooks/NAME.md. */
   readonly name: string;
   readonly severity: Severity;
-  /** How long the condition must hold, as Prometheus writes durations. */
+  /** How long the condition must hold, as a Prometheus duration. */
   readonly for: string;
-  /** @param labels matchers for every series, without braces, as `namespace="a",quorate_dev_cluster="b"`; empty for all */
+  /**
+   * @param labels matchers added to every selector, without braces, such as `namespace="a",quorate_dev_cluster="b"`;
+   * may be empty
+   */
   readonly expr: (labels: string) => string;
-  /** One line about the alert, with `{{ $labels.x }}` where it names something. */
+  /** A one-line summary, which may use `{{ $labels.x }}` templates. */
   readonly summary: string;
-  /** What the alert means for users, and what to look at first. */
+  /** The impact on users, and what to check first. */
   readonly description: string;
 };
 
@@ -32,9 +37,9 @@ export type RuleGroup = {
 };
 
 /**
- * A group of Prometheus rules with this one alert.
+ * Builds a Prometheus rule group that contains only this alert.
  *
- * @param labels as for `Alert.expr`
+ * @param labels see `Alert.expr`
  */
 export function ruleGroup(alert: Alert, labels = ''): RuleGroup {
   return {
@@ -48,7 +53,7 @@ export function ruleGroup(alert: Alert, labels = ''): RuleGroup {
         annotations: {
           summary: alert.summary,
           description: alert.description,
-          // The chart makes a runbook_url of this path where it is told an address.
+          // The chart turns this path into a runbook_url if a base URL is configured.
           runbook: `docs/runbooks/${alert.name}.md`,
         },
       },

@@ -1,4 +1,4 @@
-/** Turns a dashboard's data into the JSON that Grafana imports. */
+/** Converts a dashboard definition to Grafana's JSON. */
 
 import * as common from '@grafana/grafana-foundation-sdk/common';
 import {
@@ -13,7 +13,7 @@ import { PanelBuilder as TimeseriesBuilder } from '@grafana/grafana-foundation-s
 import type { Dashboard, Panel, Query, Variable } from './types.ts';
 
 const DATASOURCE = { type: 'prometheus', uid: '$datasource' };
-/** The size of a number; Grafana's grid has 24 columns. */
+/** The size of a stat panel. Grafana's grid has 24 columns. */
 const STAT = { width: 4, height: 4 };
 const TIMESERIES = { width: 8, height: 8 };
 

@@ -1,4 +1,4 @@
-/** The dashboard of members: one cluster, or all at a glance. */
+/** The members dashboard, for one cluster or all clusters. */
 import { CLUSTER_LABEL, MEMBER_LABEL } from '../labels.ts';
 import { graph, number, query } from './panels.ts';
 import type { Dashboard, Query } from './types.ts';
@@ -6,7 +6,7 @@ import type { Dashboard, Query } from './types.ts';
 const MEMBERS = `namespace=~"$namespace",${CLUSTER_LABEL}=~"$cluster",${MEMBER_LABEL}=~"$member"`;
 const MEMBER = `{{${MEMBER_LABEL}}}`;
 
-/** @param more further matchers */
+/** @param more additional matchers */
 const series = (metric: string, ...more: readonly string[]): string => `${metric}{${[MEMBERS, ...more].join(',')}}`;
 const rate = (metric: string, ...more: readonly string[]): string =>
   `rate(${series(metric, ...more)}[$__rate_interval])`;

@@ -1,12 +1,12 @@
-/** The dashboard of the operator: what it sees of its clusters, what it does, and how it fares itself. */
+/** The operator dashboard: cluster state, actions, and the operator's own health. */
 import { graph, number, query } from './panels.ts';
 import type { Dashboard } from './types.ts';
 
 const CLUSTERS = 'namespace=~"$namespace",name=~"$cluster"';
-/** Restricts metrics of processes to operators, which are told from others by a metric that only they have. */
+/** Restricts process metrics to operators, by joining on a metric that only operators export. */
 const OPERATORS = 'and on (instance) quorate_operator_leader';
 
-/** Clusters by a condition, as the leading operator reports them: the others report none. */
+/** Counts clusters by condition. Only the leading operator exports conditions. */
 const clustersWith = (type: string, status: string, more = ''): string =>
   `sum(quorate_operator_cluster_condition{${CLUSTERS},type="${type}",status="${status}"${more}}) or vector(0)`;
 const quantile = (q: number, histogram: string, by: string): string =>

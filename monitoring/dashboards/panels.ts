@@ -1,4 +1,4 @@
-/** Builds panels from the short form in which dashboards write them down: one line a panel. */
+/** Shorthand constructors for dashboard panels. */
 import type { Panel, Query } from './types.ts';
 
 export const query = (legend: string, expr: string): Query => ({ expr, legend });

@@ -1,23 +1,23 @@
-/** A dashboard as data: what its panels ask, without where they stand and how they look. */
+/** A dashboard definition: panels and their queries, without layout or styling. */
 
 export type Query = {
   readonly expr: string;
-  /** The name of each series, as Grafana writes it: `{{pod}}`. */
+  /** A Grafana legend template, such as `{{pod}}`. */
   readonly legend: string;
 };
 
 export type Panel = {
-  /** The kind of panel; `stat` shows the present value as a number. */
+  /** The panel type. `stat` shows the current value as a number. */
   readonly kind: 'timeseries' | 'stat';
   readonly title: string;
-  /** What the panel shows, and what to make of it. */
+  /** What the panel shows and how to interpret it. */
   readonly description: string;
-  /** The unit, by Grafana's names: `s`, `bytes`, `ops`, `percentunit`, `none`. */
+  /** A Grafana unit ID: `s`, `bytes`, `ops`, `percentunit`, `none`. */
   readonly unit: string;
   readonly queries: readonly Query[];
-  /** From this value on a stat is red. */
+  /** A stat is red at or above this value. */
   readonly redFrom?: number;
-  /** Below this value a stat is red. */
+  /** A stat is red below this value. */
   readonly redBelow?: number;
 };
 

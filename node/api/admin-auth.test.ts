@@ -33,7 +33,7 @@ const administrative = routes
   .filter(({ access }) => access === 'Administrator')
   .flatMap((route) => Object.keys(route.methods).map((method) => [method, route.path.replace(':id', '2')] as const));
 
-test('the guarded calls are those that change or copy the cluster', () => {
+test('the administrative routes are those that change or copy the cluster', () => {
   assert.deepEqual(administrative.map((call) => call.join(' ')).sort(), [
     'DELETE /v1/cluster/members/2',
     'DELETE /v1/limits',
@@ -60,7 +60,7 @@ test('the guarded calls are those that change or copy the cluster', () => {
 });
 
 for (const [method, call] of administrative) {
-  test(`${method} ${call} does nothing without the token`, async (t) => {
+  test(`${method} ${call} is rejected without the admin token`, async (t) => {
     const adminAuth = { tokenFile: tokenFile(t, 'right\n'), certificateNames: null };
     const { request, member } = await startTestApi(t, { adminAuth });
     const send = (headers: Record<string, string>) =>
@@ -79,7 +79,7 @@ for (const [method, call] of administrative) {
   });
 }
 
-test('reading, writing and health need no token', async (t) => {
+test('reads, writes and health checks need no admin token', async (t) => {
   const adminAuth = { tokenFile: tokenFile(t, 'right'), certificateNames: null };
   const { request, put } = await startTestApi(t, { adminAuth });
   assert.equal((await put('/v1/kv/a', 'v')).status, 200);
@@ -88,7 +88,7 @@ test('reading, writing and health need no token', async (t) => {
   }
 });
 
-test('a changed token counts at once, and each line is one', async (t) => {
+test('the token file has one token per line, and changes take effect immediately', async (t) => {
   const file = tokenFile(t, 'old\n');
   const { request } = await startTestApi(t, { adminAuth: { tokenFile: file, certificateNames: null } });
   const status = async (token: string) => (await request('/v1/cluster', { headers: bearer(token) })).status;
@@ -99,7 +99,7 @@ test('a changed token counts at once, and each line is one', async (t) => {
   assert.deepEqual([await status('old'), await status('new')], [401, 200]);
 });
 
-test('a token file that is empty or cannot be read lets nobody in', async (t) => {
+test('an empty or unreadable token file rejects every caller', async (t) => {
   const file = tokenFile(t, '\n \n');
   const { request, logged } = await startTestApi(t, { adminAuth: { tokenFile: file, certificateNames: null } });
   const status = async (token: string) => (await request('/v1/cluster', { headers: bearer(token) })).status;
@@ -129,7 +129,7 @@ function getOverTls(port: number, ca: string, credentials: Credentials, call: st
   });
 }
 
-test('a client certificate of an administrator is as good as a token, and another one is not', async (t) => {
+test('an administrator certificate is accepted instead of the token, and other certificates are not', async (t) => {
   const issuingCa = await makeCa('clients');
   const paths = { server: makeTlsPaths(t), admin: makeTlsPaths(t), other: makeTlsPaths(t), foreign: makeTlsPaths(t) };
   await issue(issuingCa, paths.server, ['127.0.0.1']);
@@ -162,7 +162,7 @@ test('a client certificate of an administrator is as good as a token, and anothe
   assert.equal((await read(of(paths.other), {}, '/v1/status')).status, 200, 'only administration is guarded');
 });
 
-test('a certificate for a user opens the keys of that user, and no administration, whether or not the user is there', async (t) => {
+test('a user certificate grants access to keys but never administration, whether or not the user exists', async (t) => {
   const issuingCa = await makeCa('clients');
   const paths = { server: makeTlsPaths(t), admin: makeTlsPaths(t) };
   await issue(issuingCa, paths.server, ['127.0.0.1']);
@@ -239,7 +239,7 @@ for (const [cluster, tokenKey, certificatePolicy, needsRoot] of [
   });
 }
 
-test('without a token file and without certificates everyone may administer', async (t) => {
+test('without a token file or certificates, every caller is an administrator', async (t) => {
   const { request } = await startTestApi(t);
   assert.equal((await request('/v1/cluster')).status, 200);
 });

@@ -1,4 +1,4 @@
-/** Tests the project's own client against the API: what one writes the other reads. */
+/** Tests the client library against the HTTP API. */
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
 import { type Client, compare, createClient, operation } from '../../client/index.ts';
@@ -9,7 +9,7 @@ async function start(t: TestContext): Promise<{ client: Client; api: Awaited<Ret
   return { api, client: createClient({ endpoints: [api.url], timeoutMs: 10_000 }) };
 }
 
-test('keys of any bytes are put, read and deleted', async (t) => {
+test('the client puts, gets and deletes binary keys', async (t) => {
   const { client } = await start(t);
   const keys = ['a', 'a/b', '.', '..', 'ä ?&#%+', '/', Buffer.from([0, 255]), '💾'];
   for (const [at, key] of keys.entries()) await client.put(key, Buffer.from([at, 0xff]));
@@ -22,7 +22,7 @@ test('keys of any bytes are put, read and deleted', async (t) => {
   assert.equal(await client.get('a'), null);
 });
 
-test('conditions, pages, counts and ranges', async (t) => {
+test('the client supports conditions, pages, counts and ranges', async (t) => {
   const { client } = await start(t);
   for (let at = 0; at < 7; at++) await client.put(`k/${at}`, String(at), { ifAbsent: true });
   await assert.rejects(client.put('k/0', 'x', { ifAbsent: true }), { code: 'precondition_failed', revision: 2 });
@@ -34,7 +34,7 @@ test('conditions, pages, counts and ranges', async (t) => {
   assert.equal((await client.deletePrefix('k/')).deleted, 7);
 });
 
-test('transactions, with their pieces', async (t) => {
+test('the client runs transactions built with compare and operation', async (t) => {
   const { client } = await start(t);
   const lock = () =>
     client.txn({
@@ -48,7 +48,7 @@ test('transactions, with their pieces', async (t) => {
   assert.ok(second.results[0]?.kind === 'get' && second.results[0].get.items[0]?.value === 'mine');
 });
 
-test('a watch goes on after its stream was ended', async (t) => {
+test('a client watch resumes after its stream ends', async (t) => {
   const { client, api } = await start(t);
   const watch = client.watch({ prefix: '' });
   await watch.start();
@@ -64,7 +64,7 @@ test('a watch goes on after its stream was ended', async (t) => {
   assert.deepEqual(seen, [2, 3, 4, 5, 6, 7]);
 });
 
-test('leases, compaction, status and readiness', async (t) => {
+test('the client supports leases, compaction, status and readiness', async (t) => {
   const { client } = await start(t);
   const { id, ttlSeconds } = await client.grantLease(60);
   assert.equal(ttlSeconds, 60);
@@ -81,7 +81,7 @@ test('leases, compaction, status and readiness', async (t) => {
   assert.equal((await client.version()).quorate, '0.1.0');
 });
 
-test('members and records', async (t) => {
+test('the client sends membership changes and records', async (t) => {
   const { client } = await start(t);
   const incarnation = 'ab'.repeat(16);
   assert.equal((await client.cluster()).members.length, 2);
@@ -104,7 +104,7 @@ test('members and records', async (t) => {
   await client.recover({ cluster_id: record.cluster_id, nonce: 'n' });
 });
 
-test('the hash of all keys at a revision', async (t) => {
+test('the client reads the hash of all keys at a revision', async (t) => {
   const { client } = await start(t);
   const { revision } = await client.put('a', '1');
   const hash = await client.keysHash(revision);
@@ -116,7 +116,7 @@ test('the hash of all keys at a revision', async (t) => {
   await assert.rejects(client.keysHash(0), { code: 'invalid_request' });
 });
 
-test('a snapshot', async (t) => {
+test('the client downloads a snapshot', async (t) => {
   const { client, api } = await start(t);
   api.member.snapshotChunks = [Buffer.from('one'), Buffer.from('two')];
   const chunks: Uint8Array[] = [];

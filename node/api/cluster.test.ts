@@ -8,7 +8,7 @@ import { errorOf, startTestApi } from './testing/start-test-api.ts';
 const incarnation = 'ab'.repeat(16);
 const cluster_id = '00000000000000c2';
 
-test('status answers in every state, from this member’s own view', async (t) => {
+test('status returns the local view in every member state', async (t) => {
   const { request, member } = await startTestApi(t);
   member.parked = { reason: 'NoData', message: 'waits to be told' };
   member.failure = new RequestError('parked', 'parked');
@@ -16,7 +16,7 @@ test('status answers in every state, from this member’s own view', async (t) =
   assert.deepEqual([status.state, status.reason], ['Parked', 'NoData']);
 });
 
-test('a member is told in every state that all are being stopped, and what else is said is refused', async (t) => {
+test('stop-together works in every member state and rejects unknown fields', async (t) => {
   const drain = new Drain();
   const { request, member } = await startTestApi(t, { drain });
   member.failure = new RequestError('parked', 'parked');
@@ -27,7 +27,7 @@ test('a member is told in every state that all are being stopped, and what else 
   assert.equal(drain.isTogether, true);
 });
 
-test('the configuration is told with roles and what is known of addresses', async (t) => {
+test('the membership lists roles and known addresses', async (t) => {
   const { request } = await startTestApi(t);
   assert.deepEqual(await (await request('/v1/cluster')).json(), {
     cluster_id: '00000000000000c1',
@@ -46,7 +46,7 @@ test('the configuration is told with roles and what is known of addresses', asyn
   });
 });
 
-test('during a joint change whoever is in either half votes, by both views of the membership', async (t) => {
+test('during joint consensus, both membership views show the voters of both sets', async (t) => {
   const { request, member } = await startTestApi(t);
   member.membership = { ...member.membership, voters: [1], leaving: [2] };
   for (const path of ['/v1/cluster', '/v1/status']) {
@@ -56,7 +56,7 @@ test('during a joint change whoever is in either half votes, by both views of th
   }
 });
 
-test('records reach the member as they were sent', async (t) => {
+test('records are passed to the member unchanged', async (t) => {
   const { post, member } = await startTestApi(t);
   const founding = {
     cluster_id,
@@ -81,7 +81,7 @@ test('records reach the member as they were sent', async (t) => {
   ]);
 });
 
-test('changes of membership carry the expected configuration', async (t) => {
+test('membership changes carry the expected configuration index', async (t) => {
   const { post, request, member } = await startTestApi(t);
   const learner = { name: 'm3', peer_address: 'h:3', incarnation, expected_config_index: 5 };
   assert.deepEqual(await (await post('/v1/cluster/members?timeout=2', learner)).json(), { id: 3, config_index: 9 });
@@ -108,7 +108,7 @@ test('changes of membership carry the expected configuration', async (t) => {
   );
 });
 
-test('leadership goes to whom it is told, or to whom the member chooses', async (t) => {
+test('leadership is transferred to the requested member, or to one that the leader chooses', async (t) => {
   const { post, request } = await startTestApi(t);
   assert.deepEqual(await (await post('/v1/cluster/transfer-leader', { to: 3 })).json(), { leader: 3 });
   assert.deepEqual(await (await request('/v1/cluster/transfer-leader', { method: 'POST' })).json(), { leader: 2 });
@@ -131,7 +131,7 @@ for (const [what, method, path, body, message] of [
   ['a member id that is none', 'DELETE', '/v1/cluster/members/x', {}, /'x'; it must be a positive integer/],
   ['a list', 'POST', '/v1/join', [], /^body/],
 ] as const) {
-  test(`${what} is refused before the member hears of it`, async (t) => {
+  test(`${what} is rejected before it reaches the member`, async (t) => {
     const { request, member } = await startTestApi(t);
     const error = await errorOf(await request(path, { method, body: JSON.stringify(body) }));
     assert.deepEqual([error.status, error.code], [400, 'invalid_request']);

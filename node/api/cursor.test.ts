@@ -6,7 +6,7 @@ import { assertWithin, decodeCursor, encodeCursor } from './cursor.ts';
 
 const bytes = fc.uint8Array({ minLength: 1 }).map((array) => Buffer.from(array));
 
-test('a cursor comes back as it was, from text that a query can carry as it is', () => {
+test('a cursor round-trips through URL-safe text', () => {
   fc.assert(
     fc.property(fc.nat(), fc.nat(), bytes, bytes, (revision, delivered, key, rangeEnd) => {
       const cursor = { revision: revision + 1, delivered, keys: { key, rangeEnd } };
@@ -23,7 +23,7 @@ for (const text of ['', 'abc', 'W10', Buffer.from('[2,1,0,"YQ==","Yg=="]').toStr
   });
 }
 
-test('a cursor is refused beside another range than its own', () => {
+test('a cursor is rejected for a different range', () => {
   const own = keysWithPrefix(Buffer.from('a/'));
   const cursor = { revision: 9, delivered: 1, keys: { key: keyAfter(Buffer.from('a/x')), rangeEnd: own.rangeEnd } };
   assertWithin(cursor, own);

@@ -7,7 +7,7 @@ import { errorTable, errorTableMarkdown } from './errors.ts';
 import { routes } from './routes.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
-test('the documentation lists every error with its status, as the code has it', () => {
+test('the documented error table matches the code', () => {
   const page = readFileSync(path.join(import.meta.dirname, '../../docs/reference/http-api.md'), 'utf8');
   assert.ok(
     page.includes(errorTableMarkdown()),
@@ -15,7 +15,7 @@ test('the documentation lists every error with its status, as the code has it', 
   );
 });
 
-test('the documentation has every call', () => {
+test('every route is documented', () => {
   const page = readFileSync(path.join(import.meta.dirname, '../../docs/reference/http-api.md'), 'utf8');
   for (const { path: route, methods } of routes) {
     const documented = route.replace(/:(\w+)/g, (_, name: string) => name.toUpperCase());
@@ -26,7 +26,7 @@ test('the documentation has every call', () => {
 });
 
 for (const [code, { status }] of Object.entries(errorTable)) {
-  test(`${code} is answered with ${status}, and its details`, async (t) => {
+  test(`${code} is returned as HTTP ${status} with its details`, async (t) => {
     const { request, member } = await startTestApi(t);
     const detail = { leader: 2, leader_url: 'http://10.0.0.2:2379', revision: 5 };
     member.failure = new RequestError(code as keyof typeof errorTable, 'why and what to do', detail);
@@ -37,14 +37,14 @@ for (const [code, { status }] of Object.entries(errorTable)) {
   });
 }
 
-test('an error that only a newer leader knows is answered, too', async (t) => {
+test('an unknown error code from a newer leader still gets a response', async (t) => {
   const { request, member } = await startTestApi(t);
   member.failure = new RequestError('of_the_next_release' as keyof typeof errorTable, 'why and what to do');
   const answer = { status: 500, code: 'of_the_next_release', message: 'why and what to do' };
   assert.deepEqual(await errorOf(await request('/v1/kv/a')), answer);
 });
 
-test('a fault is logged under an id, and the user is told the id and nothing else', async (t) => {
+test('an internal error is logged with an ID, and the response reveals only that ID', async (t) => {
   const { request, member, logged, observed } = await startTestApi(t);
   member.failure = new Error('a secret detail');
   const { status, code, message } = await errorOf(await request('/v1/kv/a'));
@@ -57,7 +57,7 @@ test('a fault is logged under an id, and the user is told the id and nothing els
   assert.deepEqual(observed, ['GET /v1/kv/:key 500']);
 });
 
-test('a parked member says so on every call that needs its data', async (t) => {
+test('a parked member returns parked for every call that needs its data', async (t) => {
   const { request, member } = await startTestApi(t);
   member.failure = new RequestError('parked', 'this member is parked (NoData): waits to be told');
   for (const [method, call] of [

@@ -6,10 +6,10 @@ import { type Frame, readEvents } from './testing/read-events.ts';
 import { startTestApi } from './testing/start-test-api.ts';
 import type { StoreMember } from './testing/store-member.ts';
 
-/** The API itself listens, to remember what happens. */
+/** The API has its own listener, which records recent events. */
 const listenersAtRest = 1;
 
-/** Adds other members to the membership, each with the client URL that this member has heard of it. */
+/** Adds other members to the membership, with their client URLs. */
 function introduce(member: StoreMember, clientUrls: Readonly<Record<number, string | undefined>>): void {
   const members = Object.keys(clientUrls).map((id) => ({
     id: Number(id),
@@ -23,7 +23,7 @@ function introduce(member: StoreMember, clientUrls: Readonly<Record<number, stri
 
 const membersOf = (frame: Frame) => (frame.data as ApiClusterView).members;
 
-test('every member is seen through the one that answers, also one that is not reached', async (t) => {
+test('the cluster view includes every member, even an unreachable one', async (t) => {
   const other = await startTestApi(t);
   other.member.statusChange = { name: 'm2', memberId: 2, role: 'Follower' };
   const { url, member } = await startTestApi(t, {
@@ -54,7 +54,7 @@ test('every member is seen through the one that answers, also one that is not re
   assert.equal(members[3]?.error, 'not connected yet');
 });
 
-test('what happens to the member is told at once', async (t) => {
+test('member events are sent immediately', async (t) => {
   const { url, member } = await startTestApi(t, { limits: { viewIntervalMs: 1_000_000 } });
   const events = await readEvents(t, `${url}/v1/events`);
   assert.equal((await events.next()).event, 'cluster');
@@ -75,7 +75,7 @@ test('what happens to the member is told at once', async (t) => {
   while (member.listenerCount > listenersAtRest) await new Promise(setImmediate);
 });
 
-test('whoever comes later is told what has happened before', async (t) => {
+test('a new viewer receives earlier events', async (t) => {
   const { url, member } = await startTestApi(t, { limits: { viewIntervalMs: 1_000_000 } });
   for (let term = 1; term <= 101; term++)
     member.emit({ kind: 'ElectionStarted', term, reason: 'the leader is silent' });
@@ -90,7 +90,7 @@ test('whoever comes later is told what has happened before', async (t) => {
   );
 });
 
-test('others are asked only while someone looks', async (t) => {
+test('other members are polled only while there is a viewer', async (t) => {
   t.mock.timers.enable({ apis: ['setInterval'] });
   let asked = 0;
   const statusOf = async () => {

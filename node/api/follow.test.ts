@@ -9,7 +9,7 @@ import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
 const SOURCE = 'e4a5b8fdabe08aa6';
 
-test('a cluster follows another one, is told its revisions, and goes on by itself', async (t) => {
+test('a cluster becomes a standby, replays revisions, and becomes independent again', async (t) => {
   const { request, post, put } = await startTestApi(t);
   const begun = await (await post('/v1/follow', { source: SOURCE, revision: 1 })).json();
   assert.deepEqual(begun, { source: SOURCE, revision: 1, compacted_revision: 0, auth_revision: 1 });
@@ -34,7 +34,7 @@ test('a cluster follows another one, is told its revisions, and goes on by itsel
   assert.deepEqual(again, { ...alone, revision: 8 });
 });
 
-test('what names no other cluster, or no users as they are kept, is refused', async (t) => {
+test('a follow request with an invalid source, revision or users is rejected', async (t) => {
   const { post } = await startTestApi(t);
   const follow = { source: SOURCE, revision: 1 };
   for (const body of [
@@ -49,7 +49,7 @@ test('what names no other cluster, or no users as they are kept, is refused', as
   }
 });
 
-test('whoever has the administrative token goes on when the source has brought its users', async (t) => {
+test('the admin token keeps working after users are replicated from the source', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-follow-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const tokenFile = join(directory, 'token');

@@ -19,7 +19,7 @@ const metrics = {
   exposition: async () => ({ contentType: 'text/plain; version=0.0.4', text: 'quorate_up 1\n' }),
 };
 
-test('a member that still reads its log is alive and not ready, and may be stopped', async (t) => {
+test('a member that is loading its log is live, not ready, and can be stopped', async (t) => {
   const { get } = await start(t);
   assert.equal((await get('/livez')).status, 200);
   const readyz = await get('/readyz');
@@ -31,7 +31,7 @@ test('a member that still reads its log is alive and not ready, and may be stopp
   assert.equal((await get('/prestop')).status, 200);
 });
 
-test('it answers for the member, whatever the client port asks of its callers', async (t) => {
+test('the health port serves readiness, liveness and metrics without credentials', async (t) => {
   const { server, get } = await start(t);
   const { member } = await startTestApi(t);
   server.watch({ member, metrics });
@@ -44,7 +44,7 @@ test('it answers for the member, whatever the client port asks of its callers', 
   assert.equal((await get('/livez')).status, 200, 'alive without a quorum');
 });
 
-test('from the question whether it may be stopped on, the member is not ready, on the client port either', async (t) => {
+test('after /prestop, the member is not ready on either port', async (t) => {
   const drain = new Drain();
   const { server, get } = await start(t, drain);
   const { member, request, put } = await startTestApi(t, { drain });
@@ -59,14 +59,14 @@ test('from the question whether it may be stopped on, the member is not ready, o
   assert.deepEqual([written.status, written.headers.get('connection')], [200, 'close'], 'served, and sent elsewhere');
 });
 
-test('there is nothing else on this port, and nothing to change', async (t) => {
+test('the health port rejects other paths and methods', async (t) => {
   const { server, get } = await start(t);
   assert.equal((await get('/v1/status')).status, 404);
   const post = await fetch(`http://127.0.0.1:${server.address.port}/prestop`, { method: 'POST' });
   assert.equal(post.status, 405);
 });
 
-test('with a key only who knows it can take the member out of its Services, and nobody is told it', async (t) => {
+test('with a key, /prestop requires it and no response reveals it', async (t) => {
   const drain = new Drain();
   const { get } = await start(t, drain, 'key-of-the-pods');
   for (const path of ['/prestop', '/prestop/', '/prestop/another-key', '/other']) {
@@ -78,7 +78,7 @@ test('with a key only who knows it can take the member out of its Services, and 
   assert.equal((await get('/prestop/key-of-the-pods')).status, 200);
 });
 
-test('a member whose status fails is an error, not a process that ends', async (t) => {
+test('a failing status call returns an error instead of crashing the process', async (t) => {
   const { server, get } = await start(t);
   const { member } = await startTestApi(t);
   const exposition = (): Promise<never> => Promise.reject(new Error('no disk'));

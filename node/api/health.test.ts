@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { startTestApi } from './testing/start-test-api.ts';
 
-test('a member that is neither ready nor able to serve is alive', async (t) => {
+test('a member that is not ready and cannot serve is still live', async (t) => {
   const { request, member } = await startTestApi(t);
   member.failure = new Error('broken');
   const response = await request('/livez');
@@ -10,7 +10,7 @@ test('a member that is neither ready nor able to serve is alive', async (t) => {
   assert.equal(await response.text(), 'ok\n');
 });
 
-test('readiness says what fails, and with verbose what holds too', async (t) => {
+test('readiness lists the failed checks, or all checks with verbose', async (t) => {
   const { request, member } = await startTestApi(t);
   assert.deepEqual(await (await request('/readyz')).json(), { ready: true, checks: [] });
   assert.deepEqual(await (await request('/readyz?verbose')).json(), {

@@ -6,7 +6,7 @@ import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
 const OPTIONS = { timeoutMs: 1000 };
 
-test('the history of a key comes page by page, with who made each change and when', async (t) => {
+test('key history is paginated and includes the user and time of each change', async (t) => {
   const { request, member } = await startTestApi(t);
   const wallMs = Date.UTC(2026, 11, 24, 14, 5);
   await member.propose({ kind: 'NoteTime', timeMs: Date.now(), wallMs }, OPTIONS);
@@ -30,7 +30,7 @@ test('the history of a key comes page by page, with who made each change and whe
   assert.deepEqual((await page('b')).changes, []);
 });
 
-test('what cannot be a page of a history is refused', async (t) => {
+test('invalid history requests are rejected', async (t) => {
   const { request } = await startTestApi(t);
   for (const query of ['', 'key=', 'key=a&cursor=x', 'key=a&limit=0', 'key=a&limit=1001', 'prefix=a']) {
     assert.equal((await errorOf(await request(`/v1/history?${query}`))).code, 'invalid_request', query);

@@ -5,7 +5,7 @@ import test from 'node:test';
 import { routes } from './routes.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
-test('what is not there is 404 in the one shape of errors', async (t) => {
+test('an unknown path returns 404 in the standard error format', async (t) => {
   const { request, observed } = await startTestApi(t);
   for (const call of ['/', '/v1', '/v1/KV/a', '/v1/status/', '/v2/kv/a', '/%FF', '/v1/cluster/members/1/demote']) {
     assert.equal((await errorOf(await request(call))).code, 'not_found', call);
@@ -13,7 +13,7 @@ test('what is not there is 404 in the one shape of errors', async (t) => {
   assert.ok(observed.every((line) => line === 'GET unknown 404'));
 });
 
-test('a target that is a malformed URL is 400 in the one shape of errors', async (t) => {
+test('a malformed request target returns 400 in the standard error format', async (t) => {
   const { request } = await startTestApi(t);
   const { port, hostname } = new URL((await request('/livez')).url);
   const socket = connect(Number(port), hostname);
@@ -24,7 +24,7 @@ test('a target that is a malformed URL is 400 in the one shape of errors', async
 });
 
 for (const route of routes) {
-  test(`${route.path} says which methods it takes`, async (t) => {
+  test(`${route.path} lists its allowed methods`, async (t) => {
     const { request, member } = await startTestApi(t);
     const response = await request(route.path.replace(/:\w+/, '1'), { method: 'PATCH', body: '{}' });
     const error = await errorOf(response);
@@ -39,7 +39,7 @@ for (const route of routes) {
   });
 }
 
-test('OPTIONS is 200 on every path, as balancers take it from etcd', async (t) => {
+test('OPTIONS returns 200 on every path, as in etcd', async (t) => {
   const { request, member, observed } = await startTestApi(t);
   for (const call of ['/', '/v1/kv/a', '/v1/txn', '/livez', '/nothing']) {
     const response = await request(call, { method: 'OPTIONS' });
@@ -48,7 +48,7 @@ test('OPTIONS is 200 on every path, as balancers take it from etcd', async (t) =
   assert.deepEqual([member.calls, new Set(observed)], [[], new Set(['OPTIONS unknown 200'])]);
 });
 
-test('HEAD is answered like GET, without the body', async (t) => {
+test('HEAD behaves like GET without the body', async (t) => {
   const { request } = await startTestApi(t);
   for (const call of ['/v1/status', '/livez', '/metrics', '/version', '/v1/kv', '/v1/leases', '/ui']) {
     const [head, get] = [await request(call, { method: 'HEAD' }), await request(call)];
@@ -58,7 +58,7 @@ test('HEAD is answered like GET, without the body', async (t) => {
   }
 });
 
-test('a transaction is all or nothing, in one revision', async (t) => {
+test('a transaction is atomic and uses one revision', async (t) => {
   const { post, put } = await startTestApi(t);
   await put('/v1/kv/a', 'one');
   const txn = {
@@ -93,7 +93,7 @@ test('a transaction is all or nothing, in one revision', async (t) => {
   });
 });
 
-test('what the store refuses of a transaction has the store’s reason', async (t) => {
+test('a transaction rejected by the store returns the store’s error', async (t) => {
   const { post, member } = await startTestApi(t);
   const twice = { then: [{ put: { key: 'a', value: '1' } }, { put: { key: 'a', value: '2' } }] };
   const error = await errorOf(await post('/v1/txn', twice));
@@ -107,7 +107,7 @@ for (const [what, body, message] of [
   ['no UTF-8', Buffer.from([0x22, 0xff, 0x22]), /not UTF-8/],
   ['a number', '7', /must be a JSON object/],
 ] as const) {
-  test(`${what} is no transaction`, async (t) => {
+  test(`a transaction request with ${what} is rejected`, async (t) => {
     const { request } = await startTestApi(t);
     const error = await errorOf(await request('/v1/txn', { method: 'POST', body }));
     assert.equal(error.code, 'invalid_request');
@@ -115,7 +115,7 @@ for (const [what, body, message] of [
   });
 }
 
-test('a page of another origin cannot write', async (t) => {
+test('cross-origin writes are rejected', async (t) => {
   const { put, request, url, member } = await startTestApi(t);
   for (const headers of [
     { origin: 'https://evil.example' },
@@ -134,7 +134,7 @@ test('a page of another origin cannot write', async (t) => {
   assert.equal((await request('/v1/kv/a', { headers: { origin: 'https://evil.example' } })).status, 200);
 });
 
-test('what is not HTTP gets the one shape of errors too', async (t) => {
+test('a request that is not HTTP gets the standard error format', async (t) => {
   const { port } = await startTestApi(t);
   for (const [sent, status] of [
     ['nonsense\r\n\r\n', 400],

@@ -8,7 +8,7 @@ import { startHttpServer } from './http-server.ts';
 import { readEvents } from './testing/read-events.ts';
 import { startTestApi } from './testing/start-test-api.ts';
 
-test('closing lets an accepted request finish, and closes its connection with the answer', async (t) => {
+test('shutdown finishes an accepted request and closes its connection with the response', async (t) => {
   const { port, member, server } = await startTestApi(t);
   const { promise, resolve } = Promise.withResolvers<void>();
   member.gate = promise;
@@ -29,7 +29,7 @@ test('closing lets an accepted request finish, and closes its connection with th
   await closed;
 });
 
-test('closing lets a slow reader have the rest of a large answer', async (t) => {
+test('shutdown lets a slow client read the rest of a large response', async (t) => {
   const { port, server, put } = await startTestApi(t);
   const value = 'v'.repeat(1 << 20);
   for (let n = 0; n < 12; n += 1) await put(`/v1/kv/${n}`, value);
@@ -44,7 +44,7 @@ test('closing lets a slow reader have the rest of a large answer', async (t) => 
   await closed;
 });
 
-test('an answer that its client does not read keeps no idle connection open while the server closes', async (t) => {
+test('shutdown closes idle connections even while another client is not reading its response', async (t) => {
   const { port, server, put } = await startTestApi(t);
   for (let n = 0; n < 12; n += 1) await put(`/v1/kv/${n}`, 'v'.repeat(1 << 20));
   const idle = connect(port, '127.0.0.1');
@@ -59,7 +59,7 @@ test('an answer that its client does not read keeps no idle connection open whil
   await closed;
 });
 
-test('a client that never finishes its TLS handshake does not hold up the end', async (t) => {
+test('an unfinished TLS handshake does not block shutdown', async (t) => {
   const api = (await startTestApi(t)).api;
   const files = { serverOptions: () => ({}), keepFresh: () => {} };
   const tls = { files, clientCertificates: 'None' } as const;
@@ -72,7 +72,7 @@ test('a client that never finishes its TLS handshake does not hold up the end', 
   await ended;
 });
 
-test('closing ends idle connections and event streams in good order', async (t) => {
+test('shutdown closes idle connections and event streams cleanly', async (t) => {
   const { port, url, server, member } = await startTestApi(t);
   const listenersBefore = member.listenerCount;
   const idle = connect(port, '127.0.0.1');
@@ -89,7 +89,7 @@ test('closing ends idle connections and event streams in good order', async (t) 
   if (!idle.closed) await once(idle, 'close');
 });
 
-test('closing breaks off at the deadline what will not end', async (t) => {
+test('shutdown aborts remaining requests at the deadline', async (t) => {
   const { port, member, server } = await startTestApi(t);
   member.gate = new Promise(() => undefined);
   const request = httpRequest({ host: '127.0.0.1', port, path: '/v1/kv/a' }).end();
@@ -102,14 +102,14 @@ test('closing breaks off at the deadline what will not end', async (t) => {
   );
 });
 
-test('a port that is taken is the system’s error', async (t) => {
+test('a port that is in use fails with the system error', async (t) => {
   const { port, api } = await startTestApi(t);
   await assert.rejects(startHttpServer({ api, listen: { host: '127.0.0.1', port }, tls: null }), {
     code: 'EADDRINUSE',
   });
 });
 
-test('what a client expects and no server gives is refused in the one shape of errors', async (t) => {
+test('an unsupported Expect header is rejected in the standard error format', async (t) => {
   const { port } = await startTestApi(t);
   const headers = { Expect: 'tea' };
   const request = httpRequest({ host: '127.0.0.1', port, path: '/v1/kv/a', method: 'PUT', headers }).end('v');
@@ -122,7 +122,7 @@ test('what a client expects and no server gives is refused in the one shape of e
   });
 });
 
-test('requests that say nothing of a body have an empty one, and are answered in order', async (t) => {
+test('requests without body headers have an empty body and get responses in order', async (t) => {
   const { port, put } = await startTestApi(t);
   await put('/v1/kv/a', 'v');
   const socket = connect(port, '127.0.0.1');

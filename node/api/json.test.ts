@@ -12,7 +12,7 @@ const item = (key: Buffer, value: Buffer, lease = 0n) => ({
 });
 const revisions = { create_revision: 2, mod_revision: 3, version: 2 };
 
-test('text stays text, and other bytes are base64', () => {
+test('UTF-8 is encoded as text, and other bytes as base64', () => {
   assert.deepEqual(keyValueToJson(item(Buffer.from('ключ'), Buffer.from('')), true), {
     key: 'ключ',
     value: '',
@@ -25,7 +25,7 @@ test('text stays text, and other bytes are base64', () => {
   });
 });
 
-test('a value that was not asked for is absent, and so is a lease that is none', () => {
+test('an unrequested value and a zero lease are omitted', () => {
   assert.deepEqual(keyValueToJson(item(Buffer.from('k'), Buffer.alloc(0)), false), { key: 'k', ...revisions });
   assert.equal(
     keyValueToJson(item(Buffer.from('k'), Buffer.alloc(0), 2n ** 63n - 1n), false).lease,
@@ -33,7 +33,7 @@ test('a value that was not asked for is absent, and so is a lease that is none',
   );
 });
 
-test('lease ids are decimal strings of positive 64-bit integers', () => {
+test('lease IDs are positive 64-bit integers as decimal strings', () => {
   assert.equal(parseLeaseId('9223372036854775807', 'it'), 2n ** 63n - 1n);
   for (const bad of ['0', '01', '-1', '9223372036854775808', '1.0', '0x1', '', 7, null]) {
     assert.throws(() => parseLeaseId(bad, 'it'), { code: 'invalid_request', message: /it must be a lease ID/ });

@@ -6,7 +6,7 @@ import type { ApiDeleteAnswer, ApiPutAnswer } from '../../client/types.ts';
 import type { WriteOptions } from '../server/types.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
-/** Sends the path as it is: fetch would fold `..` and refuse odd characters. */
+/** Sends the path verbatim. fetch would collapse `..` and reject unusual characters. */
 function rawGet(port: number, path: string): Promise<{ status: number; body: Buffer }> {
   return new Promise((resolve, reject) => {
     httpRequest({ host: '127.0.0.1', port, path }, (response) => {
@@ -19,7 +19,7 @@ function rawGet(port: number, path: string): Promise<{ status: number; body: Buf
   });
 }
 
-test('a value comes back as the bytes that were put, with its revisions as headers', async (t) => {
+test('a get returns the stored bytes, with revisions in headers', async (t) => {
   const { request } = await startTestApi(t);
   const value = Buffer.from([0, 255, 10, 13, 1]);
   const put = await request('/v1/kv/a', { method: 'PUT', body: value });
@@ -39,7 +39,7 @@ test('a value comes back as the bytes that were put, with its revisions as heade
   assert.equal(got.headers.get('x-powered-by'), null);
 });
 
-test('values of any size come back as they are, and so does JSON with and without ASCII alone', async (t) => {
+test('values of any size round-trip, as does ASCII and non-ASCII JSON', async (t) => {
   const { request } = await startTestApi(t);
   for (const sizeBytes of [1, 256, 8191, 8192, 8193, 100_000]) {
     const value = Buffer.from(Array.from({ length: sizeBytes }, (_, at) => at % 256));
@@ -56,7 +56,7 @@ test('values of any size come back as they are, and so does JSON with and withou
   }
 });
 
-test('a put that waits for its turn is wanted for as long as its client is there', async (t) => {
+test('a queued put is abandoned when its client disconnects', async (t) => {
   const { member, put, port } = await startTestApi(t);
   const held = Promise.withResolvers<void>();
   member.gate = held.promise;
@@ -71,7 +71,7 @@ test('a put that waits for its turn is wanted for as long as its client is there
   assert.equal((await put('/v1/kv/a', '2')).status, 200);
 });
 
-test('an empty value is a value', async (t) => {
+test('an empty value can be stored', async (t) => {
   const { request, put } = await startTestApi(t);
   await put('/v1/kv/a', '');
   const got = await request('/v1/kv/a');
@@ -79,7 +79,7 @@ test('an empty value is a value', async (t) => {
   assert.equal(got.headers.get('content-length'), '0');
 });
 
-test('a key holds slashes, escapes, any bytes, and dots where the query carries it', async (t) => {
+test('a key can contain slashes, escapes, any bytes and, in the query, dot segments', async (t) => {
   const { request, put, port } = await startTestApi(t);
   const keys = ['a/b/c', 'a%2Fb%2Fc', '%FF%00', 'sp%20ace', 'a+b', '%25', 'caf%C3%A9', '//', '%2e%2e%2fx'];
   for (const [at, key] of keys.entries()) assert.equal((await put(`/v1/kv/${key}`, String(at))).status, 200, key);
@@ -98,7 +98,7 @@ test('a key holds slashes, escapes, any bytes, and dots where the query carries 
   assert.equal(((await removed.json()) as ApiDeleteAnswer).deleted, 1);
 });
 
-test('the empty key and a broken escape are refused', async (t) => {
+test('an empty key and an invalid escape are rejected', async (t) => {
   const { request, put } = await startTestApi(t);
   assert.equal((await errorOf(await request('/v1/kv/'))).code, 'invalid_request');
   assert.equal((await errorOf(await put('/v1/kv/', 'v'))).status, 400);
@@ -107,7 +107,7 @@ test('the empty key and a broken escape are refused', async (t) => {
   assert.match((await errorOf(await put('/v1/kv', 'v'))).message, /the key is missing/);
 });
 
-test('an absent key is 404 in the one shape of errors, with the revision that was read', async (t) => {
+test('a missing key returns 404 in the standard error format, with the store’s revision', async (t) => {
   const { request } = await startTestApi(t);
   const response = await request('/v1/kv/none');
   assert.equal(response.headers.get('content-type'), 'application/json');
@@ -119,7 +119,7 @@ test('an absent key is 404 in the one shape of errors, with the revision that wa
   });
 });
 
-test('HEAD tells of a value without sending it', async (t) => {
+test('HEAD returns the headers of a value without the body', async (t) => {
   const { request, put } = await startTestApi(t);
   await put('/v1/kv/a', 'four');
   const head = await request('/v1/kv/a', { method: 'HEAD' });
@@ -130,7 +130,7 @@ test('HEAD tells of a value without sending it', async (t) => {
   assert.equal((await request('/v1/kv/b', { method: 'HEAD' })).status, 404);
 });
 
-test('a read of an earlier revision sees the value of then', async (t) => {
+test('a read at an earlier revision returns the earlier value', async (t) => {
   const { request, put } = await startTestApi(t);
   await put('/v1/kv/a', 'one');
   await put('/v1/kv/a', 'two');
@@ -141,7 +141,7 @@ test('a read of an earlier revision sees the value of then', async (t) => {
   assert.match((await errorOf(await request('/v1/kv/b?revision=2'))).message, /at revision 2/);
 });
 
-test('the options of a read reach the member', async (t) => {
+test('read options are passed to the member', async (t) => {
   const { request, member, put } = await startTestApi(t);
   await put('/v1/kv/a', '');
   member.calls.length = 0;
@@ -150,7 +150,7 @@ test('the options of a read reach the member', async (t) => {
   assert.deepEqual(call![1].options, { timeoutMs: 1500, mayForward: false, consistency: 'serializable' });
 });
 
-test('put and delete answer with what was there before, when asked', async (t) => {
+test('put and delete return the previous value on request', async (t) => {
   const { request, put } = await startTestApi(t);
   assert.deepEqual(await (await put('/v1/kv/a?prev=true', 'one')).json(), { revision: 2 });
   const second = (await (await put('/v1/kv/a?prev', 'two')).json()) as ApiPutAnswer;
@@ -178,7 +178,7 @@ test('If-None-Match: * creates, and never overwrites', async (t) => {
   assert.equal(await (await request('/v1/kv/a')).text(), 'one');
 });
 
-test('If-Match overwrites and deletes what was seen, and nothing newer', async (t) => {
+test('If-Match overwrites or deletes only the given revision', async (t) => {
   const { request, put } = await startTestApi(t);
   const absent = await errorOf(await put('/v1/kv/a', 'x', { 'if-match': '*' }));
   assert.deepEqual([absent.code, absent.revision], ['precondition_failed', 0]);
@@ -193,7 +193,7 @@ test('If-Match overwrites and deletes what was seen, and nothing newer', async (
   assert.equal((await errorOf(await removal('*'))).revision, 0);
 });
 
-test('a malformed condition is refused and nothing is written', async (t) => {
+test('a malformed condition is rejected and nothing is written', async (t) => {
   const { put, member } = await startTestApi(t);
   const { status, message } = await errorOf(await put('/v1/kv/a', 'v', { 'if-match': '2' }));
   assert.equal(status, 400);
@@ -201,7 +201,7 @@ test('a malformed condition is refused and nothing is written', async (t) => {
   assert.equal(member.store.revision, 1);
 });
 
-test('of several revisions one is enough, and none of a key that does not exist', async (t) => {
+test('a list of revisions matches any one of them, and never a missing key', async (t) => {
   const { request, put } = await startTestApi(t);
   const either = { 'if-match': 'W/"2", "3"' };
   assert.equal((await errorOf(await put('/v1/kv/a', 'x', either))).revision, 0);
@@ -214,14 +214,14 @@ test('of several revisions one is enough, and none of a key that does not exist'
   assert.equal(await (await request('/v1/kv/a')).text(), 'three');
 });
 
-test('a condition on reading a key that does not exist is 404, as without it', async (t) => {
+test('a conditional read of a missing key returns 404', async (t) => {
   const { request } = await startTestApi(t);
   for (const headers of [{ 'if-match': '*' }, { 'if-match': '"2"' }, { 'if-none-match': '*' }]) {
     assert.equal((await request('/v1/kv/a', { headers })).status, 404);
   }
 });
 
-test('a reader that has the value already gets 304', async (t) => {
+test('a conditional read of an unchanged value returns 304', async (t) => {
   const { request, put } = await startTestApi(t);
   await put('/v1/kv/a', 'one');
   const same = await request('/v1/kv/a', { headers: { 'if-none-match': '"2"' } });
@@ -233,7 +233,7 @@ test('a reader that has the value already gets 304', async (t) => {
   assert.equal((await request('/v1/kv/a', { headers: { 'if-match': '"2"' } })).status, 412);
 });
 
-test('a key is bound to a lease, which must exist', async (t) => {
+test('a key can be attached only to an existing lease', async (t) => {
   const { request, put, post } = await startTestApi(t);
   await post('/v1/leases', { id: '7', ttl_seconds: 60 });
   assert.equal((await put('/v1/kv/a?lease=7', 'v')).status, 200);
@@ -243,7 +243,7 @@ test('a key is bound to a lease, which must exist', async (t) => {
   assert.equal((await put('/v1/kv/a?lease=x', 'v')).status, 400);
 });
 
-test('a request with an Idempotency-Key is applied once, and answered the same each time', async (t) => {
+test('a request with an Idempotency-Key is applied once, and retries get the same response', async (t) => {
   const { put } = await startTestApi(t);
   const key = { 'idempotency-key': 'k1' };
   const first = await (await put('/v1/kv/a?timeout=2', 'v', key)).json();
@@ -252,7 +252,7 @@ test('a request with an Idempotency-Key is applied once, and answered the same e
   assert.deepEqual([other.status, other.code], [422, 'idempotency_key_reused']);
 });
 
-test('also a condition that was not met is answered the same each time', async (t) => {
+test('a retry after a failed precondition gets the same response', async (t) => {
   const { put } = await startTestApi(t);
   const headers = { 'idempotency-key': 'k1', 'if-match': '"9"' };
   assert.equal((await put('/v1/kv/a', 'v', headers)).status, 412);
@@ -260,7 +260,7 @@ test('also a condition that was not met is answered the same each time', async (
   assert.equal((await errorOf(await put('/v1/kv/a', 'v', headers))).revision, 0);
 });
 
-test('an unknown parameter or method is refused', async (t) => {
+test('an unknown parameter or method is rejected', async (t) => {
   const { request, put, member } = await startTestApi(t);
   assert.match((await errorOf(await put('/v1/kv/a?lese=7', 'v'))).message, /unknown parameter 'lese'/);
   const post = await request('/v1/kv/a', { method: 'POST', body: 'v' });
@@ -269,7 +269,7 @@ test('an unknown parameter or method is refused', async (t) => {
   assert.equal(member.store.revision, 1);
 });
 
-test('answers are counted by the route, not by the key', async (t) => {
+test('request metrics are labeled by route instead of by key', async (t) => {
   const { request, put, observed } = await startTestApi(t);
   await put('/v1/kv/secret', 'v');
   await request('/v1/kv/other');

@@ -13,7 +13,7 @@ const list = async (api: TestApi, query: string) =>
   (await (await api.request(`/v1/kv${query}`)).json()) as ApiRangeAnswer;
 const keysOf = ({ items }: ApiRangeAnswer) => items.map((item) => item.key);
 
-test('a range is sorted, counted, and says whether there is more', async (t) => {
+test('a range is sorted, and reports its count and whether more keys exist', async (t) => {
   const api = await withKeys(t, ['b', 'a/2', 'a/1', 'c']);
   const all = await list(api, '');
   assert.deepEqual(keysOf(all), ['a/1', 'a/2', 'b', 'c']);
@@ -24,7 +24,7 @@ test('a range is sorted, counted, and says whether there is more', async (t) => 
   assert.deepEqual(keysOf(await list(api, '?prefix_base64=YQ%3D%3D')), ['a/1', 'a/2']);
 });
 
-test('keys only, and the count only', async (t) => {
+test('a range can return only keys, or only the count', async (t) => {
   const api = await withKeys(t, ['a', 'b']);
   const [item] = (await list(api, '?keys_only=true')).items;
   assert.deepEqual(item, { key: 'a', create_revision: 2, mod_revision: 2, version: 1 });
@@ -32,7 +32,7 @@ test('keys only, and the count only', async (t) => {
   assert.deepEqual([counted.count, counted.items], [2, []]);
 });
 
-test('pages together are the state at the revision of the first, whatever is written meanwhile', async (t) => {
+test('all pages are read at the revision of the first, despite concurrent writes', async (t) => {
   const api = await withKeys(t, ['a', 'b', 'c', 'd', 'e']);
   const first = await list(api, '?prefix=&limit=2');
   assert.deepEqual([keysOf(first), first.count, first.more, first.revision], [['a', 'b'], 5, true, 6]);
@@ -46,7 +46,7 @@ test('pages together are the state at the revision of the first, whatever is wri
   assert.deepEqual([keysOf(third), third.count, third.more, third.cursor], [['e'], 5, false, undefined]);
 });
 
-test('a page ends at its bytes, and its cursor goes on', async (t) => {
+test('a page ends at the size limit, and its cursor continues from there', async (t) => {
   const api = await withKeys(t, ['a', 'b', 'c'], { limits: { maxPageBytes: 20 } });
   const seen: (string | undefined)[] = [];
   let query = '';
@@ -60,7 +60,7 @@ test('a page ends at its bytes, and its cursor goes on', async (t) => {
   assert.deepEqual(seen, ['a', 'b', 'c']);
 });
 
-test('a cursor of history that is compacted is 410 with the revision that is left', async (t) => {
+test('a cursor at a compacted revision returns 410 with the compacted revision', async (t) => {
   const api = await withKeys(t, ['a', 'b', 'c']);
   const { cursor } = await list(api, '?limit=1');
   await api.put('/v1/kv/a', 'again');
@@ -70,7 +70,7 @@ test('a cursor of history that is compacted is 410 with the revision that is lef
   assert.deepEqual([error.status, error.code, error.compacted_revision], [410, 'compacted', 6]);
 });
 
-test('wrong cursors, limits and ranges are refused', async (t) => {
+test('invalid cursors, limits and ranges are rejected', async (t) => {
   const api = await withKeys(t, ['a', 'b']);
   const { cursor } = await list(api, '?limit=1');
   for (const query of [
@@ -106,7 +106,7 @@ test('a range is deleted in one revision', async (t) => {
   assert.deepEqual(keysOf(await list(api, '')), ['b']);
 });
 
-test('a condition on a range is refused, never ignored: nothing is deleted', async (t) => {
+test('a conditional range delete is rejected and deletes nothing', async (t) => {
   const api = await withKeys(t, ['a/1', 'a/2']);
   for (const headers of [{ 'If-Match': '"1"' }, { 'If-None-Match': '*' }]) {
     const refused = await errorOf(await api.request('/v1/kv?prefix=a/', { method: 'DELETE', headers }));
@@ -115,7 +115,7 @@ test('a condition on a range is refused, never ignored: nothing is deleted', asy
   assert.equal((await list(api, '')).count, 2);
 });
 
-test('everything is deleted only when that is said', async (t) => {
+test('deleting all keys requires all=true', async (t) => {
   const api = await withKeys(t, ['a', 'b']);
   const remove = (query: string) => api.request(`/v1/kv${query}`, { method: 'DELETE' });
   for (const query of ['', '?prefix=', '?from=', '?prefix=a&all=true']) {

@@ -3,7 +3,7 @@ import test from 'node:test';
 import type { ApiLeaseAnswer } from '../../client/types.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
-test('a lease is granted, listed, kept alive, asked for and revoked', async (t) => {
+test('a lease can be granted, listed, renewed, inspected and revoked', async (t) => {
   const { request, post, put } = await startTestApi(t);
   const granted = (await (await post('/v1/leases', { id: '42', ttl_seconds: 60 })).json()) as ApiLeaseAnswer;
   assert.deepEqual(granted, { id: '42', ttl_seconds: 60, revision: 1 });
@@ -23,7 +23,7 @@ test('a lease is granted, listed, kept alive, asked for and revoked', async (t) 
   assert.equal((await request('/v1/kv/text')).status, 404);
 });
 
-test('without an id one is chosen that fits a signed 64-bit integer', async (t) => {
+test('a generated lease ID fits in a signed 64-bit integer', async (t) => {
   const { post } = await startTestApi(t);
   const ids = new Set<string>();
   for (let at = 0; at < 5; at++) {
@@ -34,7 +34,7 @@ test('without an id one is chosen that fits a signed 64-bit integer', async (t) 
   assert.equal(ids.size, 5);
 });
 
-test('a retried grant answers with the lease of the first attempt', async (t) => {
+test('a retried grant returns the lease of the first attempt', async (t) => {
   const { post, member } = await startTestApi(t);
   const grant = async () =>
     (await (await post('/v1/leases', { ttl_seconds: 60 }, { 'idempotency-key': 'g' })).json()) as ApiLeaseAnswer;
@@ -42,7 +42,7 @@ test('a retried grant answers with the lease of the first attempt', async (t) =>
   assert.equal([...member.store.leases()].length, 1);
 });
 
-test('leases that are not there, or are there already, are told apart', async (t) => {
+test('missing and duplicate leases have distinct errors', async (t) => {
   const { request, post } = await startTestApi(t);
   await post('/v1/leases', { id: '42', ttl_seconds: 60 });
   const again = await errorOf(await post('/v1/leases', { id: '42', ttl_seconds: 60 }));
@@ -57,7 +57,7 @@ test('leases that are not there, or are there already, are told apart', async (t
   }
 });
 
-test('malformed leases are refused', async (t) => {
+test('malformed lease requests are rejected', async (t) => {
   const { request, post } = await startTestApi(t);
   for (const body of [
     {},

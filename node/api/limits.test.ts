@@ -13,7 +13,7 @@ async function textOf(response: IncomingMessage): Promise<string> {
   return text;
 }
 
-test('a value of the limit is taken, one byte more is not', async (t) => {
+test('a value at the size limit is accepted, and one byte more is rejected', async (t) => {
   const { put, request, member } = await startTestApi(t, { limits: { maxRequestBytes } });
   assert.equal((await put('/v1/kv/a', 'x'.repeat(maxRequestBytes))).status, 200);
   const error = await errorOf(await put('/v1/kv/a', 'x'.repeat(maxRequestBytes + 1)));
@@ -23,7 +23,7 @@ test('a value of the limit is taken, one byte more is not', async (t) => {
   assert.equal((await request('/v1/kv/a')).headers.get('content-length'), '1000');
 });
 
-test('a body whose length is not declared is measured as it comes', async (t) => {
+test('the size limit applies to a body without a declared length', async (t) => {
   const { port, member } = await startTestApi(t, { limits: { maxRequestBytes } });
   const send = async (chunks: string[]) => {
     const request = httpRequest({ host: '127.0.0.1', port, path: '/v1/kv/a', method: 'PUT' });
@@ -38,7 +38,7 @@ test('a body whose length is not declared is measured as it comes', async (t) =>
   assert.equal(member.store.revision, 2);
 });
 
-test('a declared body over the limit is refused before any of it has come', async (t) => {
+test('a declared length over the limit is rejected before the body arrives', async (t) => {
   const { port, member } = await startTestApi(t, { limits: { maxRequestBytes } });
   const request = httpRequest({
     host: '127.0.0.1',
@@ -56,7 +56,7 @@ test('a declared body over the limit is refused before any of it has come', asyn
   assert.deepEqual(member.calls, []);
 });
 
-test('a client that asks before it sends is told at once', async (t) => {
+test('a request with Expect: 100-continue gets an immediate response', async (t) => {
   const { port } = await startTestApi(t, { limits: { maxRequestBytes } });
   const ask = (length: number) =>
     httpRequest({
@@ -85,7 +85,7 @@ test('a client that asks before it sends is told at once', async (t) => {
   yes.resume();
 });
 
-test('a connection survives a refused body that was small enough to be read', async (t) => {
+test('a connection survives a rejected body that is small enough to drain', async (t) => {
   const { put, request } = await startTestApi(t, { limits: { maxRequestBytes } });
   for (let at = 0; at < 3; at++) {
     assert.equal((await errorOf(await put('/v1/kv/a', 'x'.repeat(100_000)))).status, 413);
@@ -93,7 +93,7 @@ test('a connection survives a refused body that was small enough to be read', as
   }
 });
 
-test('requests past the limit in flight are refused at once, and health still answers', async (t) => {
+test('requests over the in-flight limit are rejected immediately, but health checks still work', async (t) => {
   const { put, request, member } = await startTestApi(t, { limits: { maxRequestsInFlight: 2 } });
   const { promise, resolve } = Promise.withResolvers<void>();
   member.gate = promise;
@@ -112,7 +112,7 @@ test('requests past the limit in flight are refused at once, and health still an
   assert.equal((await put('/v1/kv/c', '3')).status, 200, 'there is room again');
 });
 
-test('bytes past the limit are refused before they are held', async (t) => {
+test('bodies over the buffer limit are rejected before they are buffered', async (t) => {
   const { put, member } = await startTestApi(t, { limits: { maxBufferedBytes: 1500 } });
   const { promise, resolve } = Promise.withResolvers<void>();
   member.gate = promise;
@@ -127,7 +127,7 @@ test('bytes past the limit are refused before they are held', async (t) => {
   assert.equal((await put('/v1/kv/c', 'x'.repeat(1500))).status, 200, 'what was held was given back');
 });
 
-test('a client that leaves in the middle of its body gives back what it had taken', async (t) => {
+test('a client that disconnects during its body releases its reservation', async (t) => {
   const { put, port, member } = await startTestApi(t, { limits: { maxRequestsInFlight: 1, maxBufferedBytes: 1000 } });
   const socket = connect(port, '127.0.0.1');
   await once(socket, 'connect');
@@ -140,9 +140,9 @@ test('a client that leaves in the middle of its body gives back what it had take
   assert.ok(values.every((value) => !value.startsWith('half')));
 });
 
-test('large answers that nobody reads refuse reads, but no writes, until they have left', async (t) => {
+test('large unread responses cause reads, but not writes, to be rejected until they are sent', async (t) => {
   const { put, request, member, socket } = await startWithLargePage(t);
-  // Nobody reads the pages: the kernel takes the first ones, and the member holds the rest.
+  // The client does not read. The kernel buffers the first pages, and the member holds the rest.
   let status = 200;
   while (status !== 429) {
     socket.write('GET /v1/kv HTTP/1.1\r\nHost: x\r\n\r\n');
@@ -154,7 +154,7 @@ test('large answers that nobody reads refuse reads, but no writes, until they ha
   assert.equal(member.responseBudget.bytes, 0);
 });
 
-test('an answer that is left lying is broken off where there is no room', async (t) => {
+test('a stalled response is aborted when the response budget is exhausted', async (t) => {
   const { request, member, socket } = await startWithLargePage(t);
   while (member.responseBudget.bytes < 8_000_000) {
     socket.write('GET /v1/kv HTTP/1.1\r\nHost: x\r\n\r\n');
@@ -169,7 +169,7 @@ test('an answer that is left lying is broken off where there is no room', async 
   await once(socket, 'close');
 });
 
-/** Starts an API whose first page has more than 4 MiB, and a connection that reads nothing by itself. */
+/** Starts an API whose first page exceeds 4 MiB, and opens a paused connection. */
 async function startWithLargePage(t: TestContext) {
   const api = await startTestApi(t);
   for (let at = 0; at < 4; at++) await api.put(`/v1/kv/${at}`, 'x'.repeat(1_500_000));

@@ -6,7 +6,7 @@ import { RequestError } from '../server/request-error.ts';
 import type { AuthChange } from '../store/auth/state.ts';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
-test('the log goes on until the server stops, and says of which cluster it is', async (t) => {
+test('the log stream carries the cluster ID and continues until the server stops', async (t) => {
   const { request, member, api } = await startTestApi(t);
   member.logPieces = Array.from({ length: 40 }, (_, at) => Buffer.alloc(100_000, at));
   const response = await request('/v1/log?from=7');
@@ -23,7 +23,7 @@ test('the log goes on until the server stops, and says of which cluster it is', 
   assert.deepEqual(member.calls, [['readLog', 7]]);
 });
 
-test('a reader that leaves, or reads nothing, makes room for others when it has gone', async (t) => {
+test('a log reader holds its slot until it disconnects', async (t) => {
   const { request, member, port } = await startTestApi(t, { limits: { maxLogStreams: 1 } });
   member.logPieces = Array.from({ length: 1000 }, () => Buffer.alloc(1_000_000));
   const first = httpRequest({ host: '127.0.0.1', port, path: '/v1/log?from=1' }).end();
@@ -35,7 +35,7 @@ test('a reader that leaves, or reads nothing, makes room for others when it has 
   while (await isTaken());
 });
 
-test('the log ends for a reader without rights once the cluster has users', async (t) => {
+test('enabling authentication ends the log stream of an unauthorized reader', async (t) => {
   const { request, member } = await startTestApi(t, { limits: { heartbeatIntervalMs: 20 } });
   member.logPieces = [Buffer.from('entry')];
   const reader = (await request('/v1/log?from=1')).body!.getReader();
@@ -53,7 +53,7 @@ test('the log ends for a reader without rights once the cluster has users', asyn
   assert.equal((await request('/v1/log?from=1')).status, 401);
 });
 
-test('entries that are gone are refused with the first that is there, and a place must be given', async (t) => {
+test('truncated entries are rejected with the first available index, and from is required', async (t) => {
   const { request, member } = await startTestApi(t);
   member.failure = new RequestError('entries_gone', 'gone', { first_index: 90 });
   const { status, code, first_index } = await errorOf(await request('/v1/log?from=5'));

@@ -6,7 +6,7 @@ import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
 const limits = { heartbeatIntervalMs: 20 };
 
-/** Skips what a quiet stream says to show that it lives. */
+/** Returns the next event with this name, skipping heartbeats. */
 async function nextOf(events: EventReader, name: string): Promise<unknown> {
   for (;;) {
     const { event, data } = await events.next();
@@ -14,7 +14,7 @@ async function nextOf(events: EventReader, name: string): Promise<unknown> {
   }
 }
 
-test('a watch of a member that has lost its leader fails with what sends its client elsewhere', async (t) => {
+test('a watch fails with a retryable error when the member loses its leader', async (t) => {
   const { url, member, request } = await startTestApi(t, { limits });
   const events = await readEvents(t, `${url}/v1/watch?prefix=`);
   member.isLeaderLost = true;
@@ -25,7 +25,7 @@ test('a watch of a member that has lost its leader fails with what sends its cli
   assert.deepEqual([refused.status, refused.code], [503, 'no_leader']);
 });
 
-test('a member that knows no leader gives signs of life, and promises nothing by them', async (t) => {
+test('a member without a leader sends heartbeats but no progress events', async (t) => {
   const { url, member, put } = await startTestApi(t, { limits });
   const events = await readEvents(t, `${url}/v1/watch?key=a`);
   await events.next();
@@ -38,7 +38,7 @@ test('a member that knows no leader gives signs of life, and promises nothing by
   assert.deepEqual(await nextOf(events, 'progress'), { revision: 3 });
 });
 
-test('the log ends in good order where the leader is lost, and is not begun', async (t) => {
+test('losing the leader ends the log stream cleanly and rejects new ones', async (t) => {
   const { request, member } = await startTestApi(t, { limits });
   member.logPieces = [Buffer.from('entries')];
   const response = await request('/v1/log?from=1');
@@ -48,7 +48,7 @@ test('the log ends in good order where the leader is lost, and is not begun', as
   assert.deepEqual([refused.status, refused.code], [503, 'no_leader']);
 });
 
-test('a backup has all that was committed when it was asked for, unless another is wanted', async (t) => {
+test('a snapshot is linearizable unless serializable is requested', async (t) => {
   const { request, member } = await startTestApi(t);
   member.snapshotChunks = [Buffer.from('all')];
   const asked: string[] = [];
@@ -71,7 +71,7 @@ test('a backup has all that was committed when it was asked for, unless another 
   assert.deepEqual(asked, ['snapshot']);
 });
 
-test('the page goes on showing a cluster that has lost its leader', async (t) => {
+test('the console event stream continues after the leader is lost', async (t) => {
   const { url, member } = await startTestApi(t, { limits });
   const events = await readEvents(t, `${url}/v1/events`);
   member.isLeaderLost = true;

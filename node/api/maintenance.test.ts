@@ -4,7 +4,7 @@ import { request as httpRequest } from 'node:http';
 import test from 'node:test';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
-test('compaction answers with what is left, and refuses what is gone or not there yet', async (t) => {
+test('compaction returns the compacted revision, and rejects compacted and future revisions', async (t) => {
   const { post, put } = await startTestApi(t);
   for (const value of ['1', '2', '3']) await put('/v1/kv/a', value);
   assert.deepEqual(await (await post('/v1/compact', { revision: 3 })).json(), { revision: 4, compacted_revision: 3 });
@@ -17,7 +17,7 @@ test('compaction answers with what is left, and refuses what is gone or not ther
   }
 });
 
-test('a snapshot is sent whole, under a name that says of what', async (t) => {
+test('a snapshot is sent in full, with a descriptive file name', async (t) => {
   const { request, member } = await startTestApi(t);
   member.snapshotChunks = Array.from({ length: 40 }, (_, at) => Buffer.alloc(100_000, at));
   const response = await request('/v1/snapshot');
@@ -29,7 +29,7 @@ test('a snapshot is sent whole, under a name that says of what', async (t) => {
   assert.equal(member.snapshotsOpen, 0);
 });
 
-test('a snapshot for etcd has the name of one, and other formats are refused', async (t) => {
+test('an etcd-format snapshot has an etcd file name, and other formats are rejected', async (t) => {
   const { request, put } = await startTestApi(t);
   await put('/v1/kv/a', 'there');
   const response = await request('/v1/snapshot?format=etcd');
@@ -42,7 +42,7 @@ test('a snapshot for etcd has the name of one, and other formats are refused', a
   assert.equal((await request('/v1/snapshot?format=zip')).status, 400);
 });
 
-test('a client that leaves in the middle leaves no snapshot open', async (t) => {
+test('a snapshot is closed when its client disconnects', async (t) => {
   const { port, member } = await startTestApi(t);
   member.snapshotChunks = Array.from({ length: 1000 }, () => Buffer.alloc(1_000_000));
   const request = httpRequest({ host: '127.0.0.1', port, path: '/v1/snapshot' }).end();
@@ -54,7 +54,7 @@ test('a client that leaves in the middle leaves no snapshot open', async (t) => 
   while (member.snapshotsOpen > 0) await new Promise(setImmediate);
 });
 
-test('a client that takes nothing for too long leaves no snapshot open', async (t) => {
+test('a snapshot is closed when its client stalls', async (t) => {
   const { port, member } = await startTestApi(t, { limits: { maxStallMs: 50 } });
   member.snapshotChunks = Array.from({ length: 1000 }, () => Buffer.alloc(1_000_000));
   const request = httpRequest({ host: '127.0.0.1', port, path: '/v1/snapshot' }).end();
@@ -64,7 +64,7 @@ test('a client that takes nothing for too long leaves no snapshot open', async (
   await assert.rejects(once(response, 'end'), /aborted/);
 });
 
-test('a snapshot that fails on its way breaks off, so that nobody takes it for whole', async (t) => {
+test('a failed snapshot aborts the response, so that it cannot look complete', async (t) => {
   const { request, member, logged } = await startTestApi(t);
   const { openSnapshot } = member;
   member.openSnapshot = async () => {
@@ -87,7 +87,7 @@ test('a snapshot that fails on its way breaks off, so that nobody takes it for w
   assert.equal(member.snapshotsOpen, 0);
 });
 
-test('only so many snapshots are sent at once', async (t) => {
+test('concurrent snapshots are limited', async (t) => {
   const { request, member, port } = await startTestApi(t, { limits: { maxSnapshotStreams: 1 } });
   member.snapshotChunks = Array.from({ length: 1000 }, () => Buffer.alloc(1_000_000));
   const first = httpRequest({ host: '127.0.0.1', port, path: '/v1/snapshot' }).end();

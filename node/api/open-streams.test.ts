@@ -4,7 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import { RequestError } from '../server/request-error.ts';
 import { OpenStreams } from './open-streams.ts';
 
-test('thousands of streams that end with the leader let others have their turn between them', async () => {
+test('ending thousands of streams after a leader loss yields to the event loop', async () => {
   const streams = new OpenStreams(16, () => {
     throw new RequestError('no_leader', 'no leader for 3 s');
   });

@@ -5,7 +5,7 @@ import { decodePercent, decodeQueryValue } from './percent-encoding.ts';
 
 const path = (text: string) => decodePercent(text, 'the key').toString('latin1');
 
-test('bytes come back from any mix of escapes and plain characters', () => {
+test('any mix of escapes and plain characters decodes to the original bytes', () => {
   fc.assert(
     fc.property(fc.uint8Array(), fc.infiniteStream(fc.boolean()), (bytes, choices) => {
       const encoded = [...bytes].map((byte) => {
@@ -17,7 +17,7 @@ test('bytes come back from any mix of escapes and plain characters', () => {
   );
 });
 
-test('what encodeURIComponent writes is read as UTF-8', () => {
+test('the output of encodeURIComponent decodes as UTF-8', () => {
   fc.assert(
     fc.property(fc.string({ unit: 'binary' }), (text) => {
       assert.equal(decodePercent(encodeURIComponent(text), 'the key').toString('utf8'), text);
@@ -25,18 +25,18 @@ test('what encodeURIComponent writes is read as UTF-8', () => {
   );
 });
 
-test('hexadecimal digits are taken in both cases, and slashes are part of the key', () => {
+test('hexadecimal digits are case-insensitive, and slashes are part of the key', () => {
   assert.equal(path('a/b%2Fc%2fd'), 'a/b/c/d');
   assert.equal(path('%fF%00'), '\xff\0');
 });
 
-test('a plus sign is itself in a path and a space in a query', () => {
+test('a plus sign is literal in a path and a space in a query', () => {
   assert.equal(path('a+b%2B'), 'a+b+');
   assert.equal(decodeQueryValue('a+b%2B', 'it').toString(), 'a b+');
 });
 
 for (const broken of ['%', 'a%4', '%zz', '%4g', '%%41']) {
-  test(`'${broken}' is refused, with what to write instead`, () => {
+  test(`'${broken}' is rejected with a suggested fix`, () => {
     assert.throws(() => path(broken), { code: 'invalid_request', message: /the key.*%25/ });
   });
 }

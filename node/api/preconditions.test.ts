@@ -6,7 +6,7 @@ import { conditionalWrite, evaluateReadPreconditions, outcomeOf, preconditions }
 const key = Buffer.from('k');
 const write: DeleteRange = { kind: 'DeleteRange', key, rangeEnd: null, returnPrevious: false };
 
-test('no header is no condition', () => assert.equal(preconditions({}), null));
+test('a request without conditional headers has no preconditions', () => assert.equal(preconditions({}), null));
 
 for (const [headers, at7, at8] of [
   [{ 'if-match': '"7"' }, 'Send', 'Failed'],
@@ -22,13 +22,13 @@ for (const [headers, at7, at8] of [
   [{ 'if-match': '*', 'if-none-match': '"7"' }, 'NotModified', 'Send'],
   [{ 'if-match': '"8"', 'if-none-match': '"7"' }, 'Failed', 'Send'],
 ] as const) {
-  test(`a read with ${JSON.stringify(headers)}: at 7 ${at7}, at 8 ${at8}`, () => {
+  test(`a read with ${JSON.stringify(headers)} is ${at7} at revision 7 and ${at8} at revision 8`, () => {
     assert.equal(evaluateReadPreconditions(preconditions(headers)!, 7), at7);
     assert.equal(evaluateReadPreconditions(preconditions(headers)!, 8), at8);
   });
 }
 
-test('a write compares in its own transaction', () => {
+test('a conditional write becomes a single transaction', () => {
   const comparesOf = (headers: Record<string, string>) => conditionalWrite(preconditions(headers)!, write).compares;
   const on = { key, rangeEnd: null };
   assert.deepEqual(comparesOf({ 'if-match': '"7"' }), [{ ...on, comparison: 'Equal', target: 'Mod', number: 7 }]);
@@ -39,7 +39,7 @@ test('a write compares in its own transaction', () => {
   ]);
 });
 
-test('what came of it is found at any depth', () => {
+test('the outcome is found in nested transaction results', () => {
   const done = { kind: 'DeleteRange', revision: 9, deleted: 1, previous: [] } as const;
   const txn = (one: TxnResult['results'][number]): TxnResult => ({
     kind: 'Txn',
@@ -51,12 +51,12 @@ test('what came of it is found at any depth', () => {
 });
 
 for (const tag of ['7', '"7" "8"', '"7', '"7", *', '', ' , ']) {
-  test(`If-Match: '${tag}' is refused`, () => {
+  test(`If-Match: '${tag}' is rejected`, () => {
     assert.throws(() => preconditions({ 'if-match': tag }), { code: 'invalid_request', message: /double quotes/ });
   });
 }
 
-test('a list that would be a transaction too large is refused', () => {
+test('a list with too many revisions is rejected', () => {
   const tags = Array.from({ length: 129 }, (_, at) => `"${at}"`).join();
   assert.throws(() => preconditions({ 'if-none-match': tags }), /at most 128 revisions/);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { errorOf, startTestApi } from './testing/start-test-api.ts';
 
-test('limits of prefixes are set, shown with what there is, and removed', async (t) => {
+test('prefix quotas can be set, listed with their usage, and removed', async (t) => {
   const { request, member } = await startTestApi(t);
   const call = (method: string, query: string, body?: unknown): Promise<Response> =>
     request(`/v1/limits${query}`, { method, ...(body === undefined ? {} : { body: JSON.stringify(body) }) });
@@ -25,7 +25,7 @@ test('limits of prefixes are set, shown with what there is, and removed', async 
   assert.deepEqual(await list(), { limits: [{ prefix: 'team/', bytes: 1000, usage: { keys: 1, bytes: 9 } }] });
 });
 
-test('a limit that is none, or that shares keys with another one, is refused', async (t) => {
+test('an invalid or overlapping quota is rejected', async (t) => {
   const { request } = await startTestApi(t);
   const set = async (query: string, body: unknown): Promise<string> => {
     const { code, message } = await errorOf(
@@ -44,7 +44,7 @@ test('a limit that is none, or that shares keys with another one, is refused', a
   assert.match(await set('?prefix=a/b', { keys: 1 }), /'a\/b' and 'a\/' overlap/);
 });
 
-test('a limit that is refused leaves the way back to the last version open', async (t) => {
+test('a rejected quota does not raise the data format', async (t) => {
   const { request, member } = await startTestApi(t);
   const { format } = member.store;
   const tooLong = `/v1/limits?prefix=${'a'.repeat(1025)}`;
@@ -52,7 +52,7 @@ test('a limit that is refused leaves the way back to the last version open', asy
   assert.equal(member.store.format, format);
 });
 
-test('to take away a limit where none was ever set leaves the way back to the last version open', async (t) => {
+test('removing a quota when none exists does not raise the data format', async (t) => {
   const { request, member } = await startTestApi(t);
   const { format } = member.store;
   const answer = await request('/v1/limits?prefix=team/', { method: 'DELETE' });

@@ -7,7 +7,7 @@ import { StoreMember } from './testing/store-member.ts';
 
 const member = await StoreMember.open();
 
-/** The status of a member that sees these voters, and those of the old half where a joint change is under way. */
+/** The status of a member with this many voters and, during joint consensus, this many in the old voter set. */
 function statusOf(voters: number, isQuorumCritical: boolean, leaving: number | null = null): Promise<MemberStatus> {
   const ids = (count: number): number[] => Array.from({ length: count }, (_, index) => index + 1);
   member.membership = { ...member.membership, voters: ids(voters), leaving: leaving === null ? null : ids(leaving) };
@@ -21,7 +21,7 @@ function options(over: Partial<PrestopOptions>): PrestopOptions {
   return { status: async () => statusOf(3, false), drain: new Drain(), timeoutMs: 60_000, drainMs: 0, ...over };
 }
 
-test('it waits where others may come back, and not where it would be in vain', async () => {
+test('prestop waits only if other voters can come back', async () => {
   assert.equal(mustWait(await statusOf(3, true)), true);
   assert.equal(mustWait(await statusOf(5, true)), true);
   assert.equal(mustWait(await statusOf(3, false)), false);
@@ -31,7 +31,7 @@ test('it waits where others may come back, and not where it would be in vain', a
   assert.equal(mustWait(await statusOf(2, true, 2)), false, 'two give place to two: each is needed in its half');
 });
 
-test('a member that the cluster can spare is let go at once, and is not ready from the first moment', async () => {
+test('a member that is not needed for quorum becomes unready and can stop immediately', async () => {
   const drain = new Drain();
   const answering = prestop(options({ drain }), forever);
   assert.equal(drain.isOn, true);
@@ -41,14 +41,14 @@ test('a member that the cluster can spare is let go at once, and is not ready fr
   assert.equal(drain.isOn, true, 'it stays so: the stop comes now');
 });
 
-test('it waits until the cluster can spare this member', async () => {
+test('prestop waits until the member is no longer needed for quorum', async () => {
   let asked = 0;
   const status = async (): Promise<MemberStatus> => statusOf(3, ++asked < 3);
   assert.equal((await prestop(options({ status }), forever)).quorum_critical, false);
   assert.equal(asked, 3);
 });
 
-test('nobody waits for a quorum when all members are stopped, also who waits already', async () => {
+test('stop-together ends the wait for quorum, including waits in progress', async () => {
   const drain = new Drain();
   const status = async (): Promise<MemberStatus> => statusOf(3, true);
   const waiting = prestop(options({ drain, status }), forever);
@@ -58,7 +58,7 @@ test('nobody waits for a quorum when all members are stopped, also who waits alr
   assert.equal(drain.isOn, true);
 });
 
-test('a consent to be stopped with the others ends by itself', (t) => {
+test('stop-together expires after a minute', (t) => {
   const drain = new Drain();
   assert.equal(drain.isTogether, false);
   const now = performance.now();
@@ -70,7 +70,7 @@ test('a consent to be stopped with the others ends by itself', (t) => {
   assert.equal(drain.isTogether, false);
 });
 
-test('the wait is bounded, and the answer says that it was in vain', async () => {
+test('the wait times out, and the response reports that the member is still quorum-critical', async () => {
   const status = async (): Promise<MemberStatus> => statusOf(3, true);
   const answer = await prestop(options({ status, timeoutMs: 150 }), forever);
   assert.equal(answer.quorum_critical, true);
@@ -84,19 +84,19 @@ test('the wait is bounded, and the answer says that it was in vain', async () =>
   assert.equal(times, 1, 'without time it does not wait');
 });
 
-test('a Service gets its time also where the cluster can spare the member', async () => {
+test('prestop waits for the drain time even if the member is not needed for quorum', async () => {
   const { waited_ms } = await prestop(options({ drainMs: 120 }), forever);
   assert.ok(waited_ms >= 120, `${waited_ms} ms`);
 });
 
-test('nobody waits for a caller that has gone', async () => {
+test('prestop stops waiting when the caller disconnects', async () => {
   const gone = new AbortController();
   const answering = prestop(options({ status: async () => statusOf(3, true) }), gone.signal);
   gone.abort();
   assert.ok((await answering).waited_ms < 60_000);
 });
 
-test('what was taken back counts once', () => {
+test('canceling a drain twice does not cancel another drain', () => {
   const drain = new Drain();
   const first = drain.begin();
   const second = drain.begin();

@@ -8,7 +8,7 @@ const bounds = { limits, defaults: optionDefaults(limits) };
 const known = new Set([...readParameters, 'lease', 'prev']);
 const read = (query: string) => readOptions(parseQuery(query, known), bounds);
 
-test('what is not said is linearizable, forwarded, and waits 5 seconds', () => {
+test('requests default to linearizable, forwarded, and a timeout of 5 seconds', () => {
   assert.deepEqual(read(''), { timeoutMs: 5000, consistency: 'linearizable' });
   assert.deepEqual(read('consistency=serializable'), {
     timeoutMs: 5000,
@@ -37,11 +37,11 @@ for (const query of [
   'timeout=1e3',
   'timeout=0.0001',
 ]) {
-  test(`${query} is refused`, () =>
+  test(`${query} is rejected`, () =>
     assert.throws(() => read(query), { code: 'invalid_request', message: /'timeout'/ }));
 }
 
-test('an unknown consistency is refused', () => {
+test('an unknown consistency is rejected', () => {
   assert.throws(() => read('consistency=eventual'), { message: /must be linearizable or serializable/ });
 });
 
@@ -58,13 +58,13 @@ const fingerprint = (query: string, change: Partial<RequestIdentity> = {}) => {
   return writeOptions('key', identity, bounds).idempotency!.fingerprint.toString('hex');
 };
 
-test('a retry has the fingerprint of its first attempt, however long it waits and wherever it goes', () => {
+test('the fingerprint ignores the timeout and forwarding options', () => {
   const first = fingerprint('lease=7&prev=true');
   assert.equal(Buffer.from(first, 'hex').length, 32);
   assert.equal(fingerprint('prev=true&timeout=2&lease=7&forward=false'), first);
 });
 
-test('another request has another fingerprint', () => {
+test('different requests have different fingerprints', () => {
   const first = fingerprint('lease=7');
   const others = [
     fingerprint('lease=8'),

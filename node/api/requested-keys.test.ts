@@ -10,7 +10,7 @@ const keysOf = (query: string) => keysOfQuery(parseQuery(query, known));
 const holds = (keys: ReturnType<typeof keysWithPrefix>, key: Buffer) =>
   Buffer.compare(keys.key, key) <= 0 && (isOpenEnd(keys.rangeEnd) || Buffer.compare(key, keys.rangeEnd!) < 0);
 
-test('a prefix holds exactly the keys that begin with it', () => {
+test('a prefix range contains exactly the keys with that prefix', () => {
   const bytes = fc.uint8Array({ maxLength: 4 }).map((array) => Buffer.from(array.map((byte) => (byte % 3) * 127 + 1)));
   const nearTop = fc.uint8Array({ maxLength: 4 }).map((array) => Buffer.from(array.map((byte) => 255 - (byte % 2))));
   const any = fc.oneof(bytes, nearTop);
@@ -23,7 +23,7 @@ test('a prefix holds exactly the keys that begin with it', () => {
   );
 });
 
-test('the empty prefix is every key, since there is no empty key', () => {
+test('the empty prefix selects all keys', () => {
   assert.deepEqual(keysOf('prefix='), { key: Buffer.from([0]), rangeEnd: Buffer.from([0]) });
 });
 
@@ -33,7 +33,7 @@ test('from and to narrow a prefix and never widen it', () => {
   assert.deepEqual(keysOf('from=b'), { key: Buffer.from('b'), rangeEnd: Buffer.from([0]) });
 });
 
-test('nothing said is null, which callers decide about', () => assert.equal(keysOf(''), null));
+test('a query without keys returns null', () => assert.equal(keysOf(''), null));
 
 for (const [query, message] of [
   ['key=', /the key is empty/],
@@ -42,7 +42,7 @@ for (const [query, message] of [
   ['prefix=a&from=b', /the range is empty/],
   ['to=', /'to' is empty/],
 ] as const) {
-  test(`'${query}' is refused`, () => assert.throws(() => keysOf(query), { code: 'invalid_request', message }));
+  test(`'${query}' is rejected`, () => assert.throws(() => keysOf(query), { code: 'invalid_request', message }));
 }
 
-test('the empty key is refused', () => assert.throws(() => oneKey(Buffer.alloc(0)), { code: 'invalid_request' }));
+test('the empty key is rejected', () => assert.throws(() => oneKey(Buffer.alloc(0)), { code: 'invalid_request' }));

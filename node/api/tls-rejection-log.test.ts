@@ -19,7 +19,7 @@ async function startPort(t: TestContext, clientCertificates: ClientCertificates)
   const stranger = makeTlsPaths(t);
   await issue(await makeCa('strangers'), stranger, ['a client']);
   const pair = { cert: readFileSync(stranger.certPath), key: readFileSync(stranger.keyPath) };
-  /** Connects, asks, and waits until the connection is over. */
+  /** Connects, sends a request, and waits until the connection closes. */
   const call = async (certificate: Partial<typeof pair>): Promise<void> => {
     const socket = connect({ port, host: '127.0.0.1', rejectUnauthorized: false, ...certificate });
     socket.on('error', () => undefined);
@@ -36,14 +36,14 @@ const REFUSED = {
 };
 
 for (const clientCertificates of ['Request', 'Require'] as const) {
-  test(`a refused certificate is logged once, where certificates are: ${clientCertificates}`, async (t) => {
+  test(`a rejected certificate is logged once with the policy ${clientCertificates}`, async (t) => {
     const { pair, refusals, call } = await startPort(t, clientCertificates);
     for (let at = 0; at < 3; at++) await call(pair);
     assert.deepEqual(refusals, [REFUSED]);
   });
 }
 
-test('who needs a certificate and shows none is logged, and who may come without is not', async (t) => {
+test('a missing certificate is logged only if one is required', async (t) => {
   const required = await startPort(t, 'Require');
   await required.call({});
   assert.deepEqual(required.refusals, [{ address: '127.0.0.1', reason: 'peer did not return a certificate' }]);
@@ -52,7 +52,7 @@ test('who needs a certificate and shows none is logged, and who may come without
   assert.deepEqual(requested.refusals, []);
 });
 
-test('a client that speaks no TLS is logged, one that only tries the port is not', async (t) => {
+test('a client that does not speak TLS is logged, but a TCP health check is not', async (t) => {
   const { port, refusals } = await startPort(t, 'Request');
   for (const text of ['', 'GET / HTTP/1.1\r\n\r\n']) {
     const socket = connectPlainly(port, '127.0.0.1');

@@ -8,7 +8,7 @@ const decode = (json: unknown, maxRequestBytes = 1000) =>
   decodeTxn(objectOf(json, 'body'), { maxRequestBytes, maxTxnOperations: 128 });
 const key = Buffer.from('k');
 
-test('compares and operations become the store’s', () => {
+test('compares and operations are converted to a store command', () => {
   const command = decode({
     if: [
       { key: 'k', exists: false },
@@ -67,7 +67,7 @@ for (const [what, json, message] of [
   ['a lease as a number', { then: [{ put: { key: 'k', value: '', lease: 9 } }] }, /must be a lease ID/],
   ['a prefix with a range end', { then: [{ get: { key: 'k', prefix: true, range_end: 'z' } }] }, /not both/],
 ] as const) {
-  test(`${what} is refused, and the message says where`, () => {
+  test(`${what} is rejected with its location in the body`, () => {
     assert.throws(() => decode(json), { code: 'invalid_request', message });
   });
 }
@@ -80,20 +80,20 @@ test('a branch holds at most 128 operations, nested ones included', () => {
   assert.throws(() => decode(nested, 10_000), { code: 'invalid_request', message: /129 entries/ });
 });
 
-test('nesting has an end', () => {
+test('nesting depth is limited', () => {
   let json: object = {};
   for (let depth = 0; depth < 100; depth++) json = { then: [{ txn: json }] };
   assert.throws(() => decode(json), { code: 'invalid_request', message: /nested more than/ });
 });
 
-test('keys and values together are bounded', () => {
+test('the total size of keys and values is limited', () => {
   assert.throws(() => decode({ then: [{ put: { key: 'k', value: 'v'.repeat(1000) } }] }), {
     code: 'too_large',
     message: /1001 bytes of keys and values; the limit is 1000/,
   });
 });
 
-test('a transaction that only reads takes no entry in the log, unless its answer is to be remembered', async (t) => {
+test('a read-only transaction needs no log entry unless it has an idempotency key', async (t) => {
   const { request, put, member } = await startTestApi(t);
   await put('/v1/kv/a', '1');
   const ask = async (body: object, headers: Record<string, string> = {}) => {
@@ -113,7 +113,7 @@ test('a transaction that only reads takes no entry in the log, unless its answer
   assert.equal(invalid.status, 400);
 });
 
-test('a byte order mark, as editors on Windows save it, is no part of the body, and what is no text is refused', async (t) => {
+test('a byte order mark is ignored, and a body that is not UTF-8 is rejected', async (t) => {
   const { request } = await startTestApi(t);
   const send = (body: Buffer) => request('/v1/txn', { method: 'POST', body: new Uint8Array(body) });
   const text = '{"then":[{"put":{"key":"k","value":"\u00fc"}}]}';

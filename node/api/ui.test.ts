@@ -8,7 +8,7 @@ import { startTestApi } from './testing/start-test-api.ts';
 const directory = path.join(import.meta.dirname, 'ui');
 
 type Sentence = { readonly kind: string; readonly text: string };
-/** The page's own scripts: JavaScript with types in comments, checked by ui/tsconfig.json. */
+/** The console's scripts: JavaScript with JSDoc types, checked by ui/tsconfig.json. */
 const { changesBetween, describeEvent, entryAt, leaderOf, roleOf, stripWindow } = (await import(
   path.join(directory, 'members.js')
 )) as {
@@ -23,7 +23,7 @@ const { sumByName } = (await import(path.join(directory, 'tiles.js'))) as {
   sumByName(exposition: string): Map<string, number>;
 };
 
-test('the page and all its files are served, under a policy that lets nothing else in', async (t) => {
+test('the console and all its files are served with a strict content security policy', async (t) => {
   const { request } = await startTestApi(t);
   const page = await request('/ui');
   assert.equal(page.headers.get('content-type'), 'text/html; charset=utf-8');
@@ -42,7 +42,7 @@ test('the page and all its files are served, under a policy that lets nothing el
   assert.doesNotMatch(html, /<script>|style=|onclick=/);
 });
 
-test('a file that did not change is not sent again, and only the page’s own files are sent', async (t) => {
+test('unchanged files return 304, and only console files are served', async (t) => {
   const { request } = await startTestApi(t);
   const etag = (await request('/ui')).headers.get('etag')!;
   assert.equal((await request('/ui', { headers: { 'if-none-match': etag } })).status, 304);
@@ -59,19 +59,19 @@ const view = (...members: ApiMemberView[]): ApiClusterView => ({ time_ms: 0, mem
 const texts = (before: ApiClusterView | null, after: ApiClusterView) =>
   changesBetween(before, after).map(({ text }) => text);
 
-test('roles are told apart', () => {
+test('each member status maps to its role', () => {
   assert.equal(roleOf(member(1, { role: 'PreCandidate' })), 'candidate');
   assert.equal(roleOf(member(1, { role: 'Leader' })), 'leader');
   assert.equal(roleOf(member(1, { state: 'Parked', role: 'Follower' })), 'parked');
   assert.equal(roleOf(member(1, 'refused')), 'unreachable');
 });
 
-test('of two members that think they lead, the one of the newer term does', () => {
+test('if two members claim leadership, the higher term wins', () => {
   const both = view(member(1, { role: 'Leader', term: 3 }), member(2, { role: 'Leader', term: 4 }));
   assert.equal(leaderOf(both)?.id, 2);
 });
 
-test('elections, leaders, failures and membership become sentences', () => {
+test('elections, leader changes, failures and membership changes are described', () => {
   const calm = view(member(1, { role: 'Leader', term: 3 }), member(2, { role: 'Follower', term: 3 }));
   assert.deepEqual(texts(null, calm), []);
   assert.deepEqual(texts(calm, calm), []);
@@ -93,7 +93,7 @@ test('elections, leaders, failures and membership become sentences', () => {
   );
 });
 
-test('strips of all members show the same indexes', () => {
+test('the log strips of all members show the same indexes', () => {
   const two = view(member(1, { last_index: 100 }), member(2, { last_index: 40 }), member(3, 'gone'));
   assert.deepEqual(stripWindow(two, 20), { first: 81, last: 100 });
   assert.deepEqual(stripWindow(view(member(1, { last_index: 5 })), 20), { first: 1, last: 5 });

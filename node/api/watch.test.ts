@@ -10,7 +10,7 @@ import { errorOf, startTestApi } from './testing/start-test-api.ts';
 const revisions = (frames: { event: string; id: string | undefined }[]) =>
   frames.map(({ event, id }) => `${event} ${id}`);
 
-test('a watch begins with where it stands, then tells each change under its revision', async (t) => {
+test('a watch starts with a progress event, then sends each change with its revision', async (t) => {
   const { url, put, request } = await startTestApi(t);
   await put('/v1/kv/a/1', 'before');
   const events = await readEvents(t, `${url}/v1/watch?prefix=a/`);
@@ -38,7 +38,7 @@ test('a watch begins with where it stands, then tells each change under its revi
   });
 });
 
-test('a reconnect with Last-Event-ID goes on without a gap and without a repeat', async (t) => {
+test('a reconnect with Last-Event-ID resumes without gaps or duplicates', async (t) => {
   const { url, put } = await startTestApi(t);
   const first = await readEvents(t, `${url}/v1/watch?prefix=`);
   await first.next();
@@ -52,7 +52,7 @@ test('a reconnect with Last-Event-ID goes on without a gap and without a repeat'
   assert.deepEqual(revisions(seen), ['progress 2', 'events 3', 'events 4']);
 });
 
-test('a reconnect before the first event misses nothing either', async (t) => {
+test('a reconnect before the first event misses nothing', async (t) => {
   const { url, put } = await startTestApi(t);
   const first = await readEvents(t, `${url}/v1/watch?key=a`);
   const { id } = await first.next();
@@ -63,7 +63,7 @@ test('a reconnect before the first event misses nothing either', async (t) => {
   assert.equal((await second.next()).id, '2');
 });
 
-test('history is told from start_revision on, and a future one is waited for', async (t) => {
+test('a watch replays history from start_revision, and waits for a future revision', async (t) => {
   const { url, put } = await startTestApi(t);
   for (const value of ['1', '2', '3']) await put('/v1/kv/a', value);
   const past = await readEvents(t, `${url}/v1/watch?key=a&start_revision=3&prev=true`);
@@ -78,7 +78,7 @@ test('history is told from start_revision on, and a future one is waited for', a
   assert.equal((await future.next()).id, '6');
 });
 
-test('puts or deletes can be left out', async (t) => {
+test('puts or deletes can be filtered out', async (t) => {
   const { url, put, request } = await startTestApi(t);
   const events = await readEvents(t, `${url}/v1/watch?key=a&skip_puts=true`);
   await events.next();
@@ -87,14 +87,14 @@ test('puts or deletes can be left out', async (t) => {
   assert.equal((await events.next()).id, '3');
 });
 
-test('a revision that comes in several batches is one event, which a broken connection leaves for the next', async (t) => {
+test('a revision that spans several batches is one event, and is resent after a broken connection', async (t) => {
   const limits = { heartbeatIntervalMs: 1 };
   const { url, put, post, member } = await startTestApi(t, {
     limits,
     store: { watchBatch: { events: 3, bytes: 1e6 } },
   });
   for (let n = 0; n < 10; n += 1) await put(`/v1/kv/a/${n}`, 'v');
-  // What comes within the event is kept back, so that there are signs of life in the middle of it.
+  // Delay the later batches, so that heartbeats are sent in the middle of the event.
   const [first, second] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
   const rest = Promise.withResolvers<void>();
   const begun = [first, second];
@@ -135,7 +135,7 @@ test('a revision that comes in several batches is one event, which a broken conn
   for (let next = await again.next(); next.event !== 'events'; next = await again.next()) assert.equal(next.id, '12');
 });
 
-test('history that is gone is 410, with the revision from which there is some', async (t) => {
+test('a compacted start revision returns 410 with the compacted revision', async (t) => {
   const { request, put, post } = await startTestApi(t);
   for (const value of ['1', '2', '3']) await put('/v1/kv/a', value);
   await post('/v1/compact', { revision: 4 });
@@ -145,7 +145,7 @@ test('history that is gone is 410, with the revision from which there is some', 
   assert.equal(resumed.status, 410);
 });
 
-test('a watch that cannot go on says why and ends', async (t) => {
+test('a failed watch sends the reason and ends', async (t) => {
   const { url, member } = await startTestApi(t);
   const { watch } = member;
   let fail: (error: Error) => void = () => undefined;
@@ -169,7 +169,7 @@ test('a watch that cannot go on says why and ends', async (t) => {
   assert.equal(member.watchesOpen, 0);
 });
 
-test('a quiet watch hears progress, under the revision that it may resume from', async (t) => {
+test('an idle watch gets progress events with the revision to resume from', async (t) => {
   const { url, put } = await startTestApi(t, { limits: { heartbeatIntervalMs: 10 } });
   const events = await readEvents(t, `${url}/v1/watch?key=a`);
   await events.next();
@@ -179,7 +179,7 @@ test('a quiet watch hears progress, under the revision that it may resume from',
   assert.deepEqual(frame, { event: 'progress', id: '2', data: { revision: 2 } });
 });
 
-test('the member’s watch ends when the client leaves, and when the member ends it', async (t) => {
+test('a watch ends when the client disconnects or the member closes it', async (t) => {
   const { url, member } = await startTestApi(t);
   const first = await readEvents(t, `${url}/v1/watch?prefix=`);
   await first.next();
@@ -192,7 +192,7 @@ test('the member’s watch ends when the client leaves, and when the member ends
   assert.equal(await second.ended, undefined);
 });
 
-test('what to watch must be said, and said rightly', async (t) => {
+test('a watch requires valid parameters', async (t) => {
   const { request, member } = await startTestApi(t);
   for (const query of ['', '?key=', '?key=a&prefix=b', '?prefix=a&start_revision=-1', '?prefix=a&nonsense=1']) {
     assert.equal((await request(`/v1/watch${query}`)).status, 400, query);
@@ -202,14 +202,14 @@ test('what to watch must be said, and said rightly', async (t) => {
   assert.equal(member.watchesOpen, 0);
 });
 
-test('HEAD of a watch opens none', async (t) => {
+test('HEAD does not open a watch', async (t) => {
   const { request, member } = await startTestApi(t);
   const response = await request('/v1/watch?prefix=', { method: 'HEAD' });
   assert.equal(response.status, 200);
   while (member.watchesOpen > 0) await new Promise(setImmediate);
 });
 
-test('a client that does not read holds back its own watch and nobody else’s memory', async (t) => {
+test('a client that does not read pauses its own watch without growing memory', async (t) => {
   const { port, put, member } = await startTestApi(t);
   const socket = connect(port, '127.0.0.1');
   t.after(() => socket.destroy());
@@ -228,7 +228,7 @@ test('a client that does not read holds back its own watch and nobody else’s m
   socket.write('GET /v1/watch?prefix= HTTP/1.1\r\nHost: x\r\n\r\n');
   await once(socket, 'readable');
   const value = 'x'.repeat(1024 * 1024);
-  // These are far more bytes than socket buffers hold, and the reader above never reads.
+  // Write far more than the socket buffers hold. The client above never reads.
   for (let at = 0; at < 24; at++) await put('/v1/kv/a', value);
   const before = pulled;
   assert.ok(before < 20, `${before} batches were pulled for a client that reads none`);
@@ -236,7 +236,7 @@ test('a client that does not read holds back its own watch and nobody else’s m
   assert.equal(pulled, before);
 });
 
-test('too many streams are refused, and one that ends makes room', async (t) => {
+test('streams over the limit are rejected, and ending one frees its slot', async (t) => {
   const { url, request, member } = await startTestApi(t, { limits: { maxStreams: 1 } });
   const first = await readEvents(t, `${url}/v1/watch?prefix=`);
   await first.next();

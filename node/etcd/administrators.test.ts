@@ -1,4 +1,4 @@
-/** The token that guards `/v1` guards the same over gRPC; see methods.ts. */
+/** The admin token protects the same operations over gRPC as on `/v1`. See methods.ts. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -23,7 +23,7 @@ const calls: readonly (readonly [path: string, messages: readonly [string, strin
   ['Auth/AuthEnable', ['AuthEnableRequest', 'AuthEnableResponse'], {}],
 ];
 
-test('administrative methods want the token, others do not', async (t) => {
+test('only administrative methods require the admin token', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-admin-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const tokenFile = join(directory, 'token');
@@ -38,7 +38,7 @@ test('administrative methods want the token, others do not', async (t) => {
     for (const headers of [{}, { authorization: 'Bearer guess' }]) {
       const { code, message } = await askWith(headers);
       assert.equal(code, Code.Unauthenticated, path);
-      // To these clients ask again, some without end.
+      // Clients retry after these two errors, some of them forever.
       assert.ok(message !== 'etcdserver: invalid auth token' && message !== 'etcdserver: user name is empty', message);
     }
     assert.notEqual((await askWith({ authorization: 'Bearer secret' })).code, Code.Unauthenticated, path);
@@ -47,7 +47,7 @@ test('administrative methods want the token, others do not', async (t) => {
   await call('Cluster/MemberList', 'MemberListRequest', {});
 });
 
-test('once there are users, root administers by the HTTP API as over gRPC, and so does who has the token', async (t) => {
+test('with authentication enabled, both root and the admin token can administer over HTTP and gRPC', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-admin-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const tokenFile = join(directory, 'token');
@@ -63,7 +63,7 @@ test('once there are users, root administers by the HTTP API as over gRPC, and s
   }
 });
 
-test('who has the token keeps users where nobody knows the password of root, and gets no keys by it', async (t) => {
+test('the admin token can manage users without the root password, but cannot access keys', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'quorate-admin-'));
   t.after(() => rmSync(directory, { recursive: true }));
   const tokenFile = join(directory, 'token');
@@ -76,7 +76,7 @@ test('who has the token keeps users where nobody knows the password of root, and
   assert.equal((await post('/v3/kv/range', 'secret', { key: 'YQ==' })).status, 401);
 });
 
-test('where there is a token, too, kube-apiserver compacts by its certificate: it can send nothing else', async (t) => {
+test('kube-apiserver can compact with only its certificate, even if an admin token is configured', async (t) => {
   const paths = makeTlsPaths(t);
   await issue(await makeCa('clients'), paths, ['127.0.0.1']);
   const tokenFile = join(paths.certPath, '..', 'token');

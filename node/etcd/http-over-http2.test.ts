@@ -1,4 +1,4 @@
-/** The HTTP API and the gateway, for clients that speak HTTP/2: browsers, curl, programs and proxies made with Go. */
+/** Tests the HTTP API and the gateway over HTTP/2, as used by browsers, curl, and Go programs and proxies. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
@@ -33,7 +33,7 @@ async function answerTo(stream: ClientHttp2Stream): Promise<Answer> {
   return { status: Number(headers[':status']), headers, body: await text(stream) };
 }
 
-test('one connection asks the HTTP API, the gateway and gRPC', async (t) => {
+test('one connection serves the HTTP API, the gateway and gRPC', async (t) => {
   const { client, call } = await startTestEtcd(t);
   const { session } = client;
   const put = await ask(session, '/v1/kv/a', { ':method': 'PUT' }, 'one');
@@ -51,7 +51,7 @@ test('one connection asks the HTTP API, the gateway and gRPC', async (t) => {
   assert.equal((await call('KV/Range', 'RangeRequest', { key }))['count'], 1n);
 });
 
-test('bodies of any size go both ways, whoever is slow', async (t) => {
+test('bodies of any size are transferred in both directions, even if one side is slow', async (t) => {
   const { client } = await startTestEtcd(t);
   const value = Buffer.from(Array.from({ length: 1 << 20 }, (_, at) => at % 251));
   for (let n = 0; n < 12; n += 1) {
@@ -67,7 +67,7 @@ test('bodies of any size go both ways, whoever is slow', async (t) => {
   assert.equal((await answerTo(waiting)).status, 200);
 });
 
-test('a watch hears events at once, and is over when its client leaves', async (t) => {
+test('a watch delivers events immediately, and ends when its client disconnects', async (t) => {
   const { client, member, put } = await startTestEtcd(t);
   const watch = client.session.request({ ':path': '/v1/watch?prefix=' });
   let heard = '';
@@ -81,7 +81,7 @@ test('a watch hears events at once, and is over when its client leaves', async (
   while (member.watchesOpen > 0) await new Promise(setImmediate);
 });
 
-test('a client that is too busy with its answer for pings is not cut off', async (t) => {
+test('a client that is too busy reading to acknowledge pings is not disconnected', async (t) => {
   const { port } = await startTestEtcd(t, { pingIntervalMs: 20 });
   const client = await RawClient.open(t, { port });
   const get = encodeHeaders([
@@ -97,7 +97,7 @@ test('a client that is too busy with its answer for pings is not cut off', async
   await client.nextOf(FrameType.Headers, 3);
 });
 
-test('what HTTP/1.1 cannot say is refused, and what it could misread is not passed on', async (t) => {
+test('requests that are invalid in HTTP/1.1 are rejected, and a body cannot smuggle a request', async (t) => {
   const { client, observed } = await startTestEtcd(t);
   const { session } = client;
   assert.equal((await ask(session, '/livez x HTTP/1.1')).status, 400);
@@ -108,14 +108,14 @@ test('what HTTP/1.1 cannot say is refused, and what it could misread is not pass
   assert.deepEqual(observed, ['GET /livez 200', 'GET /livez 200']);
 });
 
-test('a tunnel is refused at once, as nothing more would come', async (t) => {
+test('CONNECT is rejected immediately', async (t) => {
   const { client } = await startTestEtcd(t);
   const tunnel = client.session.request({ ':method': 'CONNECT', ':authority': 'x:1' });
   const [headers] = (await once(tunnel, 'response')) as [OutgoingHttpHeaders];
   assert.equal(headers[':status'], 501);
 });
 
-test('a refusal that costs a connection of HTTP/1.1 costs a stream', async (t) => {
+test('a rejection that would close an HTTP/1.1 connection closes only the stream', async (t) => {
   const { client } = await startTestEtcd(t);
   const { session } = client;
   const watch = session.request({ ':path': '/v1/watch?prefix=' });
@@ -134,7 +134,7 @@ test('a refusal that costs a connection of HTTP/1.1 costs a stream', async (t) =
   assert.deepEqual([farewells, watch.closed], [0, false]);
 });
 
-test('a member that is about to stop sends its clients elsewhere, and answers what they have asked', async (t) => {
+test('a draining member sends its clients elsewhere and finishes their requests', async (t) => {
   const drain = new Drain();
   const { client } = await startTestEtcd(t, {}, { drain });
   const { session } = client;
@@ -147,7 +147,7 @@ test('a member that is about to stop sends its clients elsewhere, and answers wh
   assert.equal(watch.closed, false);
 });
 
-test('thousands of requests may be open on one connection', async (t) => {
+test('one connection supports thousands of concurrent requests', async (t) => {
   const { client, member } = await startTestEtcd(t);
   const count = 2500;
   const { promise, resolve } = Promise.withResolvers<void>();
@@ -163,7 +163,7 @@ test('thousands of requests may be open on one connection', async (t) => {
   assert.ok(answers.every(({ status }) => status === 404));
 });
 
-test('one request too many is refused as one that may be tried again, and gRPC has limits of its own', async (t) => {
+test('a request over the limit is rejected as retryable, and gRPC has separate limits', async (t) => {
   const { client, call } = await startTestEtcd(t, { maxHttp1Requests: 2, maxCalls: 1 });
   const { session } = client;
   const watches = [1, 2].map(() => session.request({ ':path': '/v1/watch?prefix=' }));
@@ -176,7 +176,7 @@ test('one request too many is refused as one that may be tried again, and gRPC h
   assert.equal((await ask(session, '/v1/kv/a')).status, 404);
 });
 
-test('an answer that breaks off half way is not taken for whole', async (t) => {
+test('a truncated response does not look complete', async (t) => {
   const { client, member } = await startTestEtcd(t);
   const source = await member.openSnapshot();
   member.openSnapshot = async () => ({
@@ -192,7 +192,7 @@ test('an answer that breaks off half way is not taken for whole', async (t) => {
   assert.equal((await ask(client.session, '/livez')).status, 200, 'the connection goes on');
 });
 
-test('a clean stop answers what was accepted, ends streams, and closes the connection', async (t) => {
+test('a graceful shutdown finishes accepted requests, ends streams and closes the connection', async (t) => {
   const { client, member, server } = await startTestEtcd(t);
   const watch = client.session.request({ ':path': '/v1/watch?prefix=' });
   const watched = answerTo(watch);
@@ -208,7 +208,7 @@ test('a clean stop answers what was accepted, ends streams, and closes the conne
   await closed;
 });
 
-test('over TLS a client that offers both protocols has gRPC, the HTTP API, and the rights of its certificate', async (t) => {
+test('a TLS client that offers both protocols gets gRPC, the HTTP API, and the permissions of its certificate', async (t) => {
   const authority = await makeCa('ours');
   const paths = makeTlsPaths(t);
   await issue(authority, paths, ['127.0.0.1']);

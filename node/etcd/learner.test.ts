@@ -1,4 +1,4 @@
-/** Asks a learner to carry out every method there is: it may answer none that is not listed here. */
+/** Calls every method on a learner, which must reject all except those listed here. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { Code } from './grpc/status.ts';
@@ -11,8 +11,8 @@ const range_end = Buffer.from('l');
 const readOnly = (serializable: boolean): Message => ({ success: [{ request_range: { key, serializable } }] });
 
 /**
- * The methods that a learner answers: path as `service/method`, what the names of its messages begin with, and a
- * request that it can answer. The second request asks for more than the learner has.
+ * The methods that a learner serves: `service/method`, the base name of the message types, and a request that it can
+ * serve locally. The optional second request cannot be served locally.
  */
 const served: readonly (readonly [path: string, type: string, own: Message, more?: Message])[] = [
   ['etcdserverpb.KV/Range', 'etcdserverpb.Range', { key, serializable: true }, { key }],
@@ -39,7 +39,7 @@ const served: readonly (readonly [path: string, type: string, own: Message, more
   ],
 ];
 
-test('a learner answers with what it has, and nothing else', async (t) => {
+test('a learner serves only local reads', async (t) => {
   const { client, member, faults } = await startTestEtcd(t);
   member.isLearner = true;
   const codeOf = async (path: string, type: string, request: Message): Promise<readonly [number, string]> => {
@@ -47,7 +47,7 @@ test('a learner answers with what it has, and nothing else', async (t) => {
     const stream = client.open(`/${path}`, [`${type}Request`, `${replies}Response`]);
     stream.send(request);
     if (!path.endsWith('Health/Watch')) stream.end();
-    // For a stream that stays open the first answer is enough.
+    // For a stream that stays open, the first response is enough.
     const first = stream.next().then(
       () => [Code.Ok, ''] as const,
       async () => [(await stream.ended).code, (await stream.ended).message] as const,
@@ -62,7 +62,7 @@ test('a learner answers with what it has, and nothing else', async (t) => {
   const names = new Set(served.map(([path]) => path));
   const others = Object.keys(allMethods(contextOf(member))).filter((path) => !names.has(path.slice(1)));
   assert.ok(others.length > 30);
-  // An empty message is a valid one of every type.
+  // An empty message is valid for every type.
   for (const path of others) assert.deepEqual(await codeOf(path.slice(1), 'etcdserverpb.Status', {}), refused, path);
   assert.deepEqual(faults, []);
 });

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { startTestEtcd } from './testing/start-test-etcd.ts';
 
-test('whoever watches the API is told how each call has ended', async (t) => {
+test('the observer gets the status code of every call', async (t) => {
   const { call, calls, client } = await startTestEtcd(t);
   await call('KV/Put', 'PutRequest', { key: Buffer.from('a') });
   await assert.rejects(call('KV/Put', 'PutRequest', {}));

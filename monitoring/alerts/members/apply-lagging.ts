@@ -1,4 +1,4 @@
-/** A store does not keep up with its log. */
+/** A member applies entries more slowly than they are committed. */
 import { MEMBER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

@@ -1,4 +1,4 @@
-/** A certificate that a member uses has ended. */
+/** A certificate that a member uses has expired. */
 import { MEMBER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

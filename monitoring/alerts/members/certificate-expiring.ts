@@ -1,4 +1,4 @@
-/** A certificate was not renewed in time, or the member has not read the new one. */
+/** A certificate was not renewed in time, or the member has not loaded the new one. */
 import { MEMBER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

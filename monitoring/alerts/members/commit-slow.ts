@@ -1,4 +1,4 @@
-/** Writes wait long for a quorum. */
+/** Commit latency is high. */
 import { CLUSTER_LABELS } from '../../labels.ts';
 import { quantile } from '../series.ts';
 import type { Alert } from '../types.ts';

@@ -1,4 +1,4 @@
-/** Members hold different keys. */
+/** The members' data has diverged. */
 import { CLUSTER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

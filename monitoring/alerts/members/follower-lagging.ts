@@ -1,4 +1,4 @@
-/** A member does not keep up with the leader. */
+/** A member is falling behind the leader. */
 import { CLUSTER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

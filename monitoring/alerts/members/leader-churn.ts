@@ -1,4 +1,4 @@
-/** Leaders do not last. */
+/** The leader changes frequently. */
 import { CLUSTER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

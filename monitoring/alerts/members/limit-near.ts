@@ -1,4 +1,4 @@
-/** A prefix has nearly as much as its limit allows. */
+/** A prefix is close to its quota. */
 import { CLUSTER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

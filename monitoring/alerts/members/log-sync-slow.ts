@@ -1,4 +1,4 @@
-/** A member's disk is slow to sync. */
+/** A member's fsync latency is high. */
 import { MEMBER_LABELS } from '../../labels.ts';
 import { quantile } from '../series.ts';
 import type { Alert } from '../types.ts';

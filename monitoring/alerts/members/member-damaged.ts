@@ -1,4 +1,4 @@
-/** A member has read back something else than it wrote. */
+/** A member has detected corruption in its own data. */
 import { MEMBER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

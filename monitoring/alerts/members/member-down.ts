@@ -1,4 +1,4 @@
-/** A pod is there that does not answer its scrape. */
+/** Prometheus cannot scrape a member's pod. */
 import { CLUSTER_LABEL } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

@@ -1,4 +1,4 @@
-/** A member waits to be told what to do, longer than forming or joining takes. */
+/** A member has been parked for longer than a bootstrap or join takes. */
 import { MEMBER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

@@ -1,4 +1,4 @@
-/** No member knows a leader. */
+/** No member has a leader. */
 import { CLUSTER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

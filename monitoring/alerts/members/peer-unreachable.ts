@@ -1,4 +1,4 @@
-/** A member is not connected to another. */
+/** A member has no connection to a peer. */
 import { MEMBER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

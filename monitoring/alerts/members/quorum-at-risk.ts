@@ -1,4 +1,4 @@
-/** The loss of one more voter would take the quorum. Clusters of one or two always live so, and are left out. */
+/** One more voter failure would lose quorum. Excludes clusters of one or two voters, for which this is always true. */
 import { CLUSTER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

@@ -1,4 +1,4 @@
-/** Clients get errors. */
+/** Client requests are failing with server errors. */
 import { CLUSTER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';
@@ -18,5 +18,5 @@ export const requestsFailing: Alert = {
     'see only the requests that fail on every attempt.',
 };
 
-/** Probes are left out: they ask whether the member is well, and their 503 is an answer. */
+/** Excludes probes, for which 503 is a valid response. */
 const clients = 'route!~"/livez|/readyz|/metrics"';

@@ -1,4 +1,4 @@
-/** Clients read their watches more slowly than the store changes. */
+/** Watch clients read more slowly than the store changes. */
 import { MEMBER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

@@ -1,4 +1,4 @@
-/** Members are sent the whole store again and again. */
+/** Members repeatedly need a full snapshot. */
 import { CLUSTER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

@@ -1,4 +1,4 @@
-/** Snapshots do not arrive. */
+/** Snapshot transfers are failing. */
 import { CLUSTER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

@@ -1,4 +1,4 @@
-/** A standby does not get what the cluster does that it follows. */
+/** A standby is falling behind its source cluster. */
 import { CLUSTER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

@@ -1,4 +1,4 @@
-/** A member's volume gets full. */
+/** A member's volume is running out of space. */
 import { MEMBER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

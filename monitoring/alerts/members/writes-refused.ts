@@ -1,4 +1,4 @@
-/** Members turn writes away. */
+/** Members are rejecting writes. */
 import { CLUSTER_LABELS } from '../../labels.ts';
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';

@@ -1,4 +1,4 @@
-/** No backup was proved for two periods of the schedule. */
+/** No backup has been verified for two schedule periods. */
 import { condition } from '../conditions.ts';
 import type { Alert } from '../types.ts';
 
@@ -6,7 +6,7 @@ export const backupOverdue: Alert = {
   name: 'QuorateBackupOverdue',
   severity: 'warning',
   for: '5m',
-  // One run that fails is made up for by the next one, and the log has an alert of its own.
+  // The next run makes up for a single failed backup, and log archiving has its own alert.
   expr: (labels) => `${condition('BackedUp', 'False', labels, ['BackupFailed', 'LogNotArchived'])} == 1`,
   summary: '{{ $labels.namespace }}/{{ $labels.name }} has had no verified backup for two schedule periods',
   description:

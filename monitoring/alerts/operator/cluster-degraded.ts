@@ -1,4 +1,4 @@
-/** A cluster is short of members, and stays so. */
+/** A cluster has been degraded for a long time. */
 import { condition } from '../conditions.ts';
 import type { Alert } from '../types.ts';
 

@@ -1,4 +1,4 @@
-/** Volumes under one name hold data of different clusters. */
+/** The volumes of one RaftCluster hold data of different clusters. */
 import { condition } from '../conditions.ts';
 import type { Alert } from '../types.ts';
 

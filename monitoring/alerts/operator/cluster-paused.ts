@@ -1,4 +1,4 @@
-/** A pause was forgotten. */
+/** A cluster was probably left paused by mistake. */
 import { condition } from '../conditions.ts';
 import type { Alert } from '../types.ts';
 

@@ -1,4 +1,4 @@
-/** The operator finds no quorum. */
+/** The operator cannot find a quorum. */
 import { condition } from '../conditions.ts';
 import type { Alert } from '../types.ts';
 

@@ -1,4 +1,4 @@
-/** The operator sees members that hold different keys. */
+/** The operator reports that the members' data has diverged. */
 import { condition } from '../conditions.ts';
 import type { Alert } from '../types.ts';
 

@@ -1,4 +1,4 @@
-/** Drains are not held back. */
+/** No PodDisruptionBudget protects the cluster from node drains. */
 import { condition } from '../conditions.ts';
 import type { Alert } from '../types.ts';
 

@@ -1,4 +1,4 @@
-/** A drain waits for a cluster. */
+/** A cluster is blocking a node drain. */
 import { condition } from '../conditions.ts';
 import type { Alert } from '../types.ts';
 

@@ -1,4 +1,4 @@
-/** The log of a cluster is not archived, and members keep only so much of it. */
+/** Log archiving has stopped, and members retain only a limited log. */
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';
 

@@ -1,4 +1,4 @@
-/** No operator answers its scrape. */
+/** Prometheus cannot scrape any operator. */
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';
 

@@ -1,4 +1,4 @@
-/** Operators run, and none has the lease. */
+/** Operators are running, but none holds the leader election Lease. */
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';
 

@@ -1,4 +1,4 @@
-/** Clusters wait too long for their pass. */
+/** Clusters wait too long to be reconciled. */
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';
 

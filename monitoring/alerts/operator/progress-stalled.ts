@@ -1,4 +1,4 @@
-/** A change takes longer than its deadline. */
+/** A change has exceeded its progress deadline. */
 import { condition } from '../conditions.ts';
 import type { Alert } from '../types.ts';
 

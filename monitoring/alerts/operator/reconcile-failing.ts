@@ -1,4 +1,4 @@
-/** Passes of the operator end with errors, or what they write is refused. */
+/** Reconciliations are failing, or their writes are rejected. */
 import { series } from '../series.ts';
 import type { Alert } from '../types.ts';
 

@@ -1,4 +1,4 @@
-/** A rollout does not end. */
+/** A rollout is not completing. */
 import { condition } from '../conditions.ts';
 import type { Alert } from '../types.ts';
 

@@ -1,4 +1,4 @@
-/** Volumes are not bound, or do not grow. */
+/** Volumes are not bound or cannot be expanded. */
 import { condition } from '../conditions.ts';
 import type { Alert } from '../types.ts';
 

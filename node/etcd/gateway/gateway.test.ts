@@ -54,7 +54,7 @@ async function start(t: TestContext, limits: Partial<typeof testLimits> = {}) {
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const header = (revision: string): Json => ({ cluster_id: '193', member_id: '1', revision, raft_term: '1' });
 
-test('put and range: base64, numbers as text, zeros left out, either case of names', async (t) => {
+test('put and range use base64 and string integers, omit zeros, and accept both field name styles', async (t) => {
   const { json } = await start(t);
   assert.deepEqual(await json('/v3/kv/put', { key: base64('a'), value: base64('1'), unknown: [1] }), {
     header: header('2'),
@@ -68,7 +68,7 @@ test('put and range: base64, numbers as text, zeros left out, either case of nam
   });
 });
 
-test('a transaction, with its operations and what it compares under their names', async (t) => {
+test('a transaction accepts its compares and operations by name', async (t) => {
   const { json } = await start(t);
   const txn = {
     compare: [{ key: base64('a'), target: 'CREATE', result: 'EQUAL', create_revision: '0' }],
@@ -85,7 +85,7 @@ test('a transaction, with its operations and what it compares under their names'
   assert.equal((second['responses'] as { response_range: Json }[])[0]?.response_range['count'], '1');
 });
 
-test('a watch is lines, and stays open when all was said; a keep-alive ends', async (t) => {
+test('a watch streams lines and stays open after the request ends, but a keep-alive ends', async (t) => {
   const { post, json, gateway, member } = await start(t);
   const response = await post('/v3/watch', { create_request: { key: base64('w') } });
   assert.equal(response.headers.get('cache-control'), 'no-transform', 'a proxy that compresses delays lines');
@@ -104,7 +104,7 @@ test('a watch is lines, and stays open when all was said; a keep-alive ends', as
   assert.equal(((await kept.json()) as { result: Json }).result['TTL'], '60');
 });
 
-test('without a leader, who wants one is refused at once, and cut off in the end', async (t) => {
+test('without a leader, hasleader rejects new calls immediately and eventually ends open streams', async (t) => {
   const { member, post } = await start(t, { electionTimeoutMs: 20 });
   const wanting = { 'grpc-metadata-hasleader': 'true' };
   const watch = await post('/v3/watch', { create_request: { key: 'YQ==' } }, wanting);
@@ -116,7 +116,7 @@ test('without a leader, who wants one is refused at once, and cut off in the end
   assert.match(await watch.text(), /"created":true.*\n\{"error":.*etcdserver: no leader/);
 });
 
-test('a lease id beyond 2^53 may come back as a number', async (t) => {
+test('a lease ID above 2^53 can be sent as a number', async (t) => {
   const { post } = await start(t);
   const id = '4743856030204780040';
   await post('/v3/lease/grant', { ID: id, TTL: 60 });
@@ -126,7 +126,7 @@ test('a lease id beyond 2^53 may come back as a number', async (t) => {
   assert.equal(text.status, 400);
 });
 
-test('errors are those of gRPC, with a status, under the names of etcd 3.5 and of 3.6', async (t) => {
+test('errors have the gRPC code, an HTTP status, and the fields of etcd 3.5 and 3.6', async (t) => {
   const { post, json, url, member, observed } = await start(t);
   const failure = async (path: string, body: unknown, headers = {}): Promise<[number, unknown, unknown]> => {
     const response = await post(path, body, headers);
@@ -165,7 +165,7 @@ test('errors are those of gRPC, with a status, under the names of etcd 3.5 and o
   ]);
 });
 
-test('text that is not UTF-8 is refused, not repaired: another password would be let in', async (t) => {
+test('invalid UTF-8 is rejected, because replacing it could make a different password match', async (t) => {
   const { url } = await start(t);
   const add = (body: Buffer): Promise<Response> =>
     fetch(`${url}/v3/auth/user/add`, { method: 'POST', body: new Uint8Array(body) });
@@ -178,7 +178,7 @@ test('text that is not UTF-8 is refused, not repaired: another password would be
   assert.equal(marked.status, 200);
 });
 
-test('every path has its method and messages', async () => {
+test('every gateway path has a method and message types', async () => {
   const member = await StoreMember.open();
   const methods = allMethods(contextOf(member));
   for (const [path, { method, request, response }] of gatewayRoutes) {
@@ -190,7 +190,7 @@ test('every path has its method and messages', async () => {
   assert.deepEqual(unmapped, ['/etcdserverpb.KV/RangeStream']);
 });
 
-test('a token of the gateway opens the gateway', async (t) => {
+test('a token issued by the gateway is accepted by the gateway', async (t) => {
   const { json, post } = await start(t);
   await json('/v3/auth/user/add', { name: 'root', password: 'p' });
   await json('/v3/auth/role/add', { name: 'root' });
@@ -205,7 +205,7 @@ test('a token of the gateway opens the gateway', async (t) => {
   assert.equal((await post('/v3/kv/put', put, { authorization: `${token}x` })).status, 401);
 });
 
-test('health follows readiness, and other paths are for others', async (t) => {
+test('/health follows readiness, and other paths are passed on', async (t) => {
   const { url, member, drain } = await start(t);
   const takeBack = drain.begin();
   const leaving = await fetch(`${url}/health`);

@@ -3,7 +3,7 @@ import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
 import { parseDocuments } from './json-documents.ts';
 
-test('objects come apart however they are written one after the other', () => {
+test('concatenated objects are split regardless of formatting', () => {
   fc.assert(
     fc.property(
       fc.array(fc.dictionary(fc.string(), fc.jsonValue())),
@@ -20,14 +20,14 @@ test('objects come apart however they are written one after the other', () => {
   );
 });
 
-test('whole numbers are read exactly, however large', () => {
+test('integers of any size are parsed exactly', () => {
   const text = '{"ID":4743856030204780040,"a":[-9223372036854775808,9007199254740991,1.5,1e300,"9007199254740993"]}';
   const [document] = parseDocuments(text);
   const a = [-9223372036854775808n, 9007199254740991, 1.5, 1e300, '9007199254740993'];
   assert.deepEqual(document, { ID: 4743856030204780040n, a });
 });
 
-test('what is no JSON is refused', () => {
+test('invalid JSON is rejected', () => {
   for (const text of ['{', '}', '{} {', 'x', '{}x', '"', '{"a":}', '}{'])
     assert.throws(() => parseDocuments(text), text);
 });

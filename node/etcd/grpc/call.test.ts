@@ -15,7 +15,7 @@ import { Code, GrpcError } from './status.ts';
 
 const types = ['etcdserverpb.StatusRequest', 'etcdserverpb.StatusResponse'] as const;
 
-/** A server of one method, `/Look`, that shows its call to the test. */
+/** Starts a server with one method, `/Look`, which passes its call to the test. */
 async function startLooking(t: TestContext, look: (call: Call) => Promise<void>, options: TestApiOptions = {}) {
   const nothing = (): null => null;
   const observed: [path: string, code: number, seconds: number][] = [];
@@ -45,7 +45,7 @@ async function startLooking(t: TestContext, look: (call: Call) => Promise<void>,
   };
 }
 
-test('metadata, plain and binary', async (t) => {
+test('a call exposes text and binary metadata', async (t) => {
   const seen: unknown[] = [];
   const { ask } = await startLooking(t, async (call) => {
     seen.push(call.metadata('token'), call.metadata('absent'), call.metadata('twice'), call.binaryMetadata('raw-bin'));
@@ -54,7 +54,7 @@ test('metadata, plain and binary', async (t) => {
   assert.deepEqual(seen, ['secret', undefined, 'a, b', Buffer.from([0, 255])]);
 });
 
-test('what waits is told when its caller’s time is over, and when it has gone', async (t) => {
+test('a call is aborted at its deadline and when the client disconnects', async (t) => {
   const begun: Call[] = [];
   const reasons: string[] = [];
   const { ask, url } = await startLooking(t, async (call) => {
@@ -75,7 +75,7 @@ test('what waits is told when its caller’s time is over, and when it has gone'
   assert.deepEqual(reasons, ['context deadline exceeded', 'context canceled']);
 });
 
-test('the name in a client certificate is known, if our authority has issued it, and otherwise why not', async (t) => {
+test('a call exposes the name of a trusted client certificate, or why the certificate was rejected', async (t) => {
   const issuingCa = await makeCa('clients');
   const paths = { server: makeTlsPaths(t), client: makeTlsPaths(t), foreign: makeTlsPaths(t) };
   await issue(issuingCa, paths.server, ['127.0.0.1']);
@@ -102,7 +102,7 @@ test('the name in a client certificate is known, if our authority has issued it,
   assert.deepEqual(refusals, [null, null, 'UNABLE_TO_VERIFY_LEAF_SIGNATURE']);
 });
 
-test('who observes is told of each call how it ended and how long it took', async (t) => {
+test('the observer gets the status code and duration of every call', async (t) => {
   const { ask, observed } = await startLooking(t, async (call) => {
     if (call.metadata('fail') !== undefined) throw new GrpcError(Code.NotFound, 'nothing');
     await new Promise((resolve) => setTimeout(resolve, 20));

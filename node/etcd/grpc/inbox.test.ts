@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { Inbox } from './inbox.ts';
 
-test('others have their turn while a handler takes thousands of messages that wait, and none is lost by that', async () => {
+test('draining thousands of queued messages yields to the event loop and loses none', async () => {
   const inbox = new Inbox(() => {});
   const sent = Array.from({ length: 2000 }, (_, n) => String(n));
   for (const text of sent) inbox.push(Buffer.from(text));

@@ -14,7 +14,7 @@ function framed(message: Uint8Array): Buffer {
   return Buffer.concat([head, message]);
 }
 
-test('messages come out whole and in order, however they are cut into chunks', () => {
+test('messages are reassembled in order from any chunking', () => {
   const messages = fc.array(fc.uint8Array({ maxLength: 40 }), { maxLength: 6 });
   fc.assert(
     fc.property(messages, fc.array(fc.integer({ min: 1, max: 30 }), { minLength: 1 }), (sent, cuts) => {
@@ -36,7 +36,7 @@ test('messages come out whole and in order, however they are cut into chunks', (
   );
 });
 
-test('what is too large is refused by its head alone', () => {
+test('an oversized message is rejected by its prefix alone', () => {
   const reader = new MessageReader(100, 'identity', budget);
   reader.push(Buffer.from([0, 0, 0, 0, 101]));
   assert.throws(() => reader.next(), {
@@ -45,7 +45,7 @@ test('what is too large is refused by its head alone', () => {
   });
 });
 
-test('a large message is given its room once an eighth of it is there, and no more than it needs', () => {
+test('a large message gets a buffer of its exact size once an eighth of it has arrived', () => {
   const bytes = framed(Buffer.alloc(1_500_000, 7));
   const CHUNK_BYTES = 16_384;
   const held: number[] = [];
@@ -65,13 +65,13 @@ test('a large message is given its room once an eighth of it is there, and no mo
   assert.deepEqual(held, [16_384, 32_768, 65_536, 131_072, 262_144, bytes.length, 0]);
 });
 
-test('what is compressed is refused', () => {
+test('a compressed message is rejected if the call has no encoding', () => {
   const reader = new MessageReader(100, 'identity', budget);
   reader.push(Buffer.from([1, 0, 0, 0, 1, 7]));
   assert.throws(() => reader.next(), { code: Code.Internal });
 });
 
-test('what is held of messages that are not whole counts against what all may hold, until it is released', () => {
+test('partial messages count toward the shared budget until they are released', () => {
   const shared = new BufferBudget(10, tooMany);
   const first = new MessageReader(100, 'identity', shared);
   const second = new MessageReader(100, 'identity', shared);
@@ -89,13 +89,13 @@ test('what is held of messages that are not whole counts against what all may ho
   first.charge();
 });
 
-test('a message that is not whole does not keep the chunks that its bytes came in', () => {
+test('a partial message does not retain the chunks that it arrived in', () => {
   const shared = new BufferBudget(1000, tooMany);
   const reader = new MessageReader(100, 'identity', shared);
   const message = framed(Buffer.alloc(50, 'x'));
   const held = new Set<ArrayBufferLike>();
   for (let n = 0; n < message.length; n += 1) {
-    // A frame of one byte, in a chunk that is full of other streams' frames.
+    // A one-byte frame in a chunk that is otherwise filled with frames of other streams.
     const chunk = Buffer.allocUnsafeSlow(64 * 1024);
     chunk[7] = message[n]!;
     reader.push(chunk.subarray(7, 8));

@@ -14,7 +14,7 @@ function asked({ member }: TestEtcd): number {
   return member.calls.filter(([name]) => name === 'keepAlive').length;
 }
 
-/** Waits until the server has taken everything that was sent before: the answer on another stream proves that. */
+/** Waits until the server has processed everything sent so far, by making a call on another stream. */
 async function settled({ client }: TestEtcd): Promise<void> {
   await client.outcome(
     '/grpc.health.v1.Health/Check',
@@ -23,7 +23,7 @@ async function settled({ client }: TestEtcd): Promise<void> {
   );
 }
 
-test('messages in pieces, and many in one piece', async (t) => {
+test('messages can be split across chunks or share a chunk', async (t) => {
   const { client } = await startTestEtcd(t);
   const stream = client.open(path, types);
   const bytes = Buffer.concat([1n, 2n, 3n].map((ID) => frame(types[0], { ID })));
@@ -39,7 +39,7 @@ test('messages in pieces, and many in one piece', async (t) => {
   );
 });
 
-test('one caller has no more than so many answered at once, and all in the end', async (t) => {
+test('concurrent messages per call are limited, and all eventually get a response', async (t) => {
   const etcd = await startTestEtcd(t);
   const { promise, resolve } = Promise.withResolvers<void>();
   etcd.member.gate = promise;
@@ -54,7 +54,7 @@ test('one caller has no more than so many answered at once, and all in the end',
   assert.deepEqual([code, replies.length, asked(etcd)], [Code.Ok, ids.length, ids.length]);
 });
 
-test('the call is over at its deadline, and when one answer fails', async (t) => {
+test('the call ends at its deadline, or when one message fails', async (t) => {
   const etcd = await startTestEtcd(t);
   const late = etcd.client.open(path, types, { 'grpc-timeout': '50m' });
   late.send({ ID: 1n });
@@ -68,7 +68,7 @@ test('the call is over at its deadline, and when one answer fails', async (t) =>
   assert.deepEqual(etcd.calls.slice(-2), [`${path} Internal`, `${path} Internal`]);
 });
 
-test('a caller that goes away before its answer harms nobody', async (t) => {
+test('a client that cancels before its response causes no internal error', async (t) => {
   const etcd = await startTestEtcd(t);
   const { promise, resolve } = Promise.withResolvers<void>();
   etcd.member.gate = promise;

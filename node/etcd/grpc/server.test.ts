@@ -15,7 +15,7 @@ const rangePath = '/etcdserverpb.KV/Range';
 const watchPath = '/etcdserverpb.Watch/Watch';
 const someKey: Message = { key: Buffer.from('k') };
 
-test('what is not there is unimplemented', async (t) => {
+test('unknown services and methods return Unimplemented', async (t) => {
   const { client } = await startTestEtcd(t);
   for (const path of ['/etcdserverpb.KV/Nothing', '/nobody.Here/Range', '/', '/toString']) {
     const { code } = await client.outcome(path, range, someKey);
@@ -27,7 +27,7 @@ test('what is not there is unimplemented', async (t) => {
   assert.equal(await saying('/toString'), 'malformed method name: "/toString"');
 });
 
-test('what is no gRPC is for the HTTP API', async (t) => {
+test('requests that are not gRPC go to the HTTP API', async (t) => {
   const { client } = await startTestEtcd(t);
   const typed = await client.outcome(rangePath, range, someKey, { 'content-type': 'application/json' });
   assert.equal(typed.message, 'HTTP 404');
@@ -37,7 +37,7 @@ test('what is no gRPC is for the HTTP API', async (t) => {
   assert.equal(proto.code, Code.Ok);
 });
 
-test('gzip is read; any other compression is refused, saying what is taken', async (t) => {
+test('gzip is accepted, and other encodings are rejected with the supported list', async (t) => {
   const { client } = await startTestEtcd(t, { maxRequestBytes: 1000 });
   const ask = (encoding: string, bytes: Buffer, flag = 1): Promise<Outcome> => {
     const stream = client.open('/etcdserverpb.KV/Put', put, { 'grpc-encoding': encoding });
@@ -70,7 +70,7 @@ test('gzip is read; any other compression is refused, saying what is taken', asy
   assert.deepEqual([headers['grpc-status'], headers['grpc-accept-encoding']], ['12', 'identity,gzip']);
 });
 
-test('a request that is no message of its type, that is too large, or that never comes', async (t) => {
+test('malformed, oversized and missing request messages are rejected', async (t) => {
   const { client } = await startTestEtcd(t, { maxRequestBytes: 1000 });
   const malformed = client.open(rangePath, range);
   malformed.http2.end(Buffer.from([0, 0, 0, 0, 2, 0x0a, 9]));
@@ -85,7 +85,7 @@ test('a request that is no message of its type, that is too large, or that never
   assert.equal((await absent.ended).code, Code.Internal);
 });
 
-test('a message that comes byte by byte is one message', async (t) => {
+test('a message sent byte by byte is reassembled', async (t) => {
   const { client } = await startTestEtcd(t);
   const stream = client.open('/etcdserverpb.KV/Put', put);
   for (const byte of frame(put[0], { ...someKey, value: Buffer.from('v') })) {
@@ -95,7 +95,7 @@ test('a message that comes byte by byte is one message', async (t) => {
   assert.equal((await stream.ended).code, Code.Ok);
 });
 
-test('the handler gets what is left of the caller’s time, and the server’s limit at most', async (t) => {
+test('the handler gets the client’s timeout, capped at the server’s limit', async (t) => {
   const { client, member } = await startTestEtcd(t, { requestTimeoutMs: 3000 });
   const timeoutOf = async (headers: Record<string, string>): Promise<unknown> => {
     await client.outcome(rangePath, range, someKey, headers);
@@ -109,7 +109,7 @@ test('the handler gets what is left of the caller’s time, and the server’s l
   assert.equal(code, Code.Internal);
 });
 
-test('a streaming call ends at its deadline, and when its caller resets it', async (t) => {
+test('a streaming call ends at its deadline, or when the client resets it', async (t) => {
   const { client, member } = await startTestEtcd(t);
   const late = client.open(watchPath, watch, { 'grpc-timeout': '2S' });
   late.send({ create_request: someKey });
@@ -124,7 +124,7 @@ test('a streaming call ends at its deadline, and when its caller resets it', asy
   while (member.watchesOpen > 0) await new Promise(setImmediate);
 });
 
-test('a caller that goes away before its answer harms nobody', async (t) => {
+test('a client that cancels before its response causes no internal error', async (t) => {
   const { client, member } = await startTestEtcd(t);
   const { promise, resolve } = Promise.withResolvers<void>();
   member.gate = promise;
@@ -137,7 +137,7 @@ test('a caller that goes away before its answer harms nobody', async (t) => {
   assert.equal((await client.outcome(rangePath, range, someKey)).code, Code.Ok);
 });
 
-test('errors carry their code and their text', async (t) => {
+test('errors carry their code and message', async (t) => {
   const { client, member, faults } = await startTestEtcd(t);
   const empty = await client.outcome(rangePath, range, {});
   assert.deepEqual([empty.code, empty.message], [Code.InvalidArgument, 'etcdserver: key is not provided']);
@@ -151,7 +151,7 @@ test('errors carry their code and their text', async (t) => {
   );
 });
 
-test('more calls than the limit are refused at once, streams so that their callers come back', async (t) => {
+test('calls over the limit are rejected immediately, and streams get a retryable code', async (t) => {
   const { client, member } = await startTestEtcd(t, { maxCalls: 2 });
   const { promise, resolve } = Promise.withResolvers<void>();
   member.gate = promise;
@@ -166,7 +166,7 @@ test('more calls than the limit are refused at once, streams so that their calle
   assert.equal((await client.outcome(rangePath, range, someKey)).code, Code.Ok);
 });
 
-test('messages that do not arrive whole hold no more memory than the limit', async (t) => {
+test('partial messages cannot exceed the buffer limit', async (t) => {
   const { client } = await startTestEtcd(t, { maxBufferedBytes: 10_000 });
   const half = (): ReturnType<typeof client.open> => {
     const stream = client.open('/etcdserverpb.KV/Put', put);
@@ -184,14 +184,14 @@ test('messages that do not arrive whole hold no more memory than the limit', asy
   second.http2.close();
 });
 
-test('pings are answered', async (t) => {
+test('pings are acknowledged', async (t) => {
   const { client } = await startTestEtcd(t);
   await new Promise<void>((resolve, reject) => {
     client.session.ping((error) => (error === null ? resolve() : reject(error)));
   });
 });
 
-test('a connection that answers no ping is dropped', async (t) => {
+test('a connection that does not acknowledge pings is closed', async (t) => {
   const { port } = await startTestEtcd(t, { pingIntervalMs: 20 });
   const silent = connect(port, '127.0.0.1');
   t.after(() => silent.destroy());
@@ -201,7 +201,7 @@ test('a connection that answers no ping is dropped', async (t) => {
   await once(silent, 'close');
 });
 
-test('stopping ends streams, finishes what was accepted, and takes nothing new', async (t) => {
+test('shutdown ends streams, finishes accepted calls and rejects new ones', async (t) => {
   const { client, member, server } = await startTestEtcd(t);
   const stream = client.open(watchPath, watch);
   stream.send({ create_request: someKey });
@@ -218,7 +218,7 @@ test('stopping ends streams, finishes what was accepted, and takes nothing new',
   await closed;
 });
 
-test('stopping breaks off at the deadline what will not end', async (t) => {
+test('shutdown aborts remaining calls at the deadline', async (t) => {
   const { client, member, server } = await startTestEtcd(t);
   member.gate = new Promise(() => undefined);
   const stuck = client.outcome(rangePath, range, someKey);

@@ -4,7 +4,7 @@ import fc from '../../../test/fast-check.ts';
 import { encodeMessage } from './status.ts';
 import { parseTimeout } from './timeout.ts';
 
-test('a status message is printable ASCII on the wire, and the same after decoding', () => {
+test('a status message round-trips through printable ASCII', () => {
   assert.equal(encodeMessage('etcdserver: key not found'), 'etcdserver: key not found');
   assert.equal(encodeMessage('100 % ü'), '100 %25 %C3%BC');
   fc.assert(
@@ -16,7 +16,7 @@ test('a status message is printable ASCII on the wire, and the same after decodi
   );
 });
 
-test('timeouts in every unit', () => {
+test('timeouts are parsed in every unit', () => {
   assert.deepEqual(['1H', '2M', '3S', '4m', '5000u', '6000000n', undefined].map(parseTimeout), [
     3_600_000,
     120_000,

@@ -1,4 +1,4 @@
-/** Compares our own codecs with protobufjs and our .proto files, over random messages. */
+/** Compares the handwritten codecs with protobufjs and the .proto files, on random messages. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import fc from '../../../test/fast-check.ts';
@@ -89,7 +89,7 @@ const { txnRequest } = fc.letrec<{ txnRequest: Message; operation: Message }>((t
   ),
 }));
 
-/** A message as the other side would send it, and as protobufjs reads it. */
+/** Encodes a message with protobufjs, and decodes it again. */
 function sent(type: string, message: Message): { bytes: Buffer; read: Message } {
   const codec = reflected<Message>(`etcdserverpb.${type}`);
   const writer = new ProtoWriter();
@@ -98,7 +98,7 @@ function sent(type: string, message: Message): { bytes: Buffer; read: Message } 
   return { bytes: encoded, read: codec.decode(encoded) };
 }
 
-/** Our integers are exact below 2^53. Beyond that they only have to be beyond it, too. */
+/** Integers must be exact below 2^53. Larger ones only have to stay outside the safe range. */
 function assertInteger(ours: number, theirs: bigint): void {
   if (theirs >= -(2n ** 53n) && theirs <= 2n ** 53n) assert.equal(ours, Number(theirs));
   else assert.ok(theirs > 0n ? ours >= 2 ** 53 : ours <= -(2 ** 53));
@@ -168,7 +168,7 @@ function assertOperations(ours: readonly RequestOp[], theirs: readonly Message[]
   }
 }
 
-test('requests of KV are read as protobufjs reads them', () => {
+test('KV requests decode the same as with protobufjs', () => {
   fc.assert(
     fc.property(rangeRequest, putRequest, deleteRequest, txnRequest, (range, put, del, txn) => {
       const one = sent('RangeRequest', range);
@@ -183,7 +183,7 @@ test('requests of KV are read as protobufjs reads them', () => {
   );
 });
 
-test('requests of Compact, Watch and LeaseKeepAlive are read as protobufjs reads them', () => {
+test('Compact, Watch and LeaseKeepAlive requests decode the same as with protobufjs', () => {
   const create = fc.record({
     key: bytes,
     range_end: bytes,
@@ -315,7 +315,7 @@ function resultIn(result: TxnResult['results'][number]): Message {
         },
       };
     case 'Txn':
-      // Only the outermost answer names the revision.
+      // Only the outermost response has the revision.
       return {
         response_txn: {
           header: revisionIn(0),
@@ -326,7 +326,7 @@ function resultIn(result: TxnResult['results'][number]): Message {
   }
 }
 
-test('answers of KV are what protobufjs reads', () => {
+test('protobufjs decodes KV responses correctly', () => {
   fc.assert(
     fc.property(header, txnResult, rangeResult, (of, txn, range) => {
       const all = received('TxnResponse', (writer) => encodeTxnResponse(writer, { header: of, result: txn }));
@@ -352,7 +352,7 @@ test('answers of KV are what protobufjs reads', () => {
   );
 });
 
-test('answers of Watch and LeaseKeepAlive are what protobufjs reads', () => {
+test('protobufjs decodes Watch and LeaseKeepAlive responses correctly', () => {
   const event: fc.Arbitrary<WatchedEvent> = fc.record({
     kind: fc.constantFrom('Put', 'Delete'),
     item: keyValue,
@@ -396,7 +396,7 @@ test('answers of Watch and LeaseKeepAlive are what protobufjs reads', () => {
   );
 });
 
-test('any bytes are read to an end or refused, and nothing else happens', () => {
+test('arbitrary bytes are either decoded or rejected as malformed', () => {
   const decoders = [
     decodeRangeRequest,
     decodePutRequest,
@@ -423,7 +423,7 @@ test('any bytes are read to an end or refused, and nothing else happens', () => 
   );
 });
 
-test('a field that is not known is skipped, whatever its type', () => {
+test('unknown fields of every wire type are skipped', () => {
   const root = protoRoot();
   const known = root
     .lookupType('etcdserverpb.RangeRequest')
@@ -436,7 +436,7 @@ test('a field that is not known is skipped, whatever its type', () => {
   assert.deepEqual([key.toString(), limit], ['k', 5]);
 });
 
-test('a message larger than the writer’s buffer, and one after it, are whole', () => {
+test('a message larger than the writer’s buffer and the next message are both intact', () => {
   const writer = new ProtoWriter();
   const large = Buffer.alloc(100_000, 'x');
   writer.bytes(1, large);

@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { ProtoReader } from './reader.ts';
 import { reflected } from './reflected.ts';
 
-test('a string that is not UTF-8 is refused by both readers, and one that is comes whole', () => {
+test('both readers reject invalid UTF-8 strings and preserve valid ones', () => {
   const codec = reflected<{ name: string; password: string }>('etcdserverpb.AuthUserAddRequest');
   const message = (text: Buffer): Buffer => Buffer.concat([Buffer.from([0x0a, text.length]), text]);
   const readers = [

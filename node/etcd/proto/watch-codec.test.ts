@@ -22,7 +22,7 @@ function eventsOf(key: string, valueBytes: number): WatchedEvent[] {
   return [{ kind: 'Put', item: { ...item, lease: 0n }, previous: null }];
 }
 
-test('what many watch reads the same for each of them, and nothing of it is left in what comes next', () => {
+test('shared events encode identically for every watch and do not leak into later responses', () => {
   const writer = new ProtoWriter();
   const read = (response: WatchResponse): [number, [string, number][]] => {
     encodeWatchResponse(writer, response);

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { ProtoWriter } from './writer.ts';
 
-test('a large value is copied once, into memory of about its size', () => {
+test('a large value is copied once, into a buffer of about its size', () => {
   const writer = new ProtoWriter();
   const value = Buffer.alloc(1_000_000, 'x');
   for (let n = 0; n < 2; n += 1) {

@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import test from 'node:test';
 import { startTestEtcd } from '../testing/start-test-etcd.ts';
 
-test('members are added by address alone, and what is asked for reaches the member', async (t) => {
+test('members are added by address only, and membership changes reach the member', async (t) => {
   const { call, member } = await startTestEtcd(t);
   const answer = await call('Cluster/MemberList', 'MemberListRequest', { linearizable: true });
   assert.deepEqual(answer['members'][0], {
@@ -28,7 +28,7 @@ test('members are added by address alone, and what is asked for reaches the memb
   );
 });
 
-test('what is no one URL of a peer, and no id, is refused', async (t) => {
+test('invalid peer URLs and member IDs are rejected', async (t) => {
   const { call } = await startTestEtcd(t);
   const add = (...peerURLs: string[]): Promise<unknown> => call('Cluster/MemberAdd', 'MemberAddRequest', { peerURLs });
   for (const urls of [[], ['10.0.0.3:2380'], ['http://a:1', 'http://b:1'], ['http://a'], ['http://a:1/path']]) {

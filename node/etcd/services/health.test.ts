@@ -16,7 +16,7 @@ test('health follows readiness', async (t) => {
   assert.deepEqual(await check(''), { status: 2 });
 });
 
-test('a watch tells of each change, of the way out too', async (t) => {
+test('a health watch reports every change, including shutdown', async (t) => {
   const drain = new Drain();
   const { client, member } = await startTestEtcd(t, {}, { drain });
   const stream = client.open('/grpc.health.v1.Health/Watch', types);

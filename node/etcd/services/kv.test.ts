@@ -16,7 +16,7 @@ const compact = ({ client }: TestEtcd, revision: number, physical = false): Prom
 const keysOf = (answer: Message): string[] => answer['kvs'].map((item: Message) => String(item['key']));
 const valuesOf = (answer: Message): string[] => answer['kvs'].map((item: Message) => String(item['value']));
 
-test('what is put over gRPC is read over gRPC and over HTTP, on one port', async (t) => {
+test('a key written over gRPC can be read over gRPC and HTTP on the same port', async (t) => {
   const etcd = await startTestEtcd(t);
   const answer = await put(etcd, 'a', '1');
   assert.deepEqual(answer['header'], { cluster_id: 0xc1n, member_id: 1n, revision: 2n, raft_term: 1n });
@@ -27,7 +27,7 @@ test('what is put over gRPC is read over gRPC and over HTTP, on one port', async
   assert.equal(await (await etcd.request('/v1/kv/a')).text(), '1');
 });
 
-test('ranges: one key, a prefix, from a key on, all', async (t) => {
+test('a range selects one key, a prefix, keys from a start, or all keys', async (t) => {
   const etcd = await startTestEtcd(t);
   for (const key of ['a', 'aa', 'ab', 'b']) await put(etcd, key, key);
   const read = async (key: string, end: string): Promise<string[]> =>
@@ -39,7 +39,7 @@ test('ranges: one key, a prefix, from a key on, all', async (t) => {
   assert.deepEqual(await read('b', 'a'), []);
 });
 
-test('limit, count, more, keys only and count only', async (t) => {
+test('a range supports limit, count, more, keys_only and count_only', async (t) => {
   const etcd = await startTestEtcd(t);
   for (const key of ['a', 'b', 'c']) await put(etcd, key, key);
   const all = { key: bytes('\0'), range_end: bytes('\0') };
@@ -59,7 +59,7 @@ test('limit, count, more, keys only and count only', async (t) => {
   assert.deepEqual([counted['kvs'], counted['count'], counted['more']], [[], 3n, false]);
 });
 
-test('orders by every target; another target than the key without an order ascends', async (t) => {
+test('a range sorts by every target, and a non-key target without an order sorts ascending', async (t) => {
   const etcd = await startTestEtcd(t);
   await put(etcd, 'a', '3');
   await put(etcd, 'b', '1');
@@ -81,7 +81,7 @@ test('orders by every target; another target than the key without an order ascen
   await assert.rejects(refused, { message: '3 etcdserver: invalid sort option' });
 });
 
-test('bounds on revisions come before the limit, and do not change the count', async (t) => {
+test('revision filters apply before the limit and do not change the count', async (t) => {
   const etcd = await startTestEtcd(t);
   for (const key of ['a', 'b', 'c', 'a']) await put(etcd, key, key);
   const all = { key: bytes('\0'), range_end: bytes('\0') };
@@ -96,7 +96,7 @@ test('bounds on revisions come before the limit, and do not change the count', a
   assert.deepEqual(await bounded({ max_mod_revision: -1 }), ['', 3n]);
 });
 
-test('the past can be read from the compacted revision on, the future cannot', async (t) => {
+test('revisions from the compacted one onward are readable, and future revisions are not', async (t) => {
   const etcd = await startTestEtcd(t);
   for (const value of ['1', '2', '3']) await put(etcd, 'a', value);
   const at = async (revision: number | bigint): Promise<string[]> =>
@@ -111,7 +111,7 @@ test('the past can be read from the compacted revision on, the future cannot', a
   await assert.rejects(at(2), { message: '11 etcdserver: mvcc: required revision has been compacted' });
 });
 
-test('compacting: not twice, not the future', async (t) => {
+test('compaction rejects compacted and future revisions', async (t) => {
   const etcd = await startTestEtcd(t);
   for (const value of ['1', '2', '3']) await put(etcd, 'a', value);
   assert.equal((await compact(etcd, 3))['header'].revision, 4n);
@@ -119,7 +119,7 @@ test('compacting: not twice, not the future', async (t) => {
   await assert.rejects(compact(etcd, 9), { message: '11 etcdserver: mvcc: required revision is a future revision' });
 });
 
-test('puts: what was before, keeping the value, keeping the lease', async (t) => {
+test('a put supports prev_kv, ignore_value and ignore_lease', async (t) => {
   const etcd = await startTestEtcd(t);
   await etcd.call('Lease/LeaseGrant', 'LeaseGrantRequest', { ID: 7n, TTL: 60n });
   assert.equal((await put(etcd, 'a', '1', { prev_kv: true }))['prev_kv'], null);
@@ -143,13 +143,13 @@ test('puts: what was before, keeping the value, keeping the lease', async (t) =>
   await assert.rejects(put(etcd, 'a', 'x', { lease: -9n }), { message: '5 etcdserver: requested lease not found' });
 });
 
-test('a request above the limit is refused', async (t) => {
+test('a request over the size limit is rejected', async (t) => {
   const etcd = await startTestEtcd(t, { maxRequestBytes: 1000 });
   await put(etcd, 'a', 'x'.repeat(999));
   await assert.rejects(put(etcd, 'a', 'x'.repeat(1000)), { message: '3 etcdserver: request is too large' });
 });
 
-test('deletes tell how many, and what was there; one that hits nothing takes no revision', async (t) => {
+test('a delete returns the count and previous values, and uses no revision if it matches nothing', async (t) => {
   const etcd = await startTestEtcd(t);
   for (const key of ['a', 'b', 'c']) await put(etcd, key, key);
   const del = (request: Message): Promise<Message> => etcd.call('KV/DeleteRange', 'DeleteRangeRequest', request);
@@ -160,7 +160,7 @@ test('deletes tell how many, and what was there; one that hits nothing takes no 
   assert.deepEqual([none['deleted'], none['header'].revision], [0n, 5n]);
 });
 
-test('a transaction takes one revision, reads what it wrote, and nests', async (t) => {
+test('a transaction uses one revision, reads its own writes and can be nested', async (t) => {
   const etcd = await startTestEtcd(t);
   await put(etcd, 'a', '1');
   const answer = await txn(etcd, {
@@ -190,7 +190,7 @@ test('a transaction takes one revision, reads what it wrote, and nests', async (
   assert.deepEqual(keysOf(await range(etcd, { key: bytes('\0'), range_end: bytes('\0') })), ['b']);
 });
 
-test('every comparison against every target', async (t) => {
+test('every comparison works with every target', async (t) => {
   const etcd = await startTestEtcd(t);
   await etcd.call('Lease/LeaseGrant', 'LeaseGrantRequest', { ID: 7n, TTL: 60n });
   await put(etcd, 'k', 'm');
@@ -218,7 +218,7 @@ test('every comparison against every target', async (t) => {
   }
   assert.equal(await holds({ key: bytes('none'), target: 3, result: notEqual, value: bytes('x') }), false);
   assert.equal(await holds({ key: bytes('none'), target: 2, result: equal, mod_revision: 0 }), true);
-  // In etcd a comparison that is not in the contract always holds, except with a value that is not there.
+  // In etcd, an undefined comparison is always true, except on the value of a missing key.
   assert.equal(await holds({ target: 3, result: 4 }), true);
   assert.equal(await holds({ key: bytes('none'), target: 2, result: 4 }), true);
   assert.equal(await holds({ key: bytes('none'), target: 3, result: 4 }), false);
@@ -227,7 +227,7 @@ test('every comparison against every target', async (t) => {
   assert.equal(await holds({ ...ofAll, create_revision: 2 }), false);
 });
 
-test('no lease is below zero, to a transaction that writes as to one that reads', async (t) => {
+test('comparing with a negative lease gives the same result in read-only and writing transactions', async (t) => {
   const etcd = await startTestEtcd(t);
   await put(etcd, 'k', 'm');
   for (const success of [[], [{ request_put: { key: bytes('written') } }]]) {
@@ -239,7 +239,7 @@ test('no lease is below zero, to a transaction that writes as to one that reads'
   }
 });
 
-test('transactions that are refused change nothing', async (t) => {
+test('a rejected transaction changes nothing', async (t) => {
   const etcd = await startTestEtcd(t);
   const write = (key: string): Message => ({ request_put: { key: bytes(key), value: bytes('v') } });
   const refused = async (request: Message, message: string): Promise<void> => {
@@ -261,7 +261,7 @@ test('transactions that are refused change nothing', async (t) => {
   assert.equal((await txn(etcd, { success: many.slice(0, 128) }))['header'].revision, 2n);
 });
 
-test('a transaction that only reads is not written to the log, and asks the quorum unless all of it says otherwise', async (t) => {
+test('a read-only transaction bypasses the log, and is linearizable unless all its reads are serializable', async (t) => {
   const etcd = await startTestEtcd(t);
   await put(etcd, 'a', '1');
   const { member } = etcd;
@@ -283,7 +283,7 @@ test('a transaction that only reads is not written to the log, and asks the quor
   });
 });
 
-test('a physical compaction is answered when what it gave up is erased', async (t) => {
+test('a physical compaction responds after the compacted history is erased', async (t) => {
   const etcd = await startTestEtcd(t);
   for (const value of ['1', '2', '3']) await put(etcd, 'a', value);
   await compact(etcd, 3, true);
@@ -292,7 +292,7 @@ test('a physical compaction is answered when what it gave up is erased', async (
   assert.equal(etcd.member.calls.at(-1)?.[0], 'propose');
 });
 
-test('large and small values whose frames come between each other on one connection are stored whole', async (t) => {
+test('large and small values with interleaved frames on one connection are stored intact', async (t) => {
   const etcd = await startTestEtcd(t);
   const values = [1_000_000, 9000, 300_000, 1, 16_370, 70_000, 12_000].map((size, n) =>
     `${n}`.padEnd(size, `value ${n}`),

@@ -8,7 +8,7 @@ const grant = ({ call }: TestEtcd, request: Message): Promise<Message> =>
   call('Lease/LeaseGrant', 'LeaseGrantRequest', request);
 const keepAlive = ['etcdserverpb.LeaseKeepAliveRequest', 'etcdserverpb.LeaseKeepAliveResponse'] as const;
 
-test('grant, look at, list, revoke', async (t) => {
+test('a lease can be granted, inspected, listed and revoked', async (t) => {
   const etcd = await startTestEtcd(t);
   const { call } = etcd;
   const granted = await grant(etcd, { ID: 7n, TTL: 60n });
@@ -24,7 +24,7 @@ test('grant, look at, list, revoke', async (t) => {
   assert.equal((await call('KV/Range', 'RangeRequest', { key: Buffer.from('a') }))['count'], 0n);
 });
 
-test('the server chooses an id where there is none, and what cannot be is refused', async (t) => {
+test('the server chooses a missing lease ID and rejects invalid grants', async (t) => {
   const etcd = await startTestEtcd(t);
   const { ID } = await grant(etcd, { TTL: -5n });
   assert.ok(ID > 0n);
@@ -37,7 +37,7 @@ test('the server chooses an id where there is none, and what cannot be is refuse
   assert.deepEqual([unknown['ID'], unknown['TTL'], unknown['grantedTTL']], [99n, -1n, 0n]);
 });
 
-test('many leases are kept alive over one stream; one that is gone has 0 seconds', async (t) => {
+test('one stream renews many leases, and a missing lease gets a TTL of 0', async (t) => {
   const etcd = await startTestEtcd(t);
   const ids = Array.from({ length: 300 }, (_, n) => BigInt(n + 1));
   for (const ID of ids) await grant(etcd, { ID, TTL: 60n });
@@ -52,7 +52,7 @@ test('many leases are kept alive over one stream; one that is gone has 0 seconds
   assert.equal(replies[0]!['header'].revision, 1n);
 });
 
-test('a keep-alive has the revision from before it, whatever was written meanwhile', async (t) => {
+test('a keep-alive response has the revision from before the renewal, despite concurrent writes', async (t) => {
   const etcd = await startTestEtcd(t);
   await grant(etcd, { ID: 7n, TTL: 60n });
   const renewal = Promise.withResolvers<void>();
@@ -67,7 +67,7 @@ test('a keep-alive has the revision from before it, whatever was written meanwhi
   stream.http2.close();
 });
 
-test('a stream of keep-alives ends with what went wrong', async (t) => {
+test('a keep-alive stream ends with the error of a failed renewal', async (t) => {
   const etcd = await startTestEtcd(t);
   const stream = etcd.client.open('/etcdserverpb.Lease/LeaseKeepAlive', keepAlive);
   etcd.member.failure = new RequestError('no_leader', 'nobody leads');

@@ -21,7 +21,7 @@ async function parts({ client }: TestEtcd, request: Message): Promise<Message[]>
 
 const sizes = (answers: readonly Message[]): number[] => answers.map((answer) => answer['kvs'].length);
 
-test('parts begin at ten keys and double; only the last tells of the whole', async (t) => {
+test('parts start at ten keys and double, and only the last has the totals', async (t) => {
   const etcd = await startTestEtcd(t);
   await fill(etcd, 100, 10);
   const answers = await parts(etcd, all);
@@ -39,7 +39,7 @@ test('parts begin at ten keys and double; only the last tells of the whole', asy
   assert.equal(new Set(keys).size, 100);
 });
 
-test('a limit ends it, and says that there is more', async (t) => {
+test('a limit ends the stream and sets more', async (t) => {
   const etcd = await startTestEtcd(t);
   await fill(etcd, 50, 10);
   const answers = await parts(etcd, { ...all, limit: 25 });
@@ -49,13 +49,13 @@ test('a limit ends it, and says that there is more', async (t) => {
   assert.deepEqual(sizes(await parts(etcd, { ...all, count_only: true })), [0]);
 });
 
-test('parts that would be larger than a request grow no further, and shrink', async (t) => {
+test('parts shrink when they exceed the request size limit', async (t) => {
   const etcd = await startTestEtcd(t, { maxRequestBytes: 1000 });
   await fill(etcd, 40, 150);
   assert.deepEqual(sizes(await parts(etcd, all)).slice(0, 4), [10, 5, 5, 5]);
 });
 
-test('all parts are of one revision', async (t) => {
+test('all parts are read at one revision', async (t) => {
   const etcd = await startTestEtcd(t);
   await fill(etcd, 30, 10);
   const stream = etcd.client.open('/etcdserverpb.KV/RangeStream', types);
@@ -73,7 +73,7 @@ test('all parts are of one revision', async (t) => {
   assert.deepEqual(sizes(replies.map((reply) => reply['range_response'])), [10, 20]);
 });
 
-test('orders and bounds are not for it', async (t) => {
+test('sort orders and revision filters are rejected', async (t) => {
   const { client } = await startTestEtcd(t);
   for (const more of [{ sort_order: 2 }, { min_mod_revision: 1 }]) {
     const { code } = await client.outcome('/etcdserverpb.KV/RangeStream', types, { ...all, ...more });

@@ -5,7 +5,7 @@ import { BRANCH } from './bolt-pages.ts';
 import { type Bucket, boltFile } from './bolt-writer.ts';
 import { numberedBuckets } from './testing/numbered-buckets.ts';
 
-test('bytes go out while pages are counted, on a first page that tells of a state without anything', async () => {
+test('the first page, which describes an empty state, is streamed while pages are counted', async () => {
   const value = Buffer.alloc(256 * 1024);
   let walks = 0;
   const buckets: readonly Bucket[] = [
@@ -29,7 +29,7 @@ test('bytes go out while pages are counted, on a first page that tells of a stat
     await take();
     if (walks === 1 && bytesSent() < 4096) assert.ok(bytesSent() - before <= 1);
   }
-  // The piece that ends the first page has the other meta and the list of free pages, and then the file's content begins.
+  // The chunk that completes the first page includes the second meta page and the freelist. The data follows.
   const signs = sent.filter(({ length }) => length === 1).length;
   assert.ok(signs >= 4, `${signs} bytes while 75 MB were counted`);
   await take();

@@ -9,7 +9,7 @@ import { systemDisk } from '../../storage/system-disk.ts';
 import { summarizeEtcdSnapshot } from './etcd-summary.ts';
 import { convertEtcdSnapshot } from './from-etcd.ts';
 
-test('a snapshot of etcd is summed up as what is made of it, and nothing is made for that', async (t) => {
+test('the summary of an etcd snapshot matches its conversion and creates no files', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
   t.after(() => rm(directory, { recursive: true, force: true }));
   const [file, made] = [join(directory, 'etcd'), join(directory, 'made')];

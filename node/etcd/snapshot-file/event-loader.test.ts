@@ -13,10 +13,10 @@ import { decodeEtcdEvent, type EtcdEvent, encodeEtcdEvent } from './etcd-events.
 import { EventLoader } from './event-loader.ts';
 
 const HISTORY = historyKey(0, 0)[0];
-/** Attachments, history, index and newest versions: what follows from events alone. */
+/** The tables derived from events alone: lease attachments, history, index and latest versions. */
 const TABLES = new Set(Buffer.from('ahik'));
 
-test('events give the rows that the store has made of the commands themselves, but for the values of history', async () => {
+test('loaded events produce the same rows as the original commands, except for history values', async () => {
   await fc.assert(
     fc.asyncProperty(
       fc.array(keyCommands, { maxLength: 60, size: 'max' }),
@@ -43,7 +43,7 @@ test('events give the rows that the store has made of the commands themselves, b
   );
 });
 
-test('a key whose lease is gone stays, without one in either of its rows', async () => {
+test('a key whose lease is missing is kept, with no lease in either of its rows', async () => {
   const engine = new MemoryEngine();
   const loader = new EventLoader(engine, SPARSE_INDEX_FORMAT);
   const [lost, kept] = [Buffer.from('lost'), Buffer.from('kept')];
@@ -70,7 +70,7 @@ test('a key whose lease is gone stays, without one in either of its rows', async
   assert.equal(await engine.get(attachmentKey(7n, lost)), null);
 });
 
-test('a key whose lease had a negative id is counted with them, unless it has another one since', async () => {
+test('a key with a negative lease ID is detached and counted, unless a later put changed its lease', async () => {
   const engine = new MemoryEngine();
   const loader = new EventLoader(engine, SPARSE_INDEX_FORMAT);
   const put = (key: string, modRevision: number, lease: bigint): EtcdEvent => {
@@ -88,7 +88,7 @@ test('a key whose lease had a negative id is counted with them, unless it has an
   assert.equal(decodeCurrent(Buffer.from('lost'), (await engine.get(currentKey(Buffer.from('lost'))))!).lease, 0n);
 });
 
-test('an event without a key tells the revision, and is no key', async () => {
+test('an event without a key advances the revision and creates no key', async () => {
   const engine = new MemoryEngine();
   const loader = new EventLoader(engine, SPARSE_INDEX_FORMAT);
   const nothing = Buffer.alloc(0);

@@ -17,8 +17,8 @@ import { isOfEtcd } from './etcd-snapshot.ts';
 import { convertEtcdSnapshot, type MovedIn } from './from-etcd.ts';
 
 /**
- * What `etcdctl snapshot save` has made of an etcd 3.7.4 in which some keys were put often, others deleted, one of them with a lease, one
- * with a value larger than a page. It was compacted at revision 9, and authentication was enabled.
+ * An `etcdctl snapshot save` of etcd 3.7.4 with overwritten keys, deleted keys, a key with a lease, and a value larger
+ * than a page. It was compacted at revision 9 and has authentication enabled.
  */
 const SNAPSHOT = new URL('testing/etcd-3.7.snapshot.gz', import.meta.url);
 
@@ -51,7 +51,7 @@ async function restored(file: string): Promise<Store> {
   return Store.open(engine, STORE_OPTIONS);
 }
 
-test('a cluster goes on where etcd has ended: keys, history, leases, users', async () => {
+test('a converted snapshot continues from etcd with its keys, history, leases and users', async () => {
   const { file, moved } = await convert(content, true);
   const counts = { keyCount: 8, leaseCount: 1, userCount: 3, keysOfGoneLeases: 0, largestValueBytes: 10_000 };
   assert.deepEqual(moved, { revision: 57, ...counts });
@@ -87,18 +87,18 @@ test('a cluster goes on where etcd has ended: keys, history, leases, users', asy
   assert.deepEqual(roles, [{ name: 'reader', permissions: [{ right: 'Read', key: 'YQ==', rangeEnd: 'Yg==' }] }]);
 });
 
-test('unless told otherwise, revisions rise, so that nobody takes one cluster for the other', async () => {
+test('the revision is bumped by default, so that clients cannot confuse the two clusters', async () => {
   const store = await restored((await convert(content)).file);
   assert.equal(store.revision, 57 + REVISION_GAP);
   assert.equal((await store.range(range('a'))).items[0]!.modRevision, 10);
 });
 
-test('founders that each convert the same file begin with the same bytes', async () => {
+test('converting the same file always produces the same bytes', async () => {
   const first = await readFile((await convert(content)).file);
   assert.ok(first.equals(await readFile((await convert(content)).file)));
 });
 
-test('whatever is not exactly what etcd has sent is refused, and leaves nothing', async () => {
+test('a damaged snapshot is rejected and leaves no files behind', async () => {
   const refused = async (bytes: Buffer, message: RegExp): Promise<void> => {
     await assert.rejects(convert(bytes), { name: 'SnapshotDamaged', message });
     assert.deepEqual(await readdir(directory), ['from']);
@@ -122,7 +122,7 @@ test('whatever is not exactly what etcd has sent is refused, and leaves nothing'
   );
 });
 
-test('what is made meanwhile is for nobody else to read', async () => {
+test('the scratch directory is private', async () => {
   let isMade = false;
   const made = convert(content).finally(() => {
     isMade = true;
@@ -136,7 +136,7 @@ test('what is made meanwhile is for nobody else to read', async () => {
   assert.deepEqual([...modes], [0o700]);
 });
 
-test('a snapshot of ours is not taken for one of etcd', async () => {
+test('a Quorate snapshot is not detected as an etcd snapshot', async () => {
   const { file } = await convert(content);
   assert.deepEqual([await isOfEtcd(join(directory, 'from')), await isOfEtcd(file)], [true, false]);
 });

@@ -18,7 +18,7 @@ import { withEtcdSnapshot } from './etcd-snapshot.ts';
 import { convertEtcdSnapshot } from './from-etcd.ts';
 import { etcdSnapshotOf } from './to-etcd.ts';
 
-/** Moves a store out to a file of etcd, and in again. */
+/** Exports a store to an etcd snapshot and imports it again. */
 async function thereAndBack(engine: MemoryEngine, directory: string): Promise<Store> {
   const [file, own] = [join(directory, 'etcd'), join(directory, 'own')];
   await writeFile(file, etcdSnapshotOf(engine));
@@ -32,7 +32,7 @@ async function thereAndBack(engine: MemoryEngine, directory: string): Promise<St
   return Store.open(restored, STORE_OPTIONS);
 }
 
-test('what has moved out to a file of etcd and in again is the same at each revision', async (t) => {
+test('a round trip through an etcd snapshot preserves every revision', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
   t.after(() => rm(directory, { recursive: true, force: true }));
   await fc.assert(
@@ -49,7 +49,7 @@ test('what has moved out to a file of etcd and in again is the same at each revi
       for (let revision = Math.max(1, store.compactedRevision); revision <= store.revision; revision += 1) {
         assert.deepEqual(await read(moved, revision), await read(store, revision));
       }
-      // etcd has no place for authors.
+      // etcd does not store the author of a change.
       const { changes } = await moved.history(Buffer.from('a'), { from: null, limit: 100, maxBytes: 1 << 20 });
       assert.ok(changes.every(({ user }) => user === null));
       for (const id of [1n, 2n, 3n]) {
@@ -61,7 +61,7 @@ test('what has moved out to a file of etcd and in again is the same at each revi
   );
 });
 
-test('users and roles come back with their rights, and without a password where they had none', async (t) => {
+test('a round trip preserves users, roles and permissions, including users without a password', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
   t.after(() => rm(directory, { recursive: true, force: true }));
   const subject = await StoreUnderTest.found();
@@ -93,7 +93,7 @@ test('users and roles come back with their rights, and without a password where 
   );
 });
 
-test('the last event has the revision that a restored cluster was raised to, and is no key', async (t) => {
+test('a bumped revision is exported as a final event without a key', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
   t.after(() => rm(directory, { recursive: true, force: true }));
   const subject = await StoreUnderTest.found();
@@ -110,7 +110,7 @@ test('the last event has the revision that a restored cluster was raised to, and
   assert.equal((await back.range(range('\0', '\0'))).count, 1);
 });
 
-test('a file of many pages, some for one value alone, comes back', async (t) => {
+test('a round trip preserves a file with many pages, including overflow pages', async (t) => {
   const directory = await mkdtemp(join(tmpdir(), 'quorate-etcd-'));
   t.after(() => rm(directory, { recursive: true, force: true }));
   const subject = await StoreUnderTest.found();

@@ -12,7 +12,7 @@ import { startTestEtcd } from '../../testing/start-test-etcd.ts';
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 
-/** Makes the user `app`, which may read a to m and write b to c, and returns its token. */
+/** Creates the user `app`, who can read a to m and write b to c, and returns its token. */
 async function withUser(etcd: TestAuth): Promise<string> {
   await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name: 'app', password: 'p' });
   await etcd.asRoot('RoleAdd', 'AuthRoleAddRequest', { name: 'r' });
@@ -27,7 +27,7 @@ async function withUser(etcd: TestAuth): Promise<string> {
   return etcd.tokenOf('app', 'p');
 }
 
-test('a user may what its roles say, in every part of a request', async (t) => {
+test('role permissions are enforced on every part of a request', async (t) => {
   const etcd = await enableAuth(t);
   const token = await withUser(etcd);
   const ask = (method: string, types: string, request: Message): Promise<Outcome> =>
@@ -52,7 +52,7 @@ test('a user may what its roles say, in every part of a request', async (t) => {
   }
 });
 
-test('keys of a lease: to attach to it or to end it is to write to them', async (t) => {
+test('attaching to or revoking a lease requires write permission on its keys', async (t) => {
   const etcd = await enableAuth(t);
   const token = await withUser(etcd);
   const { ID } = await etcd.asRootOf('Lease/LeaseGrant', 'LeaseGrantRequest', { TTL: 60 });
@@ -65,7 +65,7 @@ test('keys of a lease: to attach to it or to end it is to write to them', async 
   assert.equal((await etcd.as(token, 'Lease/LeaseTimeToLive', 'LeaseTimeToLiveRequest', { ID, keys: true })).code, 7);
 });
 
-test('a watch of keys that may not be read is canceled; one that may be no longer ends', async (t) => {
+test('a watch without read permission is canceled, and losing the permission ends an open watch', async (t) => {
   const etcd = await enableAuth(t);
   const token = await withUser(etcd);
   const types = ['etcdserverpb.WatchRequest', 'etcdserverpb.WatchResponse'] as const;
@@ -83,7 +83,7 @@ test('a watch of keys that may not be read is canceled; one that may be no longe
   await etcd.asRootOf('KV/Put', 'PutRequest', { key: bytes('a'), value: bytes('secret') });
   const ended = await stream.next();
   assert.deepEqual([ended['canceled'], ended['watch_id'], ended['cancel_reason']], [true, 1n, reason]);
-  // The first watch was the only one of its call, which goes on without it.
+  // The stream stays open although its only watch was canceled.
   stream.send({ create_request: { key: bytes('a') } });
   assert.equal((await stream.next())['cancel_reason'], reason);
   assert.ok(stream.replies.every((reply) => reply['events'].length === 0));
@@ -114,7 +114,7 @@ test('enabling authentication ends open watch streams with a retryable status, a
   assert.match((await watchKey('a')).created['cancel_reason'] as string, /user name is empty/);
 });
 
-test('a token is void when its user was changed, was made up, or is of another cluster', async (t) => {
+test('a token is invalid if its user changed, or if it is forged or from another cluster', async (t) => {
   const etcd = await enableAuth(t);
   const token = await withUser(etcd);
   const range = (of: string): Promise<Outcome> => etcd.as(of, 'KV/Range', 'RangeRequest', { key: bytes('a') });
@@ -137,7 +137,7 @@ test('a token is void when its user was changed, was made up, or is of another c
   assert.equal((await range(await etcd.tokenOf('app', 'q'))).code, 0);
 });
 
-test('a write that was allowed by what has changed meanwhile is not carried out', async (t) => {
+test('a write is not applied if its permission changed after it was authorized', async (t) => {
   const etcd = await enableAuth(t);
   const token = await withUser(etcd);
   const gate = Promise.withResolvers<void>();
@@ -157,7 +157,7 @@ function isPut(what: unknown): boolean {
   return (what as { command: { kind: string } }).command.kind === 'Put';
 }
 
-test('the HTTP API has the same users', async (t) => {
+test('the HTTP API shares the same users', async (t) => {
   const etcd = await enableAuth(t);
   const token = await withUser(etcd);
   const status = async (path: string, init: RequestInit = {}): Promise<number> =>
@@ -172,7 +172,7 @@ test('the HTTP API has the same users', async (t) => {
   assert.equal(await status('/v1/txn', { method: 'POST', body: txn, headers: bearer(token) }), 403);
 });
 
-test('how users and roles are kept: what is refused, and what is told', async (t) => {
+test('user and role management returns the expected results and errors', async (t) => {
   const etcd = await startTestEtcd(t);
   const ask = (method: string, request: Message): Promise<Message> =>
     etcd.call(`Auth/${method}`, `${nameOf(method)}Request`, request);
@@ -219,7 +219,7 @@ test('how users and roles are kept: what is refused, and what is told', async (t
   await refused('UserList', {}, '3 etcdserver: user name is empty');
 });
 
-test('to enable what is enabled, or disable what is not, changes nothing: tokens stay good', async (t) => {
+test('a redundant enable or disable is a no-op, and tokens stay valid', async (t) => {
   const etcd = await enableAuth(t);
   const enabled = etcd.member.auth();
   await etcd.asRoot('AuthEnable', 'AuthEnableRequest', {});
@@ -235,7 +235,7 @@ function nameOf(method: string): string {
   return method.startsWith('Auth') ? method : `Auth${method}`;
 }
 
-test('a user whose certificate is refused is told why', async (t) => {
+test('a client whose certificate is rejected gets the reason', async (t) => {
   const [server, foreign] = [makeTlsPaths(t), makeTlsPaths(t)];
   await issue(await makeCa('clients'), server, ['127.0.0.1']);
   await issue(await makeCa('strangers'), foreign, ['root']);

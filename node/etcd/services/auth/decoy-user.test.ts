@@ -4,7 +4,7 @@ import { type AuthState, NO_AUTH, type User } from '../../../store/auth/state.ts
 import { enableAuth } from '../../testing/enable-auth.ts';
 import { decoyUserFor } from './decoy-user.ts';
 
-/** Of the password `a`. */
+/** The etcd hash of the password `a`. */
 const OF_ETCD = '$2a$10$k87L/MF28Q673VKh8/cPi.SUl7MU/rWuSiIDDFayrKk/1tBsSQu4u';
 
 const userWith = (passwordHash: string | null, n: number): User => ({
@@ -20,28 +20,28 @@ const stateOf = (...hashes: (string | null)[]): AuthState => ({
 });
 const names = Array.from({ length: 1000 }, (_, n) => `name-${n}`);
 
-test('unknown names are like the users that there are, in the same shares', () => {
+test('unknown names map to the existing users uniformly', () => {
   const state = stateOf('scrypt$1', OF_ETCD, null, 'scrypt$2', 'scrypt$3');
   const likeThoseOfEtcd = names.filter((name) => decoyUserFor(name, state) === OF_ETCD).length;
   assert.ok(likeThoseOfEtcd > 200 && likeThoseOfEtcd < 300, `${likeThoseOfEtcd} of 1000 where one of four users is`);
   assert.equal(decoyUserFor('a', stateOf(null)), null);
 });
 
-test('hardly any name is like another kind of user once there is a user more', () => {
+test('adding a user changes the decoy hash type of very few names', () => {
   const hashes = Array.from({ length: 50 }, (_, n) => (n % 2 === 0 ? OF_ETCD : 'scrypt$1'));
   const [before, after] = [stateOf(...hashes), stateOf('scrypt$1', ...hashes)];
   const changed = names.filter((name) => decoyUserFor(name, before) !== decoyUserFor(name, after)).length;
   assert.ok(changed < 30, `${changed} of 1000`);
 });
 
-test('a login with a name that has no password is refused, after the same work as that of a user who came from an etcd', async (t) => {
+test('a login with a name that has no password fails after the same work as for a user imported from etcd', async (t) => {
   const etcd = await enableAuth(t);
   const options = { no_password: true };
   await etcd.asRoot('UserAdd', 'AuthUserAddRequest', { name: 'by-certificate', options });
   const change = { kind: 'ChangePassword', name: 'root', passwordHash: OF_ETCD } as const;
   const { revision: authRevision } = etcd.member.auth();
   await etcd.member.propose({ kind: 'ChangeAuth', change }, { timeoutMs: 5000, authRevision });
-  // Each hash of bcrypt is compared in a thread of its own.
+  // Each bcrypt comparison starts a worker thread.
   let threads = 0;
   const count = (): void => {
     threads += 1;

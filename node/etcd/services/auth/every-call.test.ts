@@ -1,6 +1,6 @@
 /**
- * Tests who may do what once there are users, for every call there is: those of gRPC, with the paths of the gateway
- * that lead to them, and those of the HTTP API. A call without a row here fails.
+ * Tests the authorization of every gRPC method, gateway path and HTTP route with authentication enabled. A call that is
+ * missing from the tables fails the test.
  */
 import assert from 'node:assert/strict';
 import test, { type TestContext } from 'node:test';
@@ -18,13 +18,11 @@ import { bearer } from '../../testing/enable-auth.ts';
 import { frame, type Message } from '../../testing/grpc-client.ts';
 import { contextOf, startTestEtcd, type TestEtcd } from '../../testing/start-test-etcd.ts';
 
-/**
- * The callers, in order of their rights. `liar` shows a token that nobody has given; `editor` may both read and write.
- */
+/** The callers, from least to most privileged. `liar` sends a forged token, and `editor` can both read and write. */
 const callers = ['nobody', 'liar', 'user', 'reader', 'writer', 'editor', 'root'] as const;
 type Caller = (typeof callers)[number];
 
-/** Whom a call can be for, each with all callers that may then make it. */
+/** The callers allowed at each access level. */
 const allowed = {
   anyone: callers,
   user: ['user', 'reader', 'writer', 'editor', 'root'],
@@ -35,19 +33,13 @@ const allowed = {
 } as const satisfies Record<string, readonly Caller[]>;
 type Who = keyof typeof allowed;
 
-/**
- * The key of these tests. The reader, the writer and the editor have their rights to it and to all keys that begin with
- * it; `k/7` is attached to lease 7.
- */
+/** The test key. The reader, writer and editor have their permissions on this prefix. `k/7` is attached to lease 7. */
 const key = Buffer.from('k');
 const place = Buffer.from('k/7');
 const leader = { name: key, key: place, rev: 2, lease: 7 };
 const perm = { permType: 2, key };
 
-/**
- * Each method with whom it is for and a well-formed request. The message's name is given where it is not that of the
- * method.
- */
+/** Each method with its access level, a valid request, and the message name if it differs from the method name. */
 const methods: Record<string, readonly [who: Who, request: Message, message?: string]> = {
   'etcdserverpb.KV/Range': ['reader', { key }],
   'etcdserverpb.KV/RangeStream': ['reader', { key }, 'Range'],
@@ -108,7 +100,7 @@ const member = { name: 'x', peer_address: 'h:1', incarnation: 'a'.repeat(32) };
 const SOURCE = 'f0f0f0f0f0f0f0f0';
 const recovery = { cluster_id: '00000000000000c2', nonce: 'n' };
 
-/** Each call with whom it is for, and with the path to ask where that is not the one in its name. */
+/** Each route with its access level, and the path to request if it differs from the route. */
 const calls: Record<string, readonly [who: Who, path?: string, body?: object]> = {
   'GET /v1/kv': ['reader', '/v1/kv?key=k'],
   'PUT /v1/kv': ['writer', '/v1/kv?key=k'],
@@ -142,7 +134,7 @@ const calls: Record<string, readonly [who: Who, path?: string, body?: object]> =
   'DELETE /v1/cluster/members/:id': ['root', '/v1/cluster/members/7'],
   'POST /v1/cluster/members/:id/promote': ['root', '/v1/cluster/members/7/promote'],
   'POST /v1/cluster/transfer-leader': ['root'],
-  // Anyone may make these two calls: only a member that belongs to no cluster takes them, and that one has no users.
+  // These two calls are open, because only a member without a cluster accepts them, and it has no users.
   'POST /v1/bootstrap': ['anyone'],
   'POST /v1/join': ['anyone'],
   'POST /v1/recover': ['root', '/v1/recover', recovery],
@@ -164,20 +156,20 @@ function expected(who: Who, caller: Caller): Verdict {
   return caller === 'nobody' || caller === 'liar' ? 'who are you' : 'denied';
 }
 
-test('every method has its row', async (t) => {
+test('the table covers every gRPC method', async (t) => {
   const { member } = await startTestEtcd(t);
   const paths = Object.keys(allMethods(contextOf(member)));
   assert.deepEqual(Object.keys(methods).sort(), paths.map((path) => path.slice(1)).sort());
 });
 
-test('every path of the HTTP API has its row', () => {
+test('the table covers every HTTP route', () => {
   const inTable = [...routes, { path: '/v1/kv/:key', methods: { GET: 0, PUT: 0, DELETE: 0 } }];
   const all = inTable.flatMap(({ path, methods: byName }) => Object.keys(byName).map((method) => `${method} ${path}`));
   assert.deepEqual(Object.keys(calls).sort(), all.sort());
 });
 
 for (const [path, [who, request, given]] of Object.entries(methods)) {
-  test(`${path} is for: ${who}`, async (t) => {
+  test(`${path} has the access level ${who}`, async (t) => {
     const { etcd, tokens } = await startWithUsers(t);
     const [service = '', method = ''] = path.split('/');
     const types = `${service.replace(/\.\w+$/, '')}.${given ?? method}`;
@@ -197,7 +189,7 @@ for (const [path, [who, request, given]] of Object.entries(methods)) {
 }
 
 for (const [call, [who, path, body]] of Object.entries(calls)) {
-  test(`${call} is for: ${who}`, async (t) => {
+  test(`${call} has the access level ${who}`, async (t) => {
     const { etcd, tokens } = await startWithUsers(t);
     const [method = '', route = ''] = call.split(' ');
     for (const caller of callers) {
@@ -257,7 +249,7 @@ async function askGrpc(
 ): Promise<Verdict> {
   const stream = etcd.client.open(`/${path}`, [`${types}Request`, `${types}Response`], token === null ? {} : { token });
   stream.send(request);
-  // A watch that was let in stays open: its first answer is enough.
+  // An accepted watch stays open, so its first response is enough.
   if (path !== 'etcdserverpb.Watch/Watch') stream.end();
   try {
     const reply = await stream.next().catch(() => null);
@@ -280,15 +272,15 @@ async function askGateway(etcd: TestEtcd, path: string, init: RequestInit): Prom
 }
 
 /**
- * What an answer says of the caller's rights. To a caller without a token etcd says that the user name is empty, with
- * the code for malformed requests.
+ * Derives the authorization result from a status. For a caller without a token, etcd returns "user name is empty" with
+ * InvalidArgument.
  */
 function verdictOf(code: number, message: string): Verdict {
   if (code === Code.Unauthenticated || message === 'etcdserver: user name is empty') return 'who are you';
   return code === Code.PermissionDenied ? 'denied' : 'let in';
 }
 
-/** What the end of a watch says of the caller's rights; the call itself goes on. */
+/** Derives the authorization result from a watch's cancel reason. The stream itself stays open. */
 function verdictOfWatch(reason = ''): Verdict {
   const [, name, message = ''] = /^rpc error: code = (\w+) desc = (.*)$/.exec(reason) ?? [];
   return name === undefined ? 'let in' : verdictOf(Code[name as keyof typeof Code], message);

@@ -1,4 +1,4 @@
-/** Tests of `--auth-token jwt` with tokens of our own and of another issuer, over gRPC and HTTP. */
+/** Tests `--auth-token jwt` over gRPC and HTTP, with tokens from the member and from an external issuer. */
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { JwtTokens } from '../../../server/auth/jwt-tokens.ts';
@@ -16,7 +16,7 @@ const by = signatureBy('RS256', rsaPair.privateKey);
 const tokens = (signingKey = rsaPair.privateKey as typeof rsaPair.privateKey | null): JwtTokens =>
   new JwtTokens({ method: 'RS256', signingKey, verifyingKey: rsaPair.publicKey, ttlMs: 60_000 });
 
-test('a token counts for the revision of users that it was given at', async (t) => {
+test('a token is valid only for the auth revision at which it was issued', async (t) => {
   const etcd = await enableAuth(t, tokens());
   const told = ({ code, message }: Outcome): unknown[] => [code, message];
   const range = async (token: string): Promise<unknown[]> =>
@@ -32,7 +32,7 @@ test('a token counts for the revision of users that it was given at', async (t) 
   assert.deepEqual(await range(claims({ exp: 1 })), INVALID);
   assert.deepEqual(await range(claims({ username: 'nobody' })), DENIED);
   assert.deepEqual(await range(claims({ revision: 1 })), OUTDATED);
-  // An administrator goes on with the same token after changes, as in etcd; reads and writes of keys want a new one.
+  // As in etcd, the token still works for administration after a change, but key access needs a new one.
   await etcd.asRoot('RoleAdd', 'AuthRoleAddRequest', { name: 'r' });
   await etcd.asRoot('RoleAdd', 'AuthRoleAddRequest', { name: 's' });
   assert.deepEqual(await range(first), OUTDATED);
@@ -56,8 +56,8 @@ test('a token counts for the revision of users that it was given at', async (t) 
 });
 
 /**
- * Watches a key. A refusal comes in etcd's words, which clientv3 compares to come back with a new token: an error of
- * the call would end its watch.
+ * Watches a key. A rejection must be a cancel reason in etcd's wording, which clientv3 matches to retry with a new
+ * token. A stream error would end its watch.
  */
 async function watch({ client }: TestAuth, token: string): Promise<unknown[]> {
   const types = ['etcdserverpb.WatchRequest', 'etcdserverpb.WatchResponse'] as const;
@@ -68,7 +68,7 @@ async function watch({ client }: TestAuth, token: string): Promise<unknown[]> {
   return [reply['canceled'], reply['cancel_reason']];
 }
 
-test('a member with the public key alone takes tokens and gives none', async (t) => {
+test('a member with only the public key verifies tokens but cannot issue them', async (t) => {
   const etcd = await startTestEtcd(t, {}, { tokens: tokens(null) });
   await etcd.call('Auth/UserAdd', 'AuthUserAddRequest', { name: 'root', password: 'p' });
   await etcd.call('Auth/RoleAdd', 'AuthRoleAddRequest', { name: 'root' });

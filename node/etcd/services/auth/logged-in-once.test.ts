@@ -1,6 +1,6 @@
 /**
- * Tests programs that log in once and then go on for a long time, by a clock that the test moves: plain HTTP, the
- * gateway, gRPC and the JavaScript client.
+ * Uses a mock clock to test long-running programs that log in once, over plain HTTP, the gateway, gRPC and the
+ * JavaScript client.
  */
 import assert from 'node:assert/strict';
 import { createSecretKey } from 'node:crypto';
@@ -16,7 +16,7 @@ const key = Buffer.from('a');
 
 type Program = {
   readonly url: string;
-  /** Writes a key and renews a lease in each of the four ways, and says how each went. */
+  /** Writes a key and renews a lease through each of the four interfaces, and returns the results. */
   readonly work: () => Promise<string[]>;
   readonly changePassword: () => Promise<unknown>;
 };
@@ -59,7 +59,7 @@ async function logInOnce(t: TestContext, tokens?: Tokens): Promise<Program> {
 const well = ['200,200', '200,200', '0,0', 'done'];
 const refused = ['401,401', '401,401', '16,16', 'unauthenticated'];
 
-test('who has logged in once goes on for years, until the password is another one', async (t) => {
+test('a simple token stays valid for years, until the password changes', async (t) => {
   t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
   const program = await logInOnce(t);
   assert.deepEqual(await program.work(), well);
@@ -71,7 +71,7 @@ test('who has logged in once goes on for years, until the password is another on
   assert.deepEqual(await program.work(), refused);
 });
 
-test("with tokens of the administrator's key until the time is over that it has set", async (t) => {
+test('a JWT stays valid until its configured TTL expires', async (t) => {
   t.mock.timers.enable({ apis: ['Date'], now: Date.now() });
   const secret = createSecretKey(Buffer.alloc(32, 'k'));
   const tokens = new JwtTokens({ method: 'HS256', signingKey: secret, verifyingKey: secret, ttlMs: HOUR_MS });
@@ -82,6 +82,6 @@ test("with tokens of the administrator's key until the time is over that it has 
   assert.deepEqual(await program.work(), well);
   t.mock.timers.setTime(Date.now() + 1000);
   assert.deepEqual(await program.work(), refused);
-  // Who has given name and password to the client notices nothing.
+  // A client with a name and password logs in again transparently.
   await client.put('a', 'c');
 });

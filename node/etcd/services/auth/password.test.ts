@@ -3,13 +3,13 @@ import { stat } from 'node:fs/promises';
 import test from 'node:test';
 import { hashPassword, isPassword } from './password.ts';
 
-test('a password is known by its hash, and nobody has one', async () => {
+test('only the correct password matches a hash, and no password matches a missing hash', async () => {
   const stored = await hashPassword('secret');
   assert.deepEqual(await Promise.all([isPassword('secret', stored), isPassword('other', stored)]), [true, false]);
   assert.equal(await isPassword('', null), false);
 });
 
-test('many who show a password at once leave threads for the disk', async () => {
+test('concurrent password checks leave threads free for disk I/O', async () => {
   let checked = 0;
   const all = Array.from({ length: 40 }, async () => {
     await isPassword('secret', null);
@@ -21,12 +21,12 @@ test('many who show a password at once leave threads for the disk', async () => 
   assert.ok(before < 10, `${before} of 40 passwords were checked before a file could be looked at`);
 });
 
-test('a password is not checked for one who has gone meanwhile', async () => {
+test('a queued password check is skipped if its caller has gone', async () => {
   const stored = await hashPassword('secret');
   assert.equal(await isPassword('secret', stored, () => false), false);
 });
 
-test('a password of an etcd is known by its hash of bcrypt, and each new one has such a hash for an etcd', async () => {
+test('bcrypt hashes from etcd are verified, and new passwords include a bcrypt hash for etcd', async () => {
   const ofEtcd = '$2a$10$k87L/MF28Q673VKh8/cPi.SUl7MU/rWuSiIDDFayrKk/1tBsSQu4u';
   assert.deepEqual(await Promise.all([isPassword('a', ofEtcd), isPassword('other', ofEtcd)]), [true, false]);
   const stored = await hashPassword('secret');

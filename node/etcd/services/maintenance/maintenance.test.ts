@@ -9,7 +9,7 @@ const types = (name: string): readonly [string, string] => [
   `etcdserverpb.${name}Response`,
 ];
 
-test('the status is that of this member, also while it serves nothing', async (t) => {
+test('Status returns the local view, even while the member is not serving', async (t) => {
   const { call, member } = await startTestEtcd(t);
   member.statusChange = { databaseBytes: 100, logBytes: 11, applied: 7, commit: 8 };
   const answer = await call('Maintenance/Status', 'StatusRequest', {});
@@ -22,7 +22,7 @@ test('the status is that of this member, also while it serves nothing', async (t
   assert.deepEqual(parked['errors'], ['empty: waits to be told']);
 });
 
-test('the status waits until a member that was restarted has caught up', async (t) => {
+test('Status waits for a restarted member to catch up', async (t) => {
   const { call, member } = await startTestEtcd(t);
   member.statusChange = { applied: 7 };
   member.caughtUp = async () => {
@@ -32,7 +32,7 @@ test('the status waits until a member that was restarted has caught up', async (
   assert.equal((await call('Maintenance/Status', 'StatusRequest', {}))['raftAppliedIndex'], 9n);
 });
 
-test('a member that is long in catching up shows where it is before its caller gives up', async (t) => {
+test('Status reports the current position before the client times out if catching up is slow', async (t) => {
   const requestTimeoutMs = 1000;
   const { call, member } = await startTestEtcd(t, { requestTimeoutMs });
   member.statusChange = { applied: 7 };
@@ -45,7 +45,7 @@ test('a member that is long in catching up shows where it is before its caller g
   assert.ok(waitedMs > 0 && waitedMs <= requestTimeoutMs / 2, `${waitedMs} ms`);
 });
 
-test('a disk without space is the alarm NOSPACE, and only space takes it away', async (t) => {
+test('a full disk raises NOSPACE, which only free space clears', async (t) => {
   const { call, member } = await startTestEtcd(t);
   const get = async (): Promise<unknown> => (await call('Maintenance/Alarm', 'AlarmRequest', {}))['alarms'];
   assert.deepEqual(await get(), []);
@@ -59,7 +59,7 @@ test('a disk without space is the alarm NOSPACE, and only space takes it away', 
   assert.deepEqual(await get(), []);
 });
 
-test('members that hold other keys are the alarm CORRUPT: writes and health are refused until it is disarmed', async (t) => {
+test('diverged members raise CORRUPT, which fails writes and health checks until it is disarmed', async (t) => {
   const { call, client, member, url } = await startTestEtcd(t);
   const get = async (request = {}): Promise<unknown> =>
     (await call('Maintenance/Alarm', 'AlarmRequest', request))['alarms'];
@@ -100,7 +100,7 @@ test('members that hold other keys are the alarm CORRUPT: writes and health are 
   assert.deepEqual(await client.call('/grpc.health.v1.Health/Check', health, {}), { status: 1 });
 });
 
-test('hashes are equal for equal keys, at any revision that is left', async (t) => {
+test('equal keys have equal hashes at every retained revision', async (t) => {
   const { call } = await startTestEtcd(t);
   await call('KV/Put', 'PutRequest', { key: Buffer.from('a'), value: Buffer.from('1') });
   const first = await call('Maintenance/HashKV', 'HashKVRequest', {});
@@ -117,7 +117,7 @@ test('hashes are equal for equal keys, at any revision that is left', async (t) 
   );
 });
 
-test('a snapshot is that of an etcd, in messages that clients take', async (t) => {
+test('a snapshot is in etcd format and fits the message size limit of clients', async (t) => {
   const { client, call, member } = await startTestEtcd(t);
   const value = Buffer.alloc(1_400_000, 'x');
   await call('KV/Put', 'PutRequest', { key: Buffer.from('large'), value });
@@ -133,7 +133,7 @@ test('a snapshot is that of an etcd, in messages that clients take', async (t) =
   assert.equal(member.snapshotsOpen, 0);
 });
 
-test('a caller that takes nothing of a snapshot for too long leaves none open', async (t) => {
+test('a snapshot is closed when its client stalls', async (t) => {
   const { client, call, member } = await startTestEtcd(t, { maxStallMs: 50 });
   const value = Buffer.alloc(1_400_000);
   for (let n = 0; n < 14; n += 1) await call('KV/Put', 'PutRequest', { key: Buffer.from(`${n}`), value });
@@ -147,7 +147,7 @@ test('a caller that takes nothing of a snapshot for too long leaves none open', 
   assert.match((await stream.ended).message, /^the client read no data for /);
 });
 
-test('only the leader hands leadership over, and only to a voter', async (t) => {
+test('only the leader can transfer leadership, and only to a voter', async (t) => {
   const { call, member } = await startTestEtcd(t);
   const members = [1, 2, 3].map((id) => ({ id, name: `m${id}`, peerAddress: `h${id}:1`, incarnation: `${id}` }));
   member.membership = { ...member.membership, members, voters: [1, 2] };
@@ -164,7 +164,7 @@ test('only the leader hands leadership over, and only to a voter', async (t) => 
   }
 });
 
-test('there is no way down to an older format', async (t) => {
+test('Downgrade is always rejected', async (t) => {
   const { call } = await startTestEtcd(t);
   const ask = (action: number, version: string): Promise<unknown> =>
     call('Maintenance/Downgrade', 'DowngradeRequest', { action, version });
@@ -173,7 +173,7 @@ test('there is no way down to an older format', async (t) => {
   await assert.rejects(ask(2, ''), /^Error: 9 etcdserver: no inflight downgrade job$/);
 });
 
-test('defragment gives back disk space on the member that is asked', async (t) => {
+test('Defragment reclaims disk space on the member that receives it', async (t) => {
   const { call, member } = await startTestEtcd(t);
   await call('Maintenance/Defragment', 'DefragmentRequest', {});
   assert.ok(member.calls.some(([name]) => name === 'defragment'));

@@ -31,7 +31,7 @@ const keys = async ({ call }: TestEtcd): Promise<string[]> => {
   return ((await call('KV/Range', 'RangeRequest', range))['kvs'] as Message[]).map((kv) => String(kv['key']));
 };
 
-test('a lock has one holder at a time, in order of asking', async (t) => {
+test('a lock has one holder at a time, in request order', async (t) => {
   const etcd = await startTestEtcd(t);
   const [a, b, c] = [await lease(etcd), await lease(etcd), await lease(etcd)];
   const first = await ask(etcd, 'lock.Lock', 'Lock', { name, lease: a }).next();
@@ -40,7 +40,7 @@ test('a lock has one holder at a time, in order of asking', async (t) => {
   await until(async () => (await keys(etcd)).length === 2);
   const third = ask(etcd, 'lock.Lock', 'Lock', { name, lease: c });
   await until(async () => (await keys(etcd)).length === 3);
-  // The lease that has the lock already gets it again.
+  // A repeated request with the holder's lease succeeds.
   assert.deepEqual((await ask(etcd, 'lock.Lock', 'Lock', { name, lease: a }).next())['key'], first['key']);
   assert.deepEqual([second.replies, third.replies], [[], []]);
   await ask(etcd, 'lock.Lock', 'Unlock', { key: first['key'] }).next();
@@ -51,7 +51,7 @@ test('a lock has one holder at a time, in order of asking', async (t) => {
   await third.next();
 });
 
-test('whoever stops waiting gives its place up', async (t) => {
+test('a canceled waiter leaves the queue', async (t) => {
   const etcd = await startTestEtcd(t);
   await ask(etcd, 'lock.Lock', 'Lock', { name, lease: await lease(etcd) }).next();
   const waiting = ask(etcd, 'lock.Lock', 'Lock', { name, lease: await lease(etcd) });
@@ -61,7 +61,7 @@ test('whoever stops waiting gives its place up', async (t) => {
   assert.equal(etcd.member.watchesOpen, 0);
 });
 
-test('a lock without a lease gets one, and one of a lease that is gone is refused', async (t) => {
+test('a lock request without a lease gets a new one, and a missing lease is rejected', async (t) => {
   const etcd = await startTestEtcd(t);
   const { key } = await ask(etcd, 'lock.Lock', 'Lock', { name }).next();
   assert.match(String(key), /^jobs\/[1-9a-f][0-9a-f]*$/);
@@ -69,7 +69,7 @@ test('a lock without a lease gets one, and one of a lease that is gone is refuse
   assert.deepEqual([outcome.code, outcome.message], [5, 'etcdserver: requested lease not found']);
 });
 
-test('an election: campaign, leader, proclaim, observe, resign', async (t) => {
+test('an election supports campaign, leader, proclaim, observe and resign', async (t) => {
   const etcd = await startTestEtcd(t);
   const noOne = await ask(etcd, 'election.Election', 'Leader', { name }).ended;
   assert.deepEqual([noOne.code, noOne.message], [2, 'election: no leader']);
@@ -93,7 +93,7 @@ test('an election: campaign, leader, proclaim, observe, resign', async (t) => {
   const late = await ask(etcd, 'election.Election', 'Proclaim', { leader, value: Buffer.from('x') }).ended;
   assert.deepEqual([late.code, late.message], [2, 'election: not leader']);
   assert.equal((await ask(etcd, 'election.Election', 'Resign', {}).ended).message, '"leader" field must be provided');
-  // A second campaign of the same lease is the first one, with another value.
+  // A repeated campaign with the same lease only updates the value.
   await campaign('b2', b).next();
   assert.equal(await seen(), 'b2');
   observed.http2.close();

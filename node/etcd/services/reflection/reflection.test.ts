@@ -6,7 +6,7 @@ import type { Message } from '../../testing/grpc-client.ts';
 import { startTestEtcd } from '../../testing/start-test-etcd.ts';
 
 for (const version of ['v1', 'v1alpha']) {
-  test(`services and their types can be asked for (${version})`, async (t) => {
+  test(`reflection ${version} describes the services and their types`, async (t) => {
     const { client } = await startTestEtcd(t);
     const name = `grpc.reflection.${version}`;
     const stream = client.open(`/${name}.ServerReflection/ServerReflectionInfo`, [
@@ -47,7 +47,7 @@ for (const version of ['v1', 'v1alpha']) {
   });
 }
 
-/** Puts the files of an answer together as a client does; throws when one refers to something that is not there. */
+/** Assembles the files of a response as a client does. Throws on an unresolved reference. */
 function rootOf(answer: Message): protobuf.Root {
   const file = (answer['file_descriptor_response'].file_descriptor_proto as Buffer[]).map((bytes) =>
     descriptor.FileDescriptorProto.decode(bytes),

@@ -15,7 +15,7 @@ const item = {
 const events: readonly WatchedEvent[] = Array.from({ length: 100 }, () => ({ kind: 'Delete', item, previous: null }));
 const ignore = (): void => undefined;
 
-test('a revision has a limit, and what has come of it counts until it is given away', () => {
+test('joined events are limited in size, and count toward the budget until they are taken', () => {
   const answers = new ResponseBudget(() => 0, 1 << 20);
   const joined = new JoinedEvents(7, answers, 2500, ignore);
   joined.add(events);
@@ -26,7 +26,7 @@ test('a revision has a limit, and what has come of it counts until it is given a
   assert.equal(answers.bytes, 0);
 });
 
-test('nothing is joined while the member holds too much', () => {
+test('events are not joined while the response budget is exhausted', () => {
   const answers = new ResponseBudget(() => 0, 1000);
   answers.hold(1000, ignore, { isWhole: true });
   assert.throws(() => new JoinedEvents(7, answers, 2500, ignore).add(events), { code: 'overloaded' });

@@ -15,7 +15,7 @@ const create = {
   watchId: 0,
 };
 
-test('a stream that has failed leaves no watch open of those that it was still asked for', async () => {
+test('a failed stream leaves no watches open for its queued create requests', async () => {
   const failure = Promise.withResolvers<never>();
   const later = Promise.withResolvers<void>();
   const open = new Set<object>();

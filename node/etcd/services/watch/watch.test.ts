@@ -18,7 +18,7 @@ async function create(stream: GrpcStream, request: Message): Promise<Message> {
   return stream.next();
 }
 
-/** The events of an answer as texts, such as `put a=1@2` and `delete a@3`. */
+/** Formats the events of a response, such as `put a=1@2` and `delete a@3`. */
 const told = (reply: Message): string[] =>
   reply['events'].map(({ type, kv }: Message) =>
     type === 0 ? `put ${kv.key}=${kv.value}@${kv.mod_revision}` : `delete ${kv.key}@${kv.mod_revision}`,
@@ -26,7 +26,7 @@ const told = (reply: Message): string[] =>
 
 const prefix = (key: string, end: string): Message => ({ key: bytes(key), range_end: bytes(end) });
 
-test('a watch tells of its creation, then of what happens', async (t) => {
+test('a watch confirms its creation, then sends events', async (t) => {
   const etcd = await startTestEtcd(t);
   await put(etcd, 'a', '0');
   const stream = open(etcd);
@@ -46,7 +46,7 @@ test('a watch tells of its creation, then of what happens', async (t) => {
   assert.deepEqual([kv.create_revision, kv.version, kv.value.length, prev_kv], [0n, 0n, 0, null]);
 });
 
-test('all events of a revision come together, in order, from the past on', async (t) => {
+test('the events of each revision arrive together and in order, starting from a past revision', async (t) => {
   const etcd = await startTestEtcd(t);
   await put(etcd, 'a', '1');
   const puts = ['c', 'b'].map((key) => ({ request_put: { key: bytes(key), value: bytes('x') } }));
@@ -58,7 +58,7 @@ test('all events of a revision come together, in order, from the past on', async
   assert.deepEqual(replies.map(told), [['put a=1@2'], ['put c=x@3', 'put b=x@3', 'delete a@3'], ['put a=2@4']]);
 });
 
-test('an empty key watches all keys from the first on', async (t) => {
+test('an empty key starts the watched range at the first key', async (t) => {
   const etcd = await startTestEtcd(t);
   const stream = open(etcd);
   await create(stream, { range_end: bytes('\0') });
@@ -66,7 +66,7 @@ test('an empty key watches all keys from the first on', async (t) => {
   assert.deepEqual(told(await stream.next()), ['put anything=v@2']);
 });
 
-test('filters, and what was there before', async (t) => {
+test('a watch supports filters and prev_kv', async (t) => {
   const etcd = await startTestEtcd(t);
   const [noPut, noDelete] = [0, 1];
   const stream = open(etcd);
@@ -91,7 +91,7 @@ test('filters, and what was there before', async (t) => {
   );
 });
 
-test('ids: the server counts from 0 past those that are taken; one that is taken is refused', async (t) => {
+test('generated watch IDs start at 0 and skip those in use, and a duplicate ID is rejected', async (t) => {
   const etcd = await startTestEtcd(t);
   const stream = open(etcd);
   const ids: bigint[] = [];
@@ -104,7 +104,7 @@ test('ids: the server counts from 0 past those that are taken; one that is taken
   );
 });
 
-test('a range with nothing in it is refused, and the stream goes on', async (t) => {
+test('an empty range is rejected without ending the stream', async (t) => {
   const etcd = await startTestEtcd(t);
   const stream = open(etcd);
   const refused = await create(stream, prefix('b', 'a'));
@@ -115,7 +115,7 @@ test('a range with nothing in it is refused, and the stream goes on', async (t) 
   assert.equal((await create(stream, { key: bytes('a') }))['canceled'], false);
 });
 
-test('a start before what is left of history', async (t) => {
+test('a watch that starts before the compacted revision is canceled', async (t) => {
   const etcd = await startTestEtcd(t);
   for (const value of ['1', '2', '3']) await put(etcd, 'a', value);
   await compact(etcd, 3);
@@ -128,13 +128,13 @@ test('a start before what is left of history', async (t) => {
   );
   assert.equal(canceled['header'].revision, 0n);
   const negative = await create(stream, { key: bytes('a'), start_revision: -1 });
-  // As in etcd the answer names no revision to go on from, because there is none.
+  // As in etcd, this response has no compact revision.
   assert.deepEqual([negative['created'], negative['canceled'], negative['compact_revision']], [true, true, 0n]);
   await create(stream, { key: bytes('a'), start_revision: 3 });
   assert.deepEqual(told(await stream.next()), ['put a=2@3']);
 });
 
-test('the id of a watch that a compaction has ended stays taken until it is cancelled', async (t) => {
+test('the ID of a compacted watch stays in use until it is canceled', async (t) => {
   const etcd = await startTestEtcd(t);
   for (const value of ['1', '2']) await put(etcd, 'a', value);
   await compact(etcd, 3);
@@ -148,7 +148,7 @@ test('the id of a watch that a compaction has ended stays taken until it is canc
   assert.equal((await create(stream, { key: bytes('a'), watch_id: 7 }))['watch_id'], 7n);
 });
 
-test('a start in the future is silent until then', async (t) => {
+test('a watch at a future revision sends nothing until that revision', async (t) => {
   const etcd = await startTestEtcd(t);
   const stream = open(etcd);
   await create(stream, { key: bytes('a'), start_revision: 4 });
@@ -156,7 +156,7 @@ test('a start in the future is silent until then', async (t) => {
   assert.deepEqual(told(await stream.next()), ['put a=3@4']);
 });
 
-test('a watch that is cancelled says so and is silent; one that is not there is not spoken of', async (t) => {
+test('canceling a watch is confirmed and stops its events, and an unknown ID is ignored', async (t) => {
   const etcd = await startTestEtcd(t);
   const stream = open(etcd);
   await create(stream, { key: bytes('a'), watch_id: 1 });
@@ -171,7 +171,7 @@ test('a watch that is cancelled says so and is silent; one that is not there is 
   assert.equal(etcd.member.watchesOpen, 1);
 });
 
-test('progress that is asked for comes once, after everything before it, for all watches', async (t) => {
+test('a progress request gets one response for all watches, after all earlier events', async (t) => {
   const etcd = await startTestEtcd(t);
   for (let n = 0; n < 20; n += 1) await put(etcd, 'a', String(n));
   const stream = open(etcd);
@@ -193,7 +193,7 @@ test('progress that is asked for comes once, after everything before it, for all
   );
 });
 
-test('no progress is told without a watch, nor while one waits for the future', async (t) => {
+test('a progress request gets no response without watches, or while one waits for a future revision', async (t) => {
   const etcd = await startTestEtcd(t);
   const stream = open(etcd);
   stream.send({ progress_request: {} });
@@ -207,7 +207,7 @@ test('no progress is told without a watch, nor while one waits for the future', 
   assert.deepEqual([progress['watch_id'], progress['header'].revision], [-1n, 3n]);
 });
 
-test('a quiet watch that wants to know how far it is hears of it', async (t) => {
+test('an idle watch gets the progress notifications that it requested', async (t) => {
   const etcd = await startTestEtcd(t, { watchProgressIntervalMs: 20 });
   const stream = open(etcd);
   await create(stream, { key: bytes('a'), watch_id: 4 });
@@ -220,8 +220,8 @@ test('a quiet watch that wants to know how far it is hears of it', async (t) => 
   }
 });
 
-/** clientv3 goes on after the revision that it was told last, whatever it has asked for. */
-test('a watch of the future hears nothing before its beginning, however often it wants to know how far it is', async (t) => {
+/** clientv3 resumes after the last revision that it received, regardless of the requested start revision. */
+test('a watch at a future revision gets no progress notifications before that revision', async (t) => {
   const etcd = await startTestEtcd(t, { watchProgressIntervalMs: 1 });
   const stream = open(etcd);
   await create(stream, { key: bytes('a'), start_revision: 9, watch_id: 3, progress_notify: true });
@@ -229,13 +229,13 @@ test('a watch of the future hears nothing before its beginning, however often it
   await create(quiet, { key: bytes('b'), watch_id: 4, progress_notify: true });
   for (let revision = 2; revision <= 9; revision += 1) {
     await put(etcd, 'a', String(revision));
-    // One that waits for nothing is told that progress was due.
+    // A notification on an ordinary watch shows that the progress interval has passed.
     while ((await quiet.next()).header.revision < BigInt(revision));
   }
   assert.deepEqual(told(await stream.next()), ['put a=9@9']);
 });
 
-test('events above the size of a request are cut into parts for who asked', async (t) => {
+test('events over the request size limit are fragmented on request', async (t) => {
   const etcd = await startTestEtcd(t, { maxRequestBytes: 1000 });
   const success = ['a', 'b', 'c'].map((key) => ({ request_put: { key: bytes(key), value: Buffer.alloc(300) } }));
   const stream = open(etcd);
@@ -257,7 +257,7 @@ test('events above the size of a request are cut into parts for who asked', asyn
   );
 });
 
-/** Ten keys, which are gone with revision 12. */
+/** Creates ten keys and deletes them at revision 12. */
 async function deleteTen(t: TestContext): Promise<TestEtcd> {
   const etcd = await startTestEtcd(t, {}, { store: { watchBatch: { events: 3, bytes: 1e6 } } });
   for (let n = 0; n < 10; n += 1) await put(etcd, `a${n}`);
@@ -267,7 +267,7 @@ async function deleteTen(t: TestContext): Promise<TestEtcd> {
 
 const TEN_DELETES = Array.from({ length: 10 }, (_, n) => `delete a${n}@12`);
 
-test('a revision that comes in several batches is one answer, and nothing waits for a client after it', async (t) => {
+test('a revision that spans several batches is one response, and its memory is released afterward', async (t) => {
   const etcd = await deleteTen(t);
   const stream = open(etcd);
   await create(stream, { ...prefix('a', 'b'), start_revision: 12, prev_kv: true });
@@ -279,7 +279,7 @@ test('a revision that comes in several batches is one answer, and nothing waits 
   assert.equal(etcd.member.responseBudget.bytes, 0);
 });
 
-test('fragments of a revision come one right after the other, whatever else the stream has to tell', async (t) => {
+test('the fragments of a revision are never interleaved with other responses', async (t) => {
   const etcd = await deleteTen(t);
   const stream = open(etcd);
   for (const watch_id of [1, 2, 3]) {
@@ -302,7 +302,7 @@ test('fragments of a revision come one right after the other, whatever else the 
   assert.deepEqual(events.get(4n), ['put a1=v@3', 'delete a1@12']);
 });
 
-test('a watch that is cancelled between fragments leaves the stream to the others', async (t) => {
+test('canceling a watch between fragments does not block other watches', async (t) => {
   const etcd = await deleteTen(t);
   const rest = Promise.withResolvers<void>();
   const { watch } = etcd.member;
@@ -330,7 +330,7 @@ test('a watch that is cancelled between fragments leaves the stream to the other
   rest.resolve();
 });
 
-test('who lost the connection in the middle of a revision gets all of it', async (t) => {
+test('a client that disconnects in the middle of a revision gets all of it on resume', async (t) => {
   const etcd = await deleteTen(t);
   for (const fragment of [false, true]) {
     const broken = open(etcd);
@@ -349,7 +349,7 @@ test('who lost the connection in the middle of a revision gets all of it', async
   }
 });
 
-test('a caller that has sent its last is told on; its watches end when it has gone', async (t) => {
+test('a half-closed stream still gets events, and its watches end on disconnect', async (t) => {
   const etcd = await startTestEtcd(t);
   const stream = open(etcd);
   await create(stream, { key: bytes('a') });
@@ -365,7 +365,7 @@ test('a caller that has sent its last is told on; its watches end when it has go
   assert.equal((await idle.ended).code, 0);
 });
 
-test('a caller that does not read holds back its watch, and misses nothing', async (t) => {
+test('a client that does not read pauses its watch and misses nothing', async (t) => {
   const etcd = await startTestEtcd(t);
   const stream = open(etcd);
   await create(stream, { key: bytes('a') });
@@ -380,7 +380,7 @@ test('a caller that does not read holds back its watch, and misses nothing', asy
   }
 });
 
-test('without a leader, who wants one is refused at once, and cut off in the end', async (t) => {
+test('without a leader, hasleader rejects new calls immediately and eventually ends open streams', async (t) => {
   const etcd = await startTestEtcd(t, { electionTimeoutMs: 20 });
   const wanting = (): GrpcStream => etcd.client.open('/etcdserverpb.Watch/Watch', types, { hasleader: 'true' });
   const running = wanting();
