@@ -1,6 +1,6 @@
 /**
- * Backups of a simulated cluster: an operator that is killed after any of its writes is followed by another, which knows
- * only what is stored. Each time of the schedule gets one backup, whoever dies.
+ * Backups of a simulated cluster. The operator is killed after each write in turn, and its successor knows only the
+ * stored state. Each scheduled time must get exactly one backup.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -22,11 +22,11 @@ class World {
   readonly store = new ObjectStore(() => new Date(START_MS + this.nowMs).toISOString());
   readonly cluster = new StoredCluster(this.store);
   readonly events: string[] = [];
-  /** What the next Jobs end with: a complaint; null for a report. */
+  /** The error message of subsequent Jobs; null makes them succeed with a report. */
   complaint: string | null = null;
-  /** Whether Kubernetes makes the pods of Jobs. */
+  /** Whether Kubernetes creates pods for Jobs. */
   makesPods = true;
-  /** Kinds whose objects the API server refuses. */
+  /** Kinds that the API server rejects. */
   readonly refusedKinds = new Set<string>();
   #gate: Gate;
   #controller!: BackupController;
@@ -43,7 +43,7 @@ class World {
     this.#gate = this.#start(fault);
   }
 
-  /** Lets passes be made, and Jobs end, until nothing changes any more. */
+  /** Runs reconciliations and Jobs until nothing changes. */
   async settle(): Promise<void> {
     for (let still = 0; still < 2; ) {
       const before = JSON.stringify([...this.store.objects.values()]);
@@ -96,7 +96,7 @@ class World {
     return gate;
   }
 
-  /** Jobs make a pod, which ends at once. */
+  /** Each Job creates a pod that finishes immediately. */
   #runJobs(): void {
     for (const job of this.store.list('Job')) {
       const { name } = job.metadata;
@@ -120,7 +120,7 @@ class World {
   }
 }
 
-test('whoever is killed after any write, each time of the schedule gets one backup, and old objects go', async () => {
+test('after a crash at any write, each scheduled time gets one backup and old objects are deleted', async () => {
   for (let atWrite = 1; atWrite <= 12; atWrite++) {
     const world = new World({ kind: 'Kill', atWrite });
     await world.settle();
@@ -130,7 +130,7 @@ test('whoever is killed after any write, each time of the schedule gets one back
       `write ${atWrite}`,
     );
     assert.equal(world.cluster.status().backup?.lastProved?.revision, 5);
-    // The operator is away for five hours.
+    // The operator is down for five hours.
     world.nowMs += 5 * 60 * MINUTE_MS;
     await world.settle();
     world.nowMs += 60 * MINUTE_MS;
@@ -144,7 +144,7 @@ test('whoever is killed after any write, each time of the schedule gets one back
   }
 });
 
-test('why a backup failed reaches its object, an event and the RaftCluster, and goes when a later one succeeds', async () => {
+test('a backup failure is reported on the RaftBackup, in an event and on the RaftCluster until a later backup succeeds', async () => {
   const world = new World();
   world.complaint = 'the bucket does not exist';
   await world.settle();
@@ -157,7 +157,7 @@ test('why a backup failed reaches its object, an event and the RaftCluster, and 
   assert.equal(world.cluster.status().backup?.failure, undefined);
 });
 
-test('what Kubernetes warns of when a Job gets no pod reaches its RaftBackup and the RaftCluster', async () => {
+test('the warning for a Job that cannot create its pod is reported on the RaftBackup and the RaftCluster', async () => {
   const world = new World();
   world.makesPods = false;
   await world.settle();
@@ -175,7 +175,7 @@ test('what Kubernetes warns of when a Job gets no pod reaches its RaftBackup and
   assert.equal(world.cluster.status().backup?.failure?.message, message);
 });
 
-test('a backup that a user asks for becomes the property of the cluster, and is theirs to delete', async () => {
+test('an on-demand backup is owned by the cluster, and its deletion is left to the user', async () => {
   const world = new World();
   const { apiVersion, kind } = raftBackupKind;
   const metadata = { namespace: NAMESPACE, name: 'before-upgrade' };
@@ -189,7 +189,7 @@ test('a backup that a user asks for becomes the property of the cluster, and is 
   assert.equal(mine?.metadata?.ownerReferences?.[0]?.name, NAME);
 });
 
-test('a backup that was refused at first, and has lost its Job since, begins anew', async () => {
+test('a backup that was rejected at first and then lost its Job starts again', async () => {
   const world = new World();
   world.makesPods = false;
   world.refusedKinds.add('Job');
@@ -206,7 +206,7 @@ test('a backup that was refused at first, and has lost its Job since, begins ane
   assert.equal(world.backups()[0]?.status?.conditions?.[0]?.reason, 'Proved');
 });
 
-test('a Job of somebody else that has the name of a RaftBackup fails that one alone, with what to do', async () => {
+test('an unrelated Job with the name of a RaftBackup fails only that backup, with an actionable message', async () => {
   const world = new World();
   const { apiVersion, kind } = raftBackupKind;
   world.store.create({

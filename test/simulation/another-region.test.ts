@@ -1,4 +1,4 @@
-/** Tests docs/guides/remote-learners.md: learners far away take over, when all voters are lost, and as planned. */
+/** Tests docs/guides/remote-learners.md: failover and planned switchover to remote learners. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { putOf } from './actors/writer.ts';
@@ -7,7 +7,7 @@ import { type Scenario, scenario } from './scenario.ts';
 
 const TIMEOUT_MS = 5_000;
 
-test('when all voters are lost, a learner goes on alone with all that was acknowledged', () =>
+test('when all voters are lost, a learner recovers alone with all acknowledged writes', () =>
   scenario({ founders: 3, machines: 4 }, async (scene) => {
     const { machines } = scene.cluster;
     const learner = machines[3]!;
@@ -28,7 +28,7 @@ test('when all voters are lost, a learner goes on alone with all that was acknow
     assert.ok((await put(scene, learner, 'after')) > last + 10 ** 12, 'no revision is given twice');
   }));
 
-test('as planned, one change makes three learners the voters, and the next revision follows the last', () =>
+test('a planned switchover makes three learners the voters in one change, with no revision gap', () =>
   scenario({ founders: 3, machines: 6 }, async (scene) => {
     const there = scene.cluster.machines.slice(3);
     for (const machine of there) await addLearner(scene, machine);
@@ -43,7 +43,7 @@ test('as planned, one change makes three learners the voters, and the next revis
     assert.deepEqual(votersOf(there[0]!), voters);
   }));
 
-/** Starts an empty member, and brings it in without a vote. */
+/** Starts an empty member and adds it as a learner. */
 async function addLearner(scene: Scenario, machine: Machine): Promise<void> {
   machine.start();
   await scene.until('it runs', () => machine.member !== null && machine.incarnation !== null);

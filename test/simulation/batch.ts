@@ -4,7 +4,7 @@ import { availableParallelism } from 'node:os';
 import { join } from 'node:path';
 import type { Outcome } from './serve-seeds.ts';
 
-/** The program that simulates each subject, below the root of the tree. */
+/** The worker script for each subject, relative to the repository root. */
 const workers = {
   Members: 'test/simulation/worker.ts',
   Operator: 'test/operator/simulation/worker.ts',
@@ -13,8 +13,8 @@ const workers = {
 export type Subject = keyof typeof workers;
 
 /**
- * Nearly all that a run makes is garbage by its end. With room for it, and without threads that collect on the processors of the
- * other workers, a seed takes a quarter less processor time.
+ * Nearly everything that a run allocates is garbage by its end. A large young generation and no GC threads competing
+ * with other workers save a quarter of the CPU time per seed.
  */
 const WORKER_FLAGS = ['--min-semi-space-size=64', '--max-semi-space-size=128', '--single-threaded-gc'];
 
@@ -24,14 +24,14 @@ export type BatchOptions = {
   /** Root of the tree whose code is simulated. */
   readonly root: string;
   readonly processes?: number;
-  /** Once this is aborted, no more seeds are begun. */
+  /** When aborted, no more seeds are started. */
   readonly signal?: AbortSignal;
   readonly onOutcome?: (outcome: Outcome) => void;
-  /** After an outcome of which this is true, no more seeds are begun. */
+  /** When this returns true for an outcome, no more seeds are started. */
   readonly stopAt?: (outcome: Outcome) => boolean;
 };
 
-/** The outcomes, in the order in which they come; fewer than seeds when the batch was stopped. */
+/** Returns the outcomes in completion order. A stopped batch has fewer outcomes than seeds. */
 export async function runBatch(options: BatchOptions): Promise<Outcome[]> {
   const { subject = 'Members', seeds, root, signal, onOutcome = () => {}, stopAt = () => false } = options;
   const outcomes: Outcome[] = [];
@@ -71,7 +71,8 @@ function startWorker(root: string, subject: Subject): ChildProcess {
   return fork(join(root, workers[subject]), {
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
     execArgv: [...process.execArgv, ...WORKER_FLAGS],
-    // A copy of the tree shares `node_modules` with it, and so what was compiled: the cache goes by the path from its folder.
+    // Copies of the tree share `node_modules`, and therefore the compile cache, whose keys are paths relative to the
+    // cache directory.
     env: {
       ...process.env,
       NODE_COMPILE_CACHE: join(root, 'node_modules/.cache/compiled'),
@@ -80,7 +81,7 @@ function startWorker(root: string, subject: Subject): ChildProcess {
   });
 }
 
-/** The outcome of a seed; null when the process has ended without an answer. */
+/** The outcome of a seed; null if the process exited without responding. */
 function answer(worker: ChildProcess, seed: string): Promise<Outcome | null> {
   return new Promise((resolve) => {
     const done = (outcome: Outcome | null): void => {

@@ -7,7 +7,7 @@ import { World } from './world.ts';
 
 const MAX_WAIT_MS = 60_000;
 
-test('forming ends, though a founder loses its disk just after it has accepted the record', () =>
+test('bootstrap completes when an initial member loses its disk just after accepting the record', () =>
   synchronously(() => {
     const world = new World('lost answer');
     const cluster = new Cluster(world, quietPlan({ founders: 3, machines: 3 }));

@@ -1,4 +1,4 @@
-/** All machines of one simulated run, the network between them, and those who watch them. */
+/** The machines, network and observers of one simulated run. */
 import type { Replica } from '../../node/server/replica.ts';
 import type { Membership } from '../../node/store/types.ts';
 import { call, sleep } from './actors/calls.ts';
@@ -10,9 +10,9 @@ import type { Plan } from './plan.ts';
 import type { Random } from './random.ts';
 import type { World } from './world.ts';
 
-/** The origin of a cluster that does not begin empty. */
+/** The origin of a cluster that does not start empty. */
 export type Origin = {
-  /** Begins the names of its machines and clients, so that they are not those of others in the same world. */
+  /** A prefix that makes machine and client names unique within the world. */
   readonly prefix: string;
   readonly steps: readonly Step[];
 };
@@ -27,9 +27,9 @@ export class Cluster {
   readonly network: SimulatedNetwork;
   readonly observers: Observers;
   readonly machines: readonly Machine[];
-  /** The cluster's id, which changes when a lost quorum ends one cluster and begins another. */
+  /** The cluster ID. It changes on quorum recovery. */
   clusterId: string;
-  /** Whether nobody looks after the cluster any more. */
+  /** Whether the cluster has been abandoned. */
   isOver = false;
 
   constructor(world: World, plan: Plan, { prefix, steps }: Origin = EMPTY) {
@@ -53,7 +53,7 @@ export class Cluster {
     while (founders.some(({ member }) => member === null)) await sleep(this.world, 5);
   }
 
-  /** Ends the cluster: nobody uses it or looks after it any more. */
+  /** Abandons the cluster: clients and supervision stop. */
   end(): void {
     this.isOver = true;
     for (const machine of this.machines) {
@@ -63,9 +63,9 @@ export class Cluster {
   }
 
   /**
-   * Founds the cluster on the first machines. A call is made again until each has accepted, as the contract allows.
+   * Bootstraps the cluster on the first machines. Retries until each has accepted, as the contract allows.
    *
-   * @param snapshotPath the path of a backup on the disk of each
+   * @param snapshotPath the path of a backup on each machine's disk
    */
   async form(snapshotPath: string | null = null): Promise<void> {
     const founders = this.machines.slice(0, this.plan.initialMemberCount);
@@ -83,7 +83,8 @@ export class Cluster {
     const accept = async (machine: Machine): Promise<void> => {
       for (;;) {
         const answer = await call(this.world, machine, 5_000, (member) => member.bootstrap(record));
-        // A founder whose answer was lost has accepted, too. If its disk is lost by now, it would refuse for ever.
+        // A member whose response was lost has still accepted. If it has since lost its disk, it would reject every
+        // retry.
         if (answer.kind === 'Answered' || machine.lastMemberId !== null) return;
         await sleep(this.world, 20);
       }
@@ -95,13 +96,13 @@ export class Cluster {
     return this.machines.filter(({ member }) => member !== null);
   }
 
-  /** A running machine, or any when none runs. */
+  /** A random running machine, or any machine if none is running. */
   someMachine(random: Random): Machine {
     const running = this.running();
     return random.pick(running.length > 0 ? running : this.machines);
   }
 
-  /** The machine that is this member of the present cluster, if it runs as it. */
+  /** The running replica with this member ID in the current cluster, if any. */
   replicaOf(memberId: number): Replica | null {
     const isIt = (replica: Replica | null | undefined): boolean =>
       replica?.id === memberId && replica.clusterId === this.clusterId;
@@ -119,7 +120,7 @@ export class Cluster {
     return newest;
   }
 
-  /** Runs until `isDone`, a failure, or the given moment. False when `isDone` was never true. */
+  /** Runs until `isDone` returns true, a failure occurs, or `untilMs`. Returns whether `isDone` returned true. */
   run(untilMs: number, isDone: () => boolean): boolean {
     const { scheduler } = this.world;
     while (!isDone()) {

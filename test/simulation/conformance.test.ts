@@ -1,4 +1,4 @@
-/** Tests that the simulated disk and the model engine do what the real ones do: the same suites drive both. */
+/** Runs the conformance suites of the real disk and engine against the simulated disk and the model engine. */
 import { diskConformance } from '../../node/storage/testing/disk-conformance.ts';
 import { engineConformance } from '../../node/storage/testing/engine-conformance.ts';
 import { SimulatedDisk } from './machine/disk.ts';
@@ -9,7 +9,7 @@ import { Scheduler } from './scheduler.ts';
 
 type Machine = { readonly disk: SimulatedDisk; life: Life; dispose(): Promise<void> };
 
-/** A machine whose simulated time passes by itself, for suites that know nothing of it. */
+/** A machine whose simulated time advances automatically, for suites that are unaware of the simulation. */
 function machine(): Machine {
   const scheduler = new Scheduler();
   const settings = { latencyMs: 0.1, syncLatencyMs: 1, slowChance: 0.1, capacityBytes: 1 << 30 };

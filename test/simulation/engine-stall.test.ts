@@ -1,6 +1,5 @@
 /**
- * Tests members whose engine takes no writes for a while, though their disk does: what was applied to memory has
- * nowhere to go.
+ * Tests members whose engine stalls writes while the disk keeps working, so that applied changes accumulate in memory.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -13,12 +12,12 @@ const STALL_MS = 6_000;
 const TIMEOUT_MS = 200;
 const VALUE = Buffer.alloc(20_000, 'x');
 const ENOUGH = 100;
-/** The limit on what waits to be applied is 100 kB, and what a leader sends unasked 20 kB; a few entries are on their way. */
+/** The 100 kB limit on unapplied entries, plus the leader's 20 kB send window and a few entries in flight. */
 const MOST_UNAPPLIED_BYTES = 180_000;
 
 type Outcomes = { readonly acknowledged: string[]; readonly refused: Set<string> };
 
-/** Puts one key after the other, with far more data than may wait. */
+/** Puts keys sequentially, with far more data than the limit on unapplied entries. */
 async function writeMuch(scene: Scenario, machine: Machine, name = 'k'): Promise<Outcomes> {
   const acknowledged: string[] = [];
   const refused = new Set<string>();
@@ -49,7 +48,7 @@ function unappliedBytes({ member }: Machine): number {
   return member!.replica!.unappliedEntries().reduce((bytes, { data }) => bytes + data.length, 0);
 }
 
-/** Lets the engine go on, and checks that all members then have the same, with everything acknowledged. */
+/** Ends the stall and checks that all members converge with all acknowledged writes. */
 async function assertNothingLost(scene: Scenario, { acknowledged }: Outcomes): Promise<void> {
   await scene.until('everyone has applied everything', () => {
     const { lastIndex } = scene.leader()?.member?.replica?.raftStatus() ?? { lastIndex: -1 };
@@ -67,7 +66,7 @@ async function assertNothingLost(scene: Scenario, { acknowledged }: Outcomes): P
   }
 }
 
-test('a follower whose engine stalls takes no more than may wait, holds nobody up, and catches up', () =>
+test('a follower with a stalled engine limits its unapplied entries, blocks no writes, and catches up', () =>
   scenario(SIZE, async (scene) => {
     const leader = scene.leader()!;
     const { term } = leader.member!.replica!.leader;
@@ -83,7 +82,7 @@ test('a follower whose engine stalls takes no more than may wait, holds nobody u
     await assertNothingLost(scene, outcomes);
   }));
 
-test('while its engine stalls a member says so: it is not ready, and reads there are told why', () =>
+test('a member with a stalled engine is not ready, and its read errors give the reason', () =>
   scenario(SIZE, async (scene) => {
     const leader = scene.leader()!;
     const stalled = scene.cluster.machines.find((machine) => machine !== leader)!;
@@ -98,7 +97,7 @@ test('while its engine stalls a member says so: it is not ready, and reads there
     await scene.until('it is ready again', () => stalled.member!.readiness().ready);
   }));
 
-test('a leader whose engine stalls refuses what it cannot apply, makes way, and catches up as a follower', () =>
+test('a leader with a stalled engine rejects excess writes, steps down, and catches up as a follower', () =>
   scenario(SIZE, async (scene) => {
     const stalled = scene.leader()!;
     const other = scene.cluster.machines.find((machine) => machine !== stalled)!;
@@ -113,7 +112,7 @@ test('a leader whose engine stalls refuses what it cannot apply, makes way, and 
     await assertNothingLost(scene, { acknowledged: [...first.acknowledged, ...then.acknowledged], refused: new Set() });
   }));
 
-test('a member that is alone goes on leading while its engine stalls: it refuses what would pile up', () =>
+test('a single member with a stalled engine remains leader and rejects excess writes', () =>
   scenario({ ...SIZE, founders: 1, machines: 1 }, async (scene) => {
     const alone = scene.leader()!;
     const { term } = alone.member!.replica!.leader;

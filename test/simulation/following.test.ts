@@ -1,4 +1,4 @@
-/** Tests that a cluster that follows another store loses and repeats nothing, whichever of its members die at whichever step. */
+/** Tests that a cluster that follows another store neither loses nor repeats revisions when members crash. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { rangeOf } from '../../node/store/reads/range-of.ts';
@@ -17,7 +17,7 @@ const SEEDS = 12;
 const MAX_WAIT_MS = 120_000;
 const READ = { timeoutMs: 3_000, consistency: 'linearizable' } as const;
 
-test('a history that is followed arrives whole, through crashes at any step', async () => {
+test('a followed history is replicated completely despite crashes at any step', async () => {
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     await synchronously(() => {
       const world = new World(`following ${seed}`);
@@ -66,7 +66,7 @@ test('a history that is followed arrives whole, through crashes at any step', as
   }
 });
 
-/** All faults that members survive with what they have. */
+/** Enables all faults that do not destroy a member's data. */
 function planOf(world: World): Plan {
   const plan = drawPlan(world.random.fork('plan'));
   const faults = {

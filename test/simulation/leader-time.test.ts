@@ -1,4 +1,4 @@
-/** Tests the time that entries carry, by which idempotency keys are dropped: it runs only while someone leads. */
+/** Tests the time in log entries, which expires idempotency keys. It advances only while there is a leader. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Command } from '../../node/store/types.ts';
@@ -18,7 +18,7 @@ function put(scene: Scenario, machine: Machine, name: string): Promise<object> {
   return scene.ask(machine, (member) => member.propose(command, { timeoutMs: 2 * OUTAGE_MS }));
 }
 
-test('an outage of the quorum is no time, though a write has waited through it for the next leader', () =>
+test('leader time does not advance during a quorum outage, even if a write waits for the next leader', () =>
   scenario({ founders: 3, machines: 3 }, async (scene) => {
     const { machines } = scene.cluster;
     await put(scene, scene.leader()!, 'before');

@@ -1,11 +1,11 @@
-/** Tests leases over a change of the leader. */
+/** Tests leases across leader changes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { scenario } from './scenario.ts';
 
 const TIMEOUT_MS = 5_000;
 
-test('a lease outlives planned changes of the leader with the time it had left', () =>
+test('a lease keeps its remaining TTL across leadership transfers', () =>
   scenario({ founders: 3, machines: 3 }, async (scene) => {
     const { world } = scene.cluster;
     const granted = await scene.ask(scene.leader()!, (member) =>
@@ -24,11 +24,11 @@ test('a lease outlives planned changes of the leader with the time it had left',
     }
     await scene.until('it ends', () => !hasLease());
     const livedMs = world.nowMs - grantedMs;
-    // The remaining time is written down in whole seconds, so each change may add one.
+    // The remaining TTL is checkpointed in whole seconds, so each transfer may add a second.
     assert.ok(livedMs >= 6_000 && livedMs < 9_100, `it lived ${livedMs} ms`);
   }));
 
-test('leases that are over together end as fast as their entries are applied', () =>
+test('leases that expire together are revoked as fast as their entries are applied', () =>
   scenario({ founders: 1, machines: 1 }, async (scene) => {
     const count = 1000;
     const leader = scene.leader()!;
@@ -50,7 +50,7 @@ test('leases that are over together end as fast as their entries are applied', (
     assert.ok(tookMs < 200, `${tookMs} ms`);
   }));
 
-test('a lease begins anew after each leader that lost its quorum, and ends under one that stays', () =>
+test('a lease restarts its TTL after each leader that loses quorum, and expires under a stable leader', () =>
   scenario({ founders: 2, machines: 2 }, async (scene) => {
     const { world, machines } = scene.cluster;
     const granted = await scene.ask(scene.leader()!, (member) =>
@@ -73,7 +73,7 @@ test('a lease begins anew after each leader that lost its quorum, and ends under
     assert.ok(livedMs >= 3_000 && livedMs < 3_500, `it lived ${livedMs} ms under the last leader`);
   }));
 
-test('leases that end together end in portions, also when another member leads in the middle', () =>
+test('leases that expire together are revoked in batches, even across a leader change', () =>
   scenario({ founders: 3, machines: 3 }, async (scene) => {
     const { world } = scene.cluster;
     const leaseCount = (): number => scene.leader()?.member?.replica?.state.store?.stats().leaseCount ?? -1;

@@ -4,7 +4,7 @@ import type { Machine } from './machine/machine.ts';
 import { ELECTION_TIMEOUT_MS, scenario } from './scenario.ts';
 
 for (const role of ['leader', 'follower'] as const) {
-  test(`a ${role} that is cut off says so within a few election timeouts, and the others never do`, () =>
+  test(`a partitioned ${role} reports the lost leader within a few election timeouts, and the other members never do`, () =>
     scenario({ founders: 3, machines: 3 }, async (scene) => {
       const { machines, world } = scene.cluster;
       const leader = scene.leader()!;

@@ -15,7 +15,7 @@ else if (asked.subject === 'Operator') await singleOfOperator(Number(asked.seed)
 else if (asked.subject === 'Standby') await singleOfStandby(asked.seed, asked.withTrace);
 else await single(asked.seed, asked.withTrace);
 
-/** The arguments; null when they cannot be used, which the user has been told then. */
+/** Parses the arguments. If they are invalid, prints the error and returns null. */
 function read(): SimArguments | null {
   try {
     return readSimArguments(process.argv.slice(2));

@@ -1,4 +1,4 @@
-/** Tests members that leave, step by step, where the order of a few messages decides. */
+/** Tests member removal in cases that depend on message order. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Message } from '../../node/raft/types.ts';
@@ -20,13 +20,13 @@ function othersThan(machine: Machine, { cluster }: Scenario): Machine[] {
   return cluster.machines.filter((other) => other !== machine);
 }
 
-test('a removed voter votes on while those that stay need it, and parks once nobody wants it', () =>
+test('a removed voter keeps voting while the remaining members need it, then parks', () =>
   scenario({ founders: 2, machines: 2 }, async (scene) => {
     const { network } = scene.cluster;
     const stays = scene.leader()!;
     const [leaves] = othersThan(stays, scene) as [Machine];
     const before = stays.member!.replica!.raftStatus().lastIndex;
-    // The member that leaves hears that its removal is committed before the one that stays has that on disk.
+    // The removed member learns that its removal is committed before the remaining member has that on disk.
     network.onSent = (from, _to, frame) => {
       if (from !== stays.address || frame.kind !== 'Raft') return;
       const isNews = frame.messages.some((message) => 'commit' in message && message.commit > before);
@@ -46,13 +46,13 @@ test('a removed voter votes on while those that stay need it, and parks once nob
     assert.equal(phaseOf(stays), 'Member');
   }));
 
-test('one of two voters goes on when the other, which had agreed to leave, never comes back', () =>
+test('one of two voters makes progress when the other accepts its removal and never returns', () =>
   scenario({ founders: 2, machines: 2 }, async (scene) => {
     const stays = scene.leader()!;
     const [leaves] = othersThan(stays, scene) as [Machine];
     scene.cluster.network.onSent = (from, _to, frame) => {
       const hasAgreed = (message: Message): boolean => message.kind === 'AppendResponse' && !message.rejected;
-      // The leaving member's last word is on the way.
+      // The removed member's last message is in flight.
       if (from === leaves.address && frame.kind === 'Raft' && frame.messages.some(hasAgreed)) {
         scene.cluster.network.onSent = () => {};
         scene.cluster.world.scheduler.after(1, () => leaves.kill());
@@ -68,7 +68,7 @@ test('one of two voters goes on when the other, which had agreed to leave, never
     assert.ok('answer' in read, JSON.stringify(read));
   }));
 
-test('a member that has to refuse a removed one is not taken for removed itself', () =>
+test('a member that rejects a removed member is not treated as removed itself', () =>
   scenario({ founders: 3, machines: 3 }, async (scene) => {
     const leader = scene.leader()!;
     const [other, leaves] = othersThan(leader, scene) as [Machine, Machine];
@@ -97,7 +97,7 @@ for (const [what, wanted] of [
     (asked: number, leader: number): number[] => [1, 2, 3].filter((id) => id !== asked && id !== leader),
   ],
 ] as const) {
-  test(`a follower answers the replacement ${what} that it was asked for`, () =>
+  test(`a follower responds to a request for the replacement ${what}`, () =>
     scenario({ founders: 3, machines: 3 }, async (scene) => {
       const leader = scene.leader()!;
       const [asked] = othersThan(leader, scene) as [Machine];
@@ -111,7 +111,7 @@ for (const [what, wanted] of [
     }));
 }
 
-test('a follower answers its own removal', () =>
+test('a follower responds to a request for its own removal', () =>
   scenario({ founders: 3, machines: 3 }, async (scene) => {
     const [asked] = othersThan(scene.leader()!, scene) as [Machine];
     const change = { kind: 'Remove', id: asked.memberId! } as const;
@@ -122,7 +122,7 @@ test('a follower answers its own removal', () =>
     await scene.until('it is parked', () => phaseOf(asked) === 'Removed');
   }));
 
-test('a change of membership that is not durable here yet is waited for by who reads the membership', () =>
+test('a membership read waits until a membership change is locally durable', () =>
   scenario({ founders: 3, machines: 3 }, async (scene) => {
     const leader = scene.leader()!;
     const [other] = othersThan(leader, scene) as [Machine];

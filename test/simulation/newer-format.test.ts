@@ -1,10 +1,10 @@
-/** Tests that a member that meets an entry of a later version stops, and leaves nobody waiting for it. */
+/** Tests that a member stops at an entry in a newer format and leaves no request hanging. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_FORMAT } from '../../node/store/formats.ts';
 import { scenario } from './scenario.ts';
 
-test('a member that parks for a newer format answers those who wait for it, and can be stopped', () =>
+test('a member that parks on a newer format responds to pending requests and can be stopped', () =>
   scenario({ founders: 1, machines: 1 }, async (scene) => {
     const machine = scene.leader()!;
     const { member } = machine;

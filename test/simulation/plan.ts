@@ -1,6 +1,6 @@
 /**
- * Draws the plan of a run from its seed. Each run has its own mixture of faults (swarm testing, Groce 2012): a fault
- * that is always on hides the bugs that need long stretches without it.
+ * Generates a run's plan from its seed. Each run has its own mix of faults (swarm testing, Groce 2012), because an
+ * always-on fault hides bugs that need long periods without it.
  */
 import type { DiskSettings } from './machine/disk.ts';
 import type { LinkSettings } from './machine/links.ts';
@@ -11,18 +11,18 @@ export type FaultRates = {
   readonly crash: number | null;
   /** A crash in the middle of a chosen kind of disk operation. */
   readonly crashPoint: number | null;
-  /** Something happens to the sender or the receiver just when a chosen kind of message was sent. */
+  /** A fault in the sender or receiver immediately after a chosen kind of message is sent. */
   readonly messagePoint: number | null;
   readonly crashAll: number | null;
   readonly pause: number | null;
   readonly partition: number | null;
-  /** The leader is cut off for a while, the others notice at once, and it does not. */
+  /** The leader is temporarily partitioned. The other members notice immediately, but the leader does not. */
   readonly depose: number | null;
   readonly reset: number | null;
   readonly massReset: number | null;
   readonly cleanStop: number | null;
   readonly diskStall: number | null;
-  /** The engine takes no writes for a while, the rest of the disk does. */
+  /** The engine stalls writes temporarily while the rest of the disk keeps working. */
   readonly engineStall: number | null;
   readonly diskFull: number | null;
   readonly syncError: number | null;
@@ -50,16 +50,16 @@ export type Plan = {
   readonly machineCount: number;
   readonly clientCount: number;
   readonly watcherCount: number;
-  /** How long the run has faults; the quiet time after it is extra. */
+  /** The duration of the fault phase, excluding the fault-free phase after it. */
   readonly durationMs: number;
   readonly electionTimeoutMs: number;
   readonly heartbeatIntervalMs: number;
   readonly tickMs: number;
   readonly maxLogBytes: number;
   readonly logTailBytes: number;
-  /** Of how many keys a store keeps the newest version in memory: few, or more than there are. */
+  /** The number of keys whose newest version the store caches: either a few or all. */
   readonly recentVersions: number;
-  /** A delete of more keys than this is carried out in pieces: many are, or none. */
+  /** A delete of more keys than this runs in chunks. Either many deletes exceed it, or none. */
   readonly maxHeldEvents: number;
   readonly maxLogSegmentBytes: number;
   readonly maxLogArchiveBytes: number;
@@ -67,41 +67,39 @@ export type Plan = {
   readonly historyRetentionMs: number;
   readonly clockRateSpread: number;
   readonly thinkMs: number;
-  /** How often clients make each kind of request, relative to the others. */
+  /** The relative frequency of each kind of client request. */
   readonly mixture: Readonly<Record<RequestKind, number>>;
-  /** The longest time until a process that died is started again. */
+  /** The maximum delay before a dead process is restarted. */
   readonly restartMs: number;
   readonly network: LinkSettings;
   readonly disk: DiskSettings;
   readonly faults: FaultRates;
-  /** The ordeal that the user goes through, at most once. */
+  /** The run's disaster scenario, which happens at most once. */
   readonly disaster: Disaster;
   readonly bursts: Bursts;
 };
 
-/** What comes in large numbers; 0 of each in most runs, which stay quick by that. */
+/** Burst sizes. They are 0 in most runs, to keep those runs fast. */
 export type Bursts = {
-  /** The most keys under each of the prefixes that are filled and deleted as a whole. */
+  /** The maximum number of keys under each prefix that is filled and deleted as a whole. */
   readonly keysPerPrefix: number;
-  /** The most leases that are granted together, and end at the same moment. */
+  /** The maximum number of leases that are granted together and expire simultaneously. */
   readonly leases: number;
-  /** How many watches hang on one member. */
+  /** The number of watches on one member. */
   readonly watches: number;
 };
 
 /**
- * - `QuorumLoss`: most voters are lost for good, one of the others is recovered.
- * - `Restore`: a backup is taken under load, and at the end a cluster made of it.
- * - `BareMajority`: at the end the power fails, and only just a majority comes back.
+ * - `QuorumLoss`: most voters are permanently lost, and the cluster is recovered from one survivor.
+ * - `Restore`: a backup is taken under load, and restored to a new cluster at the end.
+ * - `BareMajority`: power fails at the end, and only a bare majority restarts.
  */
 export type Disaster = 'None' | 'QuorumLoss' | 'Restore' | 'BareMajority';
 
 /**
- * - `Lossy`: many single messages are lost and little else happens: what goes wrong between two messages is covered up
- *   by a crash or an election.
- * - `Contested`: slow links, short timeouts and processes that die and come back while they vote: elections with
- *   several candidates, one after the other.
- * - `Deposed`: leaders that are replaced and do not know it yet, while clients ask them.
+ * - `Lossy`: many dropped messages and few other faults, because crashes and elections mask message-level bugs.
+ * - `Contested`: slow links, short timeouts and restarts during voting, which cause repeated contested elections.
+ * - `Deposed`: clients send requests to leaders that do not yet know that they were replaced.
  */
 const EMPHASES = ['None', 'None', 'None', 'Lossy', 'Contested', 'Deposed'] as const;
 
@@ -176,8 +174,8 @@ function drawMixture(random: Random): Omit<Plan, 'disaster'> {
       latencyMs: random.pick([0.02, 0.2]),
       syncLatencyMs: random.pick([0.1, 1, 5]),
       slowChance: random.pick([0, 0.01]),
-      // Only a fault fills this disk: clients in simulated time write faster than a member measures its disk, once in
-      // half a second. The smaller one has no room for snapshots of files, so that rows are sent.
+      // Only a fault may fill this disk, because simulated clients outpace the member's disk check, which runs every
+      // half second. The smaller disk has no space for file snapshots, so rows are sent instead.
       capacityBytes: random.fork('capacity').pick([1 << 26, 1 << 30]),
     },
     faults: {

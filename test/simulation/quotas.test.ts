@@ -1,4 +1,4 @@
-/** Tests limits of prefixes with clients at all members, one of which is killed meanwhile. */
+/** Tests prefix quotas with clients on all members, one of which is killed during the test. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { firstFormatOf } from '../../node/store/commands.ts';
@@ -11,7 +11,7 @@ const KEYS = 20;
 const WRITES_PER_SECOND = 100;
 const CLIENTS = 30;
 const SECONDS = 6;
-/** How long a client waits after a refusal. */
+/** How long a client waits after a rejection. */
 const PAUSE_MS = 20;
 
 const limit: SetLimit = {
@@ -22,7 +22,7 @@ const limit: SetLimit = {
   writesPerSecond: WRITES_PER_SECOND,
 };
 
-test('a prefix is kept within its limits by all members together, and they count alike', () =>
+test('members jointly enforce a prefix quota and report the same usage', () =>
   scenario({ founders: 3, machines: 3 }, async (scene) => {
     const { machines, world } = scene.cluster;
     const leader = scene.leader()!;
@@ -58,10 +58,11 @@ test('a prefix is kept within its limits by all members together, and they count
     await scene.until('all members to have counted', () => scene.isSettled() && statuses(scene).every(isCounted));
     const [first, ...rest] = statuses(scene).map((status) => status!.usage!);
     for (const usage of rest) assert.deepEqual(usage, first);
-    // Each member may let one more through that another one has on its way, and the killed one what came before it had counted.
+    // Each member may admit one extra key while another has a write in flight. The killed member may also admit keys
+    // before it has counted usage.
     assert.ok(first!.keys >= KEYS && first!.keys <= KEYS + CLIENTS, `${first!.keys} keys`);
     const puts = outcomes.get('Put') ?? 0;
-    // What one second allows may come at once, and once more by way of a member that was started anew.
+    // One second's allowance may be used in a burst, and once more through the restarted member.
     const most = WRITES_PER_SECOND * (SECONDS + 2) + CLIENTS;
     assert.ok(puts > most / 2 && puts <= most, JSON.stringify([...outcomes]));
     assert.ok(outcomes.get('limit_reached')! > 0 && outcomes.get('rate_limited')! > 0, JSON.stringify([...outcomes]));

@@ -1,7 +1,6 @@
 /**
- * The source of every choice in a simulated run. A stream is made from a text seed; a fork is made from the seed and a
- * label and not from how much was drawn before, so that one more draw in the disk does not change what the network
- * does.
+ * The source of all randomness in a simulated run, seeded by a string. A fork depends only on the seed and a label, not
+ * on earlier draws, so an extra draw in the disk does not change the network's behavior.
  */
 
 export class Random {
@@ -21,22 +20,22 @@ export class Random {
     return new Random(`${this.seed}/${label}`);
   }
 
-  /** A number that is uniform in [0, 1). */
+  /** A uniform number in [0, 1). */
   unit(): number {
     return this.#draw() / 0x1_0000_0000;
   }
 
-  /** An integer that is uniform in [0, below). */
+  /** A uniform integer in [0, limit). */
   below(limit: number): number {
     return Math.floor(this.unit() * limit);
   }
 
-  /** An integer that is uniform in [least, most]. */
+  /** A uniform integer in [least, most]. */
   integer(least: number, most: number): number {
     return least + this.below(most - least + 1);
   }
 
-  /** A real number that is uniform in [least, most). */
+  /** A uniform real number in [least, most). */
   between(least: number, most: number): number {
     return least + this.unit() * (most - least);
   }
@@ -81,7 +80,7 @@ export class Random {
   }
 }
 
-/** Three 32-bit words that all depend on every character (MurmurHash3's finishing steps over FNV-1a). */
+/** Hashes text to three 32-bit words that each depend on every character (FNV-1a with MurmurHash3's finalizer). */
 function scatter(text: string): [number, number, number] {
   const word = (basis: number): number => {
     let hash = basis;

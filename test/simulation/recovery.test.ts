@@ -8,7 +8,7 @@ const TIMEOUT_MS = 5_000;
 const KEYS = { key: Buffer.from('a'), rangeEnd: Buffer.from('z') };
 const NEW_CLUSTER = { clusterId: 'a1b2c3d4e5f60718', nonce: 'consent' };
 
-test('a recovery that is refused changes nothing', () =>
+test('a rejected recovery changes nothing', () =>
   scenario({ founders: 3, machines: 3 }, async (scene) => {
     const survivor = await loseQuorum(scene);
     const sameId = { ...NEW_CLUSTER, clusterId: scene.cluster.clusterId };
@@ -20,7 +20,7 @@ test('a recovery that is refused changes nothing', () =>
     assert.equal(await put(scene, survivor), 'acknowledged');
   }));
 
-test('a disk that fails at any step of a recovery ends the process, and the next one recovers when it is asked again', async () => {
+test('a disk failure at any step of a recovery ends the process, and a retry after the restart succeeds', async () => {
   let isWithoutFailure = false;
   for (let count = 1; !isWithoutFailure; count++) {
     await scenario({ founders: 3, machines: 3 }, async (scene) => {
@@ -39,7 +39,7 @@ test('a disk that fails at any step of a recovery ends the process, and the next
   }
 });
 
-test('a watch that is asked for while a recovery replaces the state is refused, and not cut off by an error', () =>
+test('a watch created while a recovery replaces the state is rejected cleanly', () =>
   scenario({ founders: 3, machines: 3 }, async (scene) => {
     const leader = scene.leader()!;
     assert.equal(await put(scene, leader), 'acknowledged');
@@ -59,11 +59,11 @@ test('a watch that is asked for while a recovery replaces the state is refused, 
       if ('code' in asked) codes.add(asked.code);
       await scene.sleep(0.5);
     }
-    codes.delete('compacted'); // the new cluster says so of its predecessor's revisions
+    codes.delete('compacted'); // the new cluster's response for its predecessor's revisions
     assert.deepEqual([...codes], ['stopping']);
   }));
 
-/** Ends all members but one, and waits until that one knows no leader any more. */
+/** Stops all members but one, and waits until that member has no leader. */
 async function loseQuorum(scene: Scenario): Promise<Machine> {
   const survivor = scene.cluster.machines[0]!;
   for (const machine of scene.cluster.machines) {

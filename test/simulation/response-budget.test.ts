@@ -1,10 +1,10 @@
-/** Tests a member whose clients do not read what they have asked for. */
+/** Tests a member whose clients do not read their responses. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Command, Put } from '../../node/store/types.ts';
 import { scenario } from './scenario.ts';
 
-test('while as many answers wait as may, what may answer much is refused, and other writes go on', () =>
+test('an exhausted response budget rejects requests with potentially large responses, and allows other writes', () =>
   scenario({ founders: 1, machines: 1 }, async (scene) => {
     const machine = scene.leader()!;
     const propose = (command: Command): Promise<object> =>

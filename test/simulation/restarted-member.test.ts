@@ -9,7 +9,7 @@ import { ELECTION_TIMEOUT_MS, type Scenario, scenario } from './scenario.ts';
 const TIMEOUT_MS = 5_000;
 const SIZE = { founders: 3, machines: 3 };
 
-test('a member that was away shows nobody less than was committed when it came back', () =>
+test('a restarted member serves no state older than the commit index at its restart', () =>
   scenario(SIZE, async (scene) => {
     const restarted = scene.cluster.machines.find((machine) => machine !== scene.leader())!;
     restarted.kill();
@@ -31,7 +31,7 @@ test('a member that was away shows nobody less than was committed when it came b
     assert.equal(restarted.member!.readiness().ready, true);
   }));
 
-test('a member that comes back alone shows what it has, once it is certain that there is no leader', () =>
+test('a member that restarts alone serves its local state once it knows that there is no leader', () =>
   scenario(SIZE, async (scene) => {
     const committed = await write(scene, 5);
     for (const machine of scene.cluster.machines) machine.kill();
@@ -46,7 +46,7 @@ test('a member that comes back alone shows what it has, once it is certain that 
   }));
 
 for (const count of [2, 3]) {
-  test(`${count} of 3 members that come back at once have a leader before an election timeout has passed`, () =>
+  test(`${count} of 3 members that restart together elect a leader within an election timeout`, () =>
     scenario(SIZE, async (scene) => {
       const { machines, world } = scene.cluster;
       await write(scene, 5);
@@ -58,7 +58,7 @@ for (const count of [2, 3]) {
     }));
 }
 
-test('a follower that comes back to its leader asks nobody for votes', () =>
+test('a restarted follower that finds its leader requests no votes', () =>
   scenario(SIZE, async (scene) => {
     const { machines, world } = scene.cluster;
     const before = world.counts.get('ElectionStarted');
@@ -71,7 +71,7 @@ test('a follower that comes back to its leader asks nobody for votes', () =>
     assert.equal(world.counts.get('ElectionStarted'), before);
   }));
 
-test('all members that come back at once find each other, and then show all that was committed', () =>
+test('members that all restart together find each other and serve all committed writes', () =>
   scenario(SIZE, async (scene) => {
     const committed = await write(scene, 50);
     for (const machine of scene.cluster.machines) machine.kill();
@@ -85,7 +85,7 @@ test('all members that come back at once find each other, and then show all that
     }
   }));
 
-test('a member that stops does not say that it has lost its data', () =>
+test('a stopping member does not report data loss', () =>
   scenario(SIZE, async (scene) => {
     const stopped = scene.cluster.machines.find((machine) => machine !== scene.leader())!;
     const told: unknown[] = [];
@@ -99,13 +99,13 @@ test('a member that stops does not say that it has lost its data', () =>
 
 const WATCHED = { ...ALL_KEYS, startRevision: 0, returnPrevious: false };
 
-/** The revision that a read of this member alone tells. */
+/** The revision of a serializable read from this member. */
 async function revisionOf(member: NonNullable<Machine['member']>): Promise<number> {
   const { revision } = await member.range(rangeOf(ALL_KEYS), { timeoutMs: TIMEOUT_MS, consistency: 'serializable' });
   return revision;
 }
 
-/** Writes so often, and returns the last revision. */
+/** Writes `count` times and returns the last revision. */
 async function write(scene: Scenario, count: number): Promise<number> {
   let revision = 0;
   for (let at = 0; at < count; at++) {

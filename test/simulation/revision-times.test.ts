@@ -1,9 +1,12 @@
-/** Tests that a time of day has the same revision on all members, through a change of leader, and costs an idle cluster nothing. */
+/**
+ * Tests that a timestamp maps to the same revision on all members, across a leader change, at no cost to an idle
+ * cluster.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Scenario, scenario } from './scenario.ts';
 
-/** Longer than the time between two notes. */
+/** Longer than the interval between two recorded timestamps. */
 const A_WHILE_MS = 12_000;
 const READ = { timeoutMs: 1000, consistency: 'linearizable' } as const;
 
@@ -15,7 +18,7 @@ async function put(scene: Scenario, value: string): Promise<number> {
   return outcome.answer.revision;
 }
 
-test('each member tells the revision of a time, and nothing is noted while nothing is written', () =>
+test('every member maps a time to its revision, and an idle cluster records no timestamps', () =>
   scenario({ founders: 3, machines: 3 }, async (scene) => {
     const { machines } = scene.cluster;
     for (let round = 0; round < 3; round++) {

@@ -1,4 +1,4 @@
-/** A whole cluster, simulated, in which nothing happens but what a test does to it, step by step. */
+/** A simulated cluster without random faults, which a test drives step by step. */
 import assert from 'node:assert/strict';
 import type { LocalMember } from '../../node/server/member.ts';
 import { call, sleep } from './actors/calls.ts';
@@ -21,7 +21,7 @@ export type ScenarioSize = {
   readonly maxHeldEvents?: number;
 };
 
-/** @param script waits for nothing but what this object gives it: the real event loop stands still meanwhile */
+/** @param script may await only promises from the scenario, because the real event loop is blocked */
 export function scenario(size: ScenarioSize, script: (scenario: Scenario) => Promise<void>): Promise<void> {
   return synchronously(() => {
     const world = new World('scenario');
@@ -59,7 +59,7 @@ export class Scenario {
     return this.cluster.machines.find(({ member }) => member?.replica?.leader.isSelf) ?? null;
   }
 
-  /** Whether all members have everything that the leader has, and it knows. */
+  /** Whether all members have caught up with the leader, and the leader knows it. */
   isSettled(): boolean {
     const status = this.leader()?.member?.replica?.raftStatus();
     if (status === undefined || !status.hasCommittedInTerm) return false;
@@ -67,7 +67,7 @@ export class Scenario {
     return peers.every(({ match, isRecentlyActive }) => isRecentlyActive && match === lastIndex);
   }
 
-  /** Asks as a client does. Returns the answer, or the error's code. */
+  /** Sends a request as a client. Returns the response or the error code. */
   async ask<T>(
     machine: Machine,
     question: (member: LocalMember) => Promise<T>,

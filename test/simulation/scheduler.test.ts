@@ -4,7 +4,7 @@ import { Life } from './machine/life.ts';
 import { Random } from './random.ts';
 import { Scheduler, synchronously } from './scheduler.ts';
 
-test('events run in the order of time, and of scheduling within one moment', () =>
+test('events run in time order, and simultaneous events in scheduling order', () =>
   synchronously(() => {
     const scheduler = new Scheduler();
     const seen: string[] = [];
@@ -15,7 +15,7 @@ test('events run in the order of time, and of scheduling within one moment', () 
     assert.deepEqual(seen, ['a', 'b', 'c']);
   }));
 
-test('what an event sets off in promises is done before time moves, however deep', () =>
+test('all promise chains of an event complete before time advances', () =>
   synchronously(() => {
     const scheduler = new Scheduler();
     let doneAtMs = -1;
@@ -29,7 +29,7 @@ test('what an event sets off in promises is done before time moves, however deep
     assert.equal(doneAtMs, 5);
   }));
 
-test('a paused process hears everything in order when it goes on, a dead one nothing', () =>
+test('a paused process receives everything in order on resume, and a dead one receives nothing', () =>
   synchronously(() => {
     const scheduler = new Scheduler();
     const life = new Life(scheduler);
@@ -48,7 +48,7 @@ test('a paused process hears everything in order when it goes on, a dead one not
     assert.equal(seen.length, 3);
   }));
 
-test('a seed gives the same numbers, and a fork does not depend on what was drawn before it', () => {
+test('a seed determines its numbers, and a fork is independent of earlier draws', () => {
   const one = new Random('7');
   const other = new Random('7');
   one.unit();

@@ -1,9 +1,9 @@
 /**
- * Simulated time: a queue of events in the order (time, sequence), run one after the other.
+ * Simulated time: a queue of events that run sequentially, ordered by (time, sequence).
  *
- * After each event the microtasks that it caused are run to the end, so that asynchronous production code has
- * gone as far as it can before time moves. This happens inside one synchronous call: the real event loop does
- * not turn during a simulated run, so no real timer, file, thread or socket can have any effect on it.
+ * Microtasks are drained after each event, so asynchronous production code runs as far as it can before time advances.
+ * A whole run is one synchronous call that blocks the real event loop, so no real timer, file, thread or socket can
+ * affect it.
  */
 
 export type ScheduledEvent = { readonly timeMs: number; readonly sequence: number; run: (() => void) | null };
@@ -15,7 +15,7 @@ export class Scheduler {
   readonly #heap: ScheduledEvent[] = [];
   #sequence = 0;
 
-  /** Runs `run` after `delayMs`; events of one moment run in the order in which they were scheduled. */
+  /** Calls `run` after `delayMs`. Simultaneous events run in scheduling order. */
   after(delayMs: number, run: () => void): ScheduledEvent {
     if (!(delayMs >= 0)) throw new RangeError(`an event cannot be scheduled in ${delayMs} ms`);
     const event: ScheduledEvent = { timeMs: this.nowMs + delayMs, sequence: this.#sequence++, run };
@@ -27,7 +27,7 @@ export class Scheduler {
     event.run = null;
   }
 
-  /** Runs the next event and all microtasks that follow from it. False when nothing is left. */
+  /** Runs the next event and drains its microtasks. Returns false if no events remain. */
   step(): boolean {
     for (;;) {
       const event = this.#pop();
@@ -74,12 +74,12 @@ export class Scheduler {
 }
 
 /**
- * Runs everything that waits in the microtask and nextTick queues, and reports rejections that nobody handles.
- * Only outside of a microtask, hence `synchronously`.
+ * Drains the microtask and nextTick queues, and reports unhandled rejections. It works only outside a microtask; see
+ * `synchronously`.
  */
 export const drainMicrotasks: () => void = (process as unknown as { _tickCallback: () => void })._tickCallback;
 
-/** Calls `body` where `drainMicrotasks` works: on the bare event loop, not in a promise's continuation. */
+/** Calls `body` directly from the event loop, outside any promise continuation, so that `drainMicrotasks` works. */
 export function synchronously<T>(body: () => T): Promise<T> {
   return new Promise((resolve, reject) => {
     setImmediate(() => {

@@ -1,9 +1,9 @@
-/** Makes this a process that simulates each seed it is sent, and answers with the outcome: batch.ts starts several. */
+/** The worker side of batch.ts: simulates each seed that it receives and replies with the outcome. */
 import { flushCompileCache } from 'node:module';
 
 export type Outcome = {
   readonly seed: string;
-  /** The promise that was broken, or null. */
+  /** The violated invariant, or null. */
   readonly failure: string | null;
   /** How often each kind of event has occurred. */
   readonly counts: Readonly<Record<string, number>>;
@@ -12,7 +12,7 @@ export type Outcome = {
 export function serveSeeds(outcomeOf: (seed: string) => Promise<Outcome>): void {
   process.on('message', (seed: string) => {
     void outcomeOf(seed).then((outcome) => {
-      // This process will be killed, and others compile the same: what it has compiled is kept before.
+      // Save the compile cache for other workers before this process is killed.
       flushCompileCache();
       process.send?.(outcome);
     });

@@ -2,11 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readSimArguments } from './sim-arguments.ts';
 
-test('without arguments 200 seeds are run, from the first', () => {
+test('the default is 200 seeds, starting at the first', () => {
   assert.deepEqual(readSimArguments([]), { kind: 'Many', subject: 'Members', from: 1, count: 200 });
 });
 
-test('a seed is a name as it stands, with its trace when asked for', () => {
+test('--seed is used verbatim, and --trace enables its trace', () => {
   assert.deepEqual(readSimArguments(['--seed', '17', '--trace']), {
     kind: 'Single',
     subject: 'Members',
@@ -15,7 +15,7 @@ test('a seed is a name as it stands, with its trace when asked for', () => {
   });
 });
 
-test('the operator is simulated when asked for, and its seeds are numbers', () => {
+test('--operator selects the operator simulation, whose seeds are numbers', () => {
   assert.deepEqual(readSimArguments(['--operator', '--seeds', '3000', '--from', '7']), {
     kind: 'Many',
     subject: 'Operator',
@@ -28,7 +28,7 @@ test('the operator is simulated when asked for, and its seeds are numbers', () =
   );
 });
 
-test('what is no number of seeds is refused, and not taken for a run without a failure', () => {
+test('an invalid seed count is rejected instead of passing as a successful run', () => {
   for (const text of ['many', '0', '1.5', '']) {
     assert.throws(() => readSimArguments(['--seeds', text]), /--seeds is '.*'; it must be a whole number above 0/);
   }
@@ -36,7 +36,7 @@ test('what is no number of seeds is refused, and not taken for a run without a f
   assert.throws(() => readSimArguments(['--help']), /Unknown option '--help'/);
 });
 
-test('what does not go together is refused, and not passed over', () => {
+test('incompatible flags are rejected', () => {
   assert.throws(() => readSimArguments(['--seeds', '10', '--trace']), /--trace goes with --seed alone/);
   assert.throws(() => readSimArguments(['--trace']), /--trace goes with --seed alone/);
   assert.throws(() => readSimArguments(['--seed', '1', '--seeds', '10']), /--seed goes without --seeds/);

@@ -1,4 +1,4 @@
-/** Reads the arguments of `npm run sim`. */
+/** Parses the arguments of `npm run sim`. */
 import { parseArgs } from 'node:util';
 import type { Subject } from './batch.ts';
 
@@ -11,10 +11,7 @@ export type SimArguments =
   | { readonly kind: 'Many'; readonly subject: Subject; readonly from: number; readonly count: number }
   | { readonly kind: 'Single'; readonly subject: Subject; readonly seed: string; readonly withTrace: boolean };
 
-/**
- * @throws Error that says which argument cannot be used: if it were passed over, that would look like a run without a
- * failure
- */
+/** @throws Error naming the invalid argument; ignoring it would look like a successful run */
 export function readSimArguments(args: readonly string[]): SimArguments {
   const { values } = parseArgs({
     args: [...args],

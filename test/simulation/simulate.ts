@@ -1,6 +1,6 @@
 /**
- * One simulated run: a cluster is formed and used while things go wrong, and must never break a promise; then
- * nothing goes wrong any more, and it must get going again. Everything follows from the seed.
+ * One simulated run, fully determined by its seed. A cluster is bootstrapped and used under faults, and must not
+ * violate any invariant. Then the faults end, and the cluster must make progress again.
  */
 import { Admin } from './actors/admin.ts';
 import { Backup } from './actors/backup.ts';
@@ -26,7 +26,7 @@ import { World } from './world.ts';
 export type SimulationResult = {
   readonly seed: string;
   readonly plan: Plan;
-  /** The promise that was broken, or null. */
+  /** The violated invariant, or null. */
   readonly failure: string | null;
   readonly lastLines: readonly string[];
   /** Digest of the whole trace: equal seeds have equal digests. */
@@ -36,7 +36,7 @@ export type SimulationResult = {
   readonly counts: ReadonlyMap<string, number>;
 };
 
-/** @param listener gets each line of the trace as it happens */
+/** @param listener receives each trace line as it is written */
 export function simulate(seed: string, listener: ((line: string) => void) | null = null): Promise<SimulationResult> {
   return synchronously(() => {
     const world = new World(seed, listener);
@@ -76,7 +76,7 @@ function run(cluster: Cluster): void {
   if (world.failure === null) live(restored.cluster, restored.form, null);
 }
 
-/** @param form resolves when the cluster may be used */
+/** @param form resolves when the cluster is ready for use */
 function live(cluster: Cluster, form: () => Promise<void>, backup: Backup | null): void {
   const { world, plan } = cluster;
   const losses = new DiskLossBudget(cluster);
@@ -125,7 +125,7 @@ function live(cluster: Cluster, form: () => Promise<void>, backup: Backup | null
 /** How long a healthy cluster may take for each step, in simulated time. */
 const CLIENT_ELECTION_TIMEOUTS = 40;
 const MAX_WAIT_MS = 20_000;
-/** How many times as long leases may take where leaders are lost in quiet times, too. */
+/** The timeout multiplier for lease expiry on networks that can lose leaders even without faults. */
 const LEASE_TIMEOUT_FACTOR = 20;
 
 function demand(cluster: Cluster, what: string, isDone: () => boolean, timeoutFactor = 1): boolean {
@@ -137,8 +137,8 @@ function demand(cluster: Cluster, what: string, isDone: () => boolean, timeoutFa
 }
 
 /**
- * A lease may begin anew with each leader that is elected, so it ends once one has led for the whole of its time. Where a
- * single slow frame can keep a leader from its quorum for an election timeout, that takes many leaders.
+ * Each new leader may restart a lease's TTL, so the lease expires only when one leader lasts for the full TTL. That can
+ * take many leaders if a single slow frame can separate a leader from its quorum for an election timeout.
  */
 function demandEndOfLeases(cluster: Cluster): boolean {
   const { plan, observers } = cluster;
@@ -192,15 +192,12 @@ function demandProgress(
   for (const watcher of watchers) watcher.isStopped = true;
   const isAllApplied = (): boolean => new Set(members().map(({ applied }) => applied)).size === 1;
   if (!demand(cluster, 'all members apply everything', isAllApplied)) return;
-  // A write that was on its way may be committed even now, and its revision be restored.
+  // An in-flight write may still be committed, and its revision may be restored.
   demand(cluster, 'the archive has everything', () => logArchiver.nextIndex > observers.oracle.history.lastIndex);
   logArchiver.isStopped = true;
 }
 
-/**
- * Writes through each member. Membership may still move, by a change that was asked for earlier: whoever is a member at
- * last counts.
- */
+/** Writes through each member. An earlier request may still change the membership, so the final membership counts. */
 async function writeThroughEach(cluster: Cluster, served: Set<number>): Promise<void> {
   const client = new Client(cluster, 'last');
   for (;;) {

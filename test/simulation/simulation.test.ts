@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { assertSeedsPass } from './passing-seeds.ts';
 import { simulate } from './simulate.ts';
 
-test('two runs of one seed are the same to the byte, two seeds are not', async () => {
+test('runs of the same seed are identical, and runs of different seeds are not', async () => {
   for (const seed of ['1', '2', '4', '12']) {
     const [one, other] = [await simulate(seed), await simulate(seed)];
     assert.equal(one.digest, other.digest, `seed ${seed}`);

@@ -6,7 +6,7 @@ import { type Scenario, scenario } from './scenario.ts';
 const MAX_LOG_BYTES = 4_000;
 const VALUE_BYTES = 200;
 
-test('one snapshot is enough, though more is written while it is installed than the log holds at other times', () =>
+test('one snapshot suffices when writes during its installation exceed the normal log retention', () =>
   scenario({ founders: 3, machines: 3, maxLogBytes: MAX_LOG_BYTES }, async (scene) => {
     const leader = scene.leader()!;
     const behind = scene.cluster.machines.find((machine) => machine !== leader)!;
@@ -26,7 +26,7 @@ test('one snapshot is enough, though more is written while it is installed than 
     await scene.until('the cut that was put off', () => firstIndex() > before);
   }));
 
-test('a member of a large store that restarts while more is written than the log holds needs no snapshot', () =>
+test('a member of a large store needs no snapshot when writes during its restart exceed the normal log retention', () =>
   scenario({ founders: 3, machines: 3, maxLogBytes: MAX_LOG_BYTES }, async (scene) => {
     const leader = scene.leader()!;
     const away = scene.cluster.machines.find((machine) => machine !== leader)!;
@@ -40,7 +40,7 @@ test('a member of a large store that restarts while more is written than the log
     assert.equal(scene.cluster.world.counts.get('snapshot Installed'), undefined);
   }));
 
-/** Writes so many bytes through the leader. */
+/** Returns a function that writes the given number of bytes through the leader. */
 function writerOf(scene: Scenario): (bytes: number) => Promise<void> {
   const leader = scene.leader()!;
   let puts = 0;

@@ -9,7 +9,7 @@ import { scenario } from './scenario.ts';
 
 const TIMEOUT_MS = 5_000;
 
-test('reads are answered while a snapshot takes the place of the state that they read', () =>
+test('reads succeed while a snapshot replaces the state that they read', () =>
   scenario({ founders: 3, machines: 3, maxLogBytes: 4_000 }, async (scene) => {
     const leader = scene.leader()!;
     const behind = scene.cluster.machines.find((machine) => machine !== leader)!;
@@ -46,7 +46,7 @@ const askedOfAllKeys: Readonly<Record<string, (member: LocalMember) => Promise<u
 };
 
 for (const [what, ask] of Object.entries(askedOfAllKeys)) {
-  test(`who waits for ${what} while large deletes are settled hears that the member stops`, () =>
+  test(`a request that waits for ${what} behind large deletes is notified that the member is stopping`, () =>
     scenario({ founders: 1, machines: 1, maxHeldEvents: 4 }, async (scene) => {
       const machine = scene.leader()!;
       const prefixes = Array.from({ length: 20 }, (_, at) => `p${at}/`);

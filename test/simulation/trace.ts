@@ -1,6 +1,6 @@
 /**
- * The trace of a run, as lines and as a hash of them: two runs of one seed must agree on every byte. Only the last
- * lines are kept, unless someone listens.
+ * The trace of a run and its hash. Two runs of one seed must have identical traces. Only the last lines are kept; a
+ * listener receives all of them.
  */
 import { createHash, type Hash } from 'node:crypto';
 import type { Scheduler } from './scheduler.ts';

@@ -1,7 +1,4 @@
-/**
- * The things that everything in one simulated run shares: time, randomness, the trace, and the first thing that went
- * wrong.
- */
+/** The state shared by one simulated run: time, randomness, the trace and the first failure. */
 import { Random } from './random.ts';
 import { Scheduler } from './scheduler.ts';
 import { Trace } from './trace.ts';
@@ -10,7 +7,7 @@ export class World {
   readonly random: Random;
   readonly scheduler: Scheduler = new Scheduler();
   readonly trace: Trace;
-  /** How often each kind of event has happened, to see that a run has exercised what it is for. */
+  /** Event counts by kind, used to verify that a run exercised the intended behavior. */
   readonly counts: Map<string, number> = new Map();
   #failure: string | null = null;
 
@@ -28,8 +25,8 @@ export class World {
   }
 
   /**
-   * Notes that a promise of the product is broken. The run ends after this step: an exception here could be
-   * swallowed by the production code that it would pass through.
+   * Records an invariant violation, which ends the run after this step. It does not throw, because production code
+   * could swallow the exception.
    */
   fail(message: string): void {
     this.trace.add(`FAILED ${message}`);

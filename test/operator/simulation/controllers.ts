@@ -1,6 +1,5 @@
 /**
- * Models what Kubernetes itself does: StatefulSets, kubelets, the disruption controller, the protection of volumes,
- * garbage.
+ * Models the Kubernetes controllers: StatefulSets, kubelets, disruption budgets, PVC protection and garbage collection.
  */
 import { memberContainer } from '../../../operator/api/names.ts';
 import { restoreDirectory } from '../../../operator/api/restore.ts';
@@ -16,7 +15,7 @@ import type { Policies } from './policies.ts';
 /** An image with this name does not start. */
 export const BROKEN = 'broken';
 
-/** What `quorate snapshot fetch` says of the snapshot that founders begin with. */
+/** The output of `quorate snapshot fetch` for the snapshot that the initial members restore. */
 const fetched = JSON.stringify({ cluster_id: 'ff', revision: 7, backup: 'b', as_of: '2029-12-24T00:00:00Z' });
 
 /** How often a warning event is repeated, and a container in a crash loop restarted. */
@@ -46,7 +45,7 @@ export class Controllers {
     this.#nowIso = nowIso;
   }
 
-  /** Lets every controller take one small step. */
+  /** Runs one step of every controller. */
   step(): void {
     this.nodes.step();
     for (const set of this.#store.list('StatefulSet')) this.#statefulSet(set);
@@ -72,7 +71,7 @@ export class Controllers {
     return { outcome: 'Evicted' };
   }
 
-  /** Starts and ends processes, each on the volume of its pod. */
+  /** Starts and stops member processes, each on its pod's volume. */
   #run(): void {
     const running = new Map<string, string>();
     const withSnapshot = new Set<string>();
@@ -151,7 +150,7 @@ export class Controllers {
     this.#patch(set, { status: { observedGeneration: set.metadata.generation ?? 1 } });
   }
 
-  /** Records the event of a pod that cannot be created. @returns whether there is a refusal */
+  /** Records a warning event for a pod that cannot be created. @returns whether the pod was rejected */
   #warn({ metadata: set }: Live, pod: string, refusal: string | null): boolean {
     if (refusal === null) return false;
     const { namespace = '' } = set;
@@ -242,7 +241,7 @@ export class Controllers {
     this.#patch(budget, { status: { disruptionsAllowed: Math.max(0, healthy - minAvailable) } });
   }
 
-  /** Lets go what belongs to a RaftCluster that was deleted with `--cascade=orphan`, one object after the other. */
+  /** Orphans the dependents of a RaftCluster that was deleted with `--cascade=orphan`, one at a time. */
   #orphans(cluster: Live): void {
     const { uid, finalizers = [], deletionTimestamp } = cluster.metadata;
     if (deletionTimestamp === undefined || !finalizers.includes(orphanFinalizer)) return;

@@ -1,10 +1,10 @@
-/** How volumes grow: the storage first, then the file system on it, while the pod runs or only as the next one starts. */
+/** Models volume expansion: first the storage, then the file system, either online or at the next pod start. */
 import { quantityValue } from '../../../operator/api/quantity.ts';
 import type { Fields, Live, ObjectStore } from './object-store.ts';
 
-/** The sizes that a user asks for, of which the storage cannot give the last. */
+/** The sizes that a user may request. The storage cannot provide the last one. */
 export const sizes = ['1Gi', '2Gi', '4Gi', '1Ti'] as const;
-/** More than any of those that the storage gives, and as much as it has. */
+/** The largest size that the storage provides. It exceeds every feasible entry of `sizes`. */
 export const LARGEST = '8Gi';
 
 export const storageClass = {
@@ -32,7 +32,8 @@ export class DiskGrowth {
     const asked = requestedSize(claim);
     if (capacity?.storage === undefined) return this.#patch(claim, { capacity: { storage: asked } });
     if (capacity.storage === asked) return this.#patch(claim, { allocatedResourceStatuses: null });
-    // What the storage has given to one volume it gives to others: a newcomer does not join with less than the members have.
+    // A size granted to one volume is granted to all, because a new member must not join with a smaller volume than the
+    // others.
     if (bytesOf(asked) > Math.max(bytesOf(LARGEST), largestOf(this.#store.list('PersistentVolumeClaim')))) {
       return this.#patch(claim, { allocatedResourceStatuses: { storage: 'ControllerResizeInfeasible' } });
     }
@@ -52,7 +53,7 @@ export class DiskGrowth {
   }
 }
 
-/** Why a volume is not as it shall be at rest; null when it is. */
+/** Describes why a volume has the wrong size in the steady state; null if the size is correct. */
 export function wrongSize(claim: Live, wanted: string): string | null {
   const { capacity } = (claim['status'] ?? {}) as ClaimStatus;
   const { name } = claim.metadata;
@@ -60,12 +61,11 @@ export function wrongSize(claim: Live, wanted: string): string | null {
   return requestedSize(claim) === capacity?.storage ? null : `${name} asks for ${requestedSize(claim)} for ever`;
 }
 
-/** How much a volume can hold. */
 export function capacityOf(claim: Live): number {
   return bytesOf(((claim['status'] ?? {}) as ClaimStatus).capacity?.storage ?? '0');
 }
 
-/** Which the API server would refuse. */
+/** Whether the claim requests less than its capacity, which the API server would reject. */
 export function asksForLess(claim: Live): boolean {
   const { capacity } = (claim['status'] ?? {}) as ClaimStatus;
   return bytesOf(requestedSize(claim)) < bytesOf(capacity?.storage ?? '0');
@@ -75,12 +75,12 @@ export function waitsForRestart(claim: Live): boolean {
   return ((claim['status'] ?? {}) as ClaimStatus).grownFor !== undefined;
 }
 
-/** Tells one growth from all others: by its volume, and the size that is asked for. */
+/** Identifies an expansion by its volume and the requested size. */
 export function growthOf(claim: Live): string {
   return `${claim.metadata.uid} ${requestedSize(claim)}`;
 }
 
-/** No smaller size can be asked for, by a rule of the CRD. */
+/** The largest capacity among the claims. A CRD validation rule forbids requesting less. */
 export function largestOf(claims: readonly Live[]): number {
   return Math.max(0, ...claims.map(capacityOf));
 }

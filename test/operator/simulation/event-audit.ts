@@ -1,9 +1,9 @@
 /**
- * Checks that one operator process tells of what it writes in each pass, by a Kubernetes event. A process that was stopped
- * goes on when others pass, so each has an audit of its own.
+ * Checks that an operator process emits a Kubernetes event in every reconciliation that writes. Each process has its
+ * own audit, because a paused process can resume while others reconcile.
  */
 export class EventAudit {
-  /** The number of events of this process. */
+  /** The number of events that this process has emitted. */
   events = 0;
   #eventsBefore = 0;
   #written: string[] = [];
@@ -18,21 +18,21 @@ export class EventAudit {
     this.#written.push(what);
   }
 
-  /** What this pass has written, but for the status. */
+  /** The writes of this reconciliation, excluding the status. */
   get actions(): readonly string[] {
     return this.#written.filter((what) => what !== 'status');
   }
 
-  /** An act of several calls that was broken off is made again as a whole, and has its event then. */
+  /** An interrupted multi-call action is retried as a whole and emits its event then. */
   wasReconcileInterrupted(): void {
     this.#written = [];
   }
 
-  /** Returns what this pass has written when it has told of nothing. */
+  /** Returns the writes of this reconciliation if it emitted no event. */
   silentWrites(): readonly string[] {
     if (this.events > this.#eventsBefore) return [];
-    // The status already tells of an election, and the endpoint of the leader's Service just follows it, so neither
-    // needs an event.
+    // The status already reports an election, and the leader Service's endpoint only follows it, so neither needs an
+    // event.
     return this.#written.filter((what) => what !== 'status' && what !== 'EndpointSlice');
   }
 }

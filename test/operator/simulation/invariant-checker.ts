@@ -1,4 +1,4 @@
-/** Judges a simulated cluster: after each step what must never have happened, and at rest what must have been done. */
+/** Checks a simulated cluster: safety invariants after each step, and liveness in the steady state. */
 import type { ApiMember } from '../../../client/types.ts';
 import { annotations, argoCdProtection, labels, volumeName } from '../../../operator/api/names.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
@@ -9,7 +9,7 @@ import { type Nodes, nodeOf, QUARANTINE_MS } from './nodes.ts';
 import type { Live, ObjectStore } from './object-store.ts';
 import { FORMER, NAME, NAMESPACE, type StoredCluster } from './stored-cluster.ts';
 
-/** Why a cluster may be at rest without being whole. */
+/** Valid reasons for a cluster to be steady but not fully healthy. */
 const legitimate = [/^spec\.replicas is 0/, /^quorum is lost/, /^too few initial members respond/];
 
 export class InvariantChecker {
@@ -17,7 +17,7 @@ export class InvariantChecker {
   readonly #store: ObjectStore;
   readonly #members: ModelMembers;
   readonly #nodes: Nodes;
-  /** The beginning of the replacement that was judged last. */
+  /** The start time of the most recently checked replacement. */
   #judged = '';
 
   constructor(cluster: StoredCluster, store: ObjectStore, members: ModelMembers, nodes: Nodes) {
@@ -27,7 +27,7 @@ export class InvariantChecker {
     this.#nodes = nodes;
   }
 
-  /** Throws when something has happened that never must. */
+  /** Throws if a safety invariant is violated. */
   check(): void {
     const { problems } = this.#members;
     if (problems.length > 0) throw new Error(problems.join('; '));
@@ -35,14 +35,14 @@ export class InvariantChecker {
     this.#checkReplacement();
   }
 
-  /** Checks that an intact copy is given up only when the node that has its disk is gone, and has been for a while. */
+  /** Checks that an intact member is replaced only after the node with its disk has been gone for a while. */
   #checkReplacement(): void {
     const { replacing } = this.#cluster.status();
     if (replacing === undefined || replacing.since === this.#judged) return;
     this.#judged = replacing.since;
     const claim = this.#store.get('PersistentVolumeClaim', NAMESPACE, `data-${replacing.name}`);
     const directory = claim === null ? undefined : this.#members.directories.get(claim.metadata.uid);
-    // A founder that never accepted the founding record holds no copy.
+    // An initial member that never accepted the bootstrap record holds no data.
     if (claim === null || directory === undefined || directory.grant === null) return;
     if (directory.isDamaged || directory.incarnation !== replacing.incarnation) return;
     const isMember = [...this.#members.rafts.values()].some(({ members }) =>
@@ -53,7 +53,7 @@ export class InvariantChecker {
     }
   }
 
-  /** Checks that no volume was deleted that was counted on. */
+  /** Checks that no volume of a current member was deleted. */
   #checkVolumes(): void {
     const id = this.#cluster.status().clusterID ?? '';
     for (const claim of this.#store.list('PersistentVolumeClaim')) {
@@ -65,7 +65,7 @@ export class InvariantChecker {
     }
   }
 
-  /** Checks that everything has been done that needs no object of this kind; healing needs none. */
+  /** Checks that all work that needs no object of this kind is done. Member repair needs none. */
   mustBeHealed(kind: string): void {
     const status = this.#cluster.status();
     const { reason = '', blockers = [] } = status.plan ?? {};
@@ -75,15 +75,15 @@ export class InvariantChecker {
       ordinals?: { start?: number };
     };
     const isSetRefused = kind === 'StatefulSet';
-    // Pods that such a StatefulSet does not run, or runs with an image that does not start, cannot be healed without
-    // changing it.
+    // If the StatefulSet omits a pod or gives it a broken image, the pod cannot be repaired without changing the
+    // StatefulSet.
     if (isSetRefused && ((set.ordinals?.start ?? 0) > 0 || JSON.stringify(set).includes(`"${BROKEN}"`))) return;
     const { replicas } = this.#cluster.spec() as { replicas: number };
     if (isSetRefused && (set.replicas < replicas || status.quorumRecovery !== undefined)) return;
-    // Without a quorum every pod with data must run before anything else, which is the size of a StatefulSet.
+    // Without a quorum, every pod with data must run first, which requires resizing the StatefulSet.
     const id = status.clusterID ?? '';
     if (isSetRefused && !this.#members.hasQuorum(id) && reason === 'members with data must run') return;
-    // Members that were stopped come back by the size of their StatefulSet.
+    // Waking hibernated members requires resizing their StatefulSet.
     if (isSetRefused && status.hibernation !== undefined) return;
     const members = this.#members.rafts.get(id)?.members ?? [];
     const dead = members.filter((member) => !this.#members.isAlive(id, member)).map(({ name }) => name);
@@ -96,7 +96,7 @@ export class InvariantChecker {
     }
   }
 
-  /** @returns why the cluster rests: `whole`, or the reason of the plan */
+  /** @returns why the cluster is steady: `whole`, or the plan's reason */
   mustBeWhole(): string {
     const spec = this.#cluster.spec() as { replicas: number; readReplicas: number };
     const status = this.#cluster.status();
@@ -126,7 +126,7 @@ export class InvariantChecker {
     return 'whole';
   }
 
-  /** Checks that there is a NetworkPolicy when the spec asks for one, and none otherwise. */
+  /** Checks that a NetworkPolicy exists if and only if the spec asks for one. */
   mustFollowNetworkPolicy(): void {
     const isThere = this.#store.get('NetworkPolicy', NAMESPACE, NAME) !== null;
     if (isThere !== (this.#cluster.spec()['networkPolicy'] !== undefined))
@@ -141,7 +141,7 @@ export class InvariantChecker {
     }
   }
 
-  /** Checks that members are on different nodes, unless that was tried, and the scheduler had no room elsewhere. */
+  /** Checks that members are on different nodes, unless a move was attempted and no other node had capacity. */
   #mustBeApart(members: readonly ApiMember[]): void {
     const voters = members.filter(({ role }) => role === 'Voter').map(({ name }) => name);
     if (!this.#nodes.areDisksMovable || voters.length <= 2 || this.#cluster.status().lastMove !== undefined) return;
@@ -155,7 +155,7 @@ export class InvariantChecker {
     }
   }
 
-  /** Without those that were made for a deleted RaftCluster, and that no member has used since: they are left to their user. */
+  /** The cluster's volumes, excluding unused ones from a deleted RaftCluster, which are left to the user. */
   #ownVolumes(): Live[] {
     const uid = this.#store.get(raftClusterKind.kind, NAMESPACE, NAME)?.metadata.uid;
     return this.#store

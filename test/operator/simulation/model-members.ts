@@ -1,9 +1,9 @@
 /**
- * Models members as the operator meets them: folders on volumes, what they were told, and what they have agreed on.
- * Consensus is one shared value for each cluster id, which a quorum of its voters can read and change.
+ * Models members as the operator sees them: data directories on volumes, their grants, and the replicated state.
+ * Consensus is one shared value per cluster ID, which a quorum of voters can read and change.
  *
- * What an act leads to is modelled here a second time, beside operator/decide/action-effect.ts: there an act succeeds as a
- * whole, here its calls arrive one by one, late or twice, and members refuse them as the real ones do.
+ * This deliberately duplicates operator/decide/action-effect.ts. There an action succeeds atomically. Here its calls
+ * arrive individually, late or twice, and members reject them as real members do.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { QuorateError } from '../../../client/errors.ts';
@@ -29,25 +29,25 @@ export type Raft = {
 const STEPS_AWAY = 3;
 
 export class ModelMembers {
-  /** Data folders by the uid of their volume. */
+  /** Data directories by volume UID. */
   readonly directories = new Map<string, Directory>();
   readonly rafts = new Map<string, Raft>();
-  /** Descriptions of broken promises. */
+  /** Descriptions of violated invariants. */
   readonly problems: string[] = [];
-  /** How often a user has consented to give up a quorum, and how often that was done. */
+  /** The number of quorum recoveries that the user acknowledged, and the number performed. */
   consents = 0;
   recoveries = 0;
-  /** How much data each member has; null where members do not tell how full their disk is. */
+  /** The data size of each member; null if members do not report disk usage. */
   dataBytes: number | null = null;
-  /** The sizes of the volumes, by their uid. */
+  /** Volume sizes by UID. */
   diskBytes: ReadonlyMap<string, number> = new Map();
-  /** The uid of its volume for each pod whose process runs, by the pod's name. */
+  /** The volume UID of each pod with a running process, by pod name. */
   #running: ReadonlyMap<string, string> = new Map();
-  /** Names of those pods that were given the snapshot to begin with. */
+  /** Names of the pods that have the bootstrap snapshot. */
   #withSnapshot: ReadonlySet<string> = new Set();
   #snapshotReads = 0;
   #incarnations = 0;
-  /** Members that are not ready because they were told to leave the Services, and for how many steps more. */
+  /** Members that are unready because they were told to leave the Services, with the number of steps remaining. */
   readonly #left = new Map<string, number>();
 
   runningAre(running: ReadonlyMap<string, string>, withSnapshot: ReadonlySet<string>): void {
@@ -102,7 +102,7 @@ export class ModelMembers {
     );
   }
 
-  /** Members of a cluster that had this id, as a deleted RaftCluster leaves them on its volumes. */
+  /** Creates the member data that a deleted RaftCluster with this cluster ID leaves on its volumes. */
   leave(clusterId: string, volumes: readonly { readonly name: string; readonly uid: string }[]): readonly ApiMember[] {
     const members = volumes.map(({ name, uid }, index): ApiMember => {
       const incarnation = (++this.#incarnations).toString(16).padStart(32, '0');
@@ -113,12 +113,12 @@ export class ModelMembers {
     return members;
   }
 
-  /** Removes the folders of volumes that are gone. */
+  /** Removes the data directories of deleted volumes. */
   keepOnly(volumes: ReadonlySet<string>): void {
     for (const volume of this.directories.keys()) if (!volumes.has(volume)) this.directories.delete(volume);
   }
 
-  /** Lets one learner that was told to join catch up. */
+  /** Catches up one learner that was told to join. */
   catchUp(): void {
     for (const directory of this.directories.values()) {
       const { grant } = directory;
@@ -183,7 +183,7 @@ export class ModelMembers {
     return status;
   }
 
-  /** The members as one operator calls them; `gate` is asked before each change. */
+  /** The member API for one operator process. Every write passes through `gate`. */
   door(gate: <T>(write: () => T) => Promise<T>): Members {
     const read = async <T>(what: () => T): Promise<T> => what();
     return {
@@ -285,7 +285,7 @@ export class ModelMembers {
         nextId: record.founders.length + 1,
         leader: self.id,
       });
-      // Another cluster counts only as long as some volume belongs to it.
+      // Another cluster counts only while a volume belongs to it.
       const isElsewhere = [...this.directories.values()].some(
         (other) => (other.grant?.clusterId ?? record.cluster_id) !== record.cluster_id,
       );
@@ -294,7 +294,7 @@ export class ModelMembers {
     return founding;
   }
 
-  /** The file is another one each time that it is read, unless the member is told which it must be. */
+  /** Every read returns a different snapshot, unless the record specifies a checksum. */
   #readSnapshot(name: string, record: ApiBootstrap): ApiBootstrap {
     if (record.snapshot_path === undefined) return record;
     if (!this.#withSnapshot.has(name)) throw refusal('invalid_request');

@@ -1,11 +1,11 @@
-/** Models nodes, the disks that they can attach, the scheduler, and the collector of pods whose node is gone. */
+/** Models nodes, their attachable disks, the scheduler, and the garbage collection of pods on deleted nodes. */
 import type { Fields, Live, ObjectStore } from './object-store.ts';
 
 const NODES = 3;
-/** How long a Node object is missing before its pods are given up, as in Kubernetes. */
+/** How long a Node object must be missing before its pods are deleted, as in Kubernetes. */
 export const QUARANTINE_MS = 40_000;
 
-/** Where disks can be attached: in the node that has them, in its zone (one node each), or anywhere. */
+/** Where a disk can be attached: on its own node, in its zone (one node per zone), or anywhere. */
 export type DiskKind = 'Local' | 'Zonal' | 'Anywhere';
 
 type Fault = 'Silent' | 'OutOfService' | 'Missing' | 'TaintedAlive' | 'Full';
@@ -38,13 +38,16 @@ export class Nodes {
     this.#faults.clear();
   }
 
-  /** Whether the node's kubelet and pods run. They go on when only the Node object was deleted. */
+  /** Whether the node's kubelet and pods are running. Deleting only the Node object does not stop them. */
   isUp(node: string): boolean {
     const fault = this.#faultOf(node);
     return node !== '' && fault !== 'Silent' && fault !== 'OutOfService';
   }
 
-  /** How long the node that has this local disk has been missing; null while it is there, or when others can attach the disk. */
+  /**
+   * How long the node with this local disk has been missing; null if the node exists or other nodes can attach the
+   * disk.
+   */
   missingForMs(claim: Live): number | null {
     const node = this.#disks === 'Local' ? this.#nodeWithDisk(claim) : null;
     const broken = node === null ? undefined : this.#faults.get(node);
@@ -57,7 +60,7 @@ export class Nodes {
     for (const pod of this.#store.list('Pod')) this.#collect(pod);
   }
 
-  /** Binds a pod that has no node to one that is free and can attach its disk, which is made there the first time. */
+  /** Binds a pending pod to a free node that can attach its disk. The first binding provisions the disk. */
   schedule(pod: Live): void {
     const { namespace = '', name } = pod.metadata;
     const claim = this.#store.get('PersistentVolumeClaim', namespace, `data-${name}`);
@@ -109,7 +112,7 @@ export class Nodes {
     });
   }
 
-  /** Does what Kubernetes' pod garbage collector does, and before it the eviction by a taint. */
+  /** Models taint-based eviction, followed by the pod garbage collector. */
   #collect(pod: Live): void {
     const { namespace = '', name, deletionTimestamp } = pod.metadata;
     const broken = this.#faults.get(nodeOf(pod));

@@ -20,7 +20,7 @@ export class ObjectStore {
     this.#nowIso = nowIso;
   }
 
-  /** Differs whenever an object has been created, changed or removed. */
+  /** Changes whenever an object is created, updated or deleted. */
   get state(): string {
     return `${this.#version} ${this.objects.size}`;
   }
@@ -111,7 +111,7 @@ export class ObjectStore {
   }
 }
 
-/** The value as it arrives when it is sent as JSON. Writing and parsing the text would take a sixth of a run's time. */
+/** Copies a value like a JSON round trip. Real serialization would take a sixth of a run's time. */
 export function copy<T>(value: T): T {
   if (Array.isArray(value)) return value.map(copy) as T;
   if (value instanceof Date) return value.toJSON() as T;
@@ -121,7 +121,7 @@ export function copy<T>(value: T): T {
   return copied as T;
 }
 
-/** Whether a merge patch would leave the value as it is. */
+/** Whether a merge patch would leave the value unchanged. */
 function contains(value: unknown, patch: unknown): boolean {
   if (patch === null) return value === undefined;
   if (!isFields(patch)) return value === patch || isDeepStrictEqual(value, patch);
@@ -138,7 +138,7 @@ function merge(before: unknown, patch: unknown): unknown {
   return sorted(after);
 }
 
-/** The value with all fields in the order of their names: so the API server hands custom resources out, however they were written. */
+/** Sorts all fields by name, as the API server does when it returns a custom resource. */
 function inOrder<T>(value: T): T {
   if (Array.isArray(value)) return value.map(inOrder) as T;
   if (!isFields(value)) return value;

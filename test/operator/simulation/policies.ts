@@ -21,9 +21,9 @@ export class Policies {
   readonly #denied = new Set<Deniable>();
   /** Whether a mutating webhook redirects the images of new pods to a mirror. */
   rewritesImages = false;
-  /** A member that is OOMKilled again and again while its limit is below `bytes`. */
+  /** A member that is repeatedly OOMKilled while its limit is below `bytes`. */
   memoryNeed: { readonly pod: string; readonly bytes: number } | null = null;
-  /** The messages of the refusals since this set was last cleared. */
+  /** The rejection messages since this set was last cleared. */
   readonly refusals = new Set<string>();
 
   constructor(store: ObjectStore) {
@@ -40,7 +40,7 @@ export class Policies {
     return policy;
   }
 
-  /** Removes all policies that refuse something. */
+  /** Removes all policies that reject requests. */
   lift(): void {
     this.#storageQuota = this.#memoryQuota = this.#maxContainerMemory = Number.POSITIVE_INFINITY;
     this.#denied.clear();
@@ -54,7 +54,7 @@ export class Policies {
     return moreBytes <= 0 || this.#usedStorage() + moreBytes <= this.#storageQuota;
   }
 
-  /** @throws KubeError if a policy refuses this request of the operator */
+  /** @throws KubeError if a policy rejects this operator request */
   admit(verb: 'patch' | 'delete' | 'evict', kind: string, object: Live | null, patch: Fields = {}): void {
     if (object === null || (verb !== 'evict' && kind !== 'PersistentVolumeClaim')) return;
     const { name } = object.metadata;

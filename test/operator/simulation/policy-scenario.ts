@@ -1,8 +1,8 @@
 /**
- * Changes the spec of a healthy cluster in several ways at once while policies refuse some of the work. Two invariants
- * hold whenever the cluster is at rest:
- * - Progress: whatever can proceed has been done.
- * - Visibility: whatever cannot is named in a condition, with the API server's own reason.
+ * Makes several simultaneous spec changes to a healthy cluster while policies reject some of the work. Two invariants
+ * hold in every steady state:
+ * - Progress: all work that can proceed is done.
+ * - Visibility: a condition names all blocked work, with the API server's own reason.
  */
 
 import { bytesText } from '../../../operator/api/quantity.ts';
@@ -22,15 +22,15 @@ export type Stage = {
   readonly trace: string[];
   readonly pick: <T>(items: readonly T[]) => T;
   readonly editSpec: (change: Fields) => void;
-  /** Lets `afterMs` pass, then runs until the cluster is at rest. The operator keeps its memory. */
+  /** Advances time by `afterMs`, then runs until the cluster is steady. The operator is not restarted. */
   readonly settle: (afterMs?: number) => Promise<void>;
-  /** Restarts the operator with another image, then runs until the cluster is at rest. */
+  /** Restarts the operator with another image, then runs until the cluster is steady. */
   readonly upgradeOperator: (image: string) => Promise<void>;
-  /** @returns `whole`, or why the cluster legitimately is not */
+  /** @returns `whole`, or a valid reason why the cluster is not fully healthy */
   readonly mustBeWhole: () => string;
 };
 
-/** Longer than the progress deadline, and than a member may be down before it is replaced. */
+/** Longer than both the progress deadline and the downtime after which a member is replaced. */
 const LONG_MS = 900_000;
 const LARGE_LIMIT = { resources: { limits: { memory: '2Gi' } } };
 
@@ -62,7 +62,7 @@ export async function changeUnderPolicies(stage: Stage): Promise<void> {
   mustHaveRecovered(stage);
 }
 
-/** The mirror lacks the operator's new image. The next upgrade of the operator must heal the pod that got it. */
+/** The mirror lacks the operator's new image. The next operator upgrade must repair the pod that received it. */
 export async function upgradeBehindMirror(stage: Stage): Promise<void> {
   stage.editSpec({ image: null });
   await stage.upgradeOperator(BROKEN);
@@ -76,7 +76,7 @@ export async function upgradeBehindMirror(stage: Stage): Promise<void> {
 async function checkInvariants(stage: Stage, afterMs: number): Promise<void> {
   const { store, policies, settle } = stage;
   await settle(afterMs);
-  // Only what is refused again at rest is still blocked.
+  // Only requests that are rejected again in the steady state count as blocked.
   policies.refusals.clear();
   await settle();
   for (const refusal of policies.refusals) mustBeNamed(stage, 'Degraded', refusal);
@@ -97,18 +97,18 @@ function checkProgress(stage: Stage, isMemberKilled: boolean): void {
   }
   if (!members.hasQuorum(id)) return;
   if (members.rafts.get(id)?.isAuthEnabled !== true) starved(stage, 'authentication');
-  // With a member down, neither a restart nor a change of the voters has to be safe.
+  // With a member down, a restart or a change of voters may be unsafe.
   if (isMemberKilled || isRefused('pods "')) return;
   const limit = bytesOf(spec.resources.limits.memory);
   const outdated = store.list('Pod').find((pod) => memoryLimitOf(pod['spec'] as Fields) !== limit);
-  // The PodDisruptionBudget already counts the voters of a scale-up, so an unfinished one may leave no eviction.
+  // The PodDisruptionBudget already counts the voters of a scale-up, so an unfinished scale-up may block all evictions.
   const voters = members.votersOf(id).length;
   const mayEvict = !policies.denies('evictions') && (voters === spec.replicas || voters - 1 > spec.replicas / 2);
   if (outdated !== undefined && mayEvict) starved(stage, `the restart of ${outdated.metadata.name}`);
   if (voters !== spec.replicas && canJoin(stage, `${NAME}-${spec.replicas - 1}`)) starved(stage, 'scaling');
 }
 
-/** Whether the policies let a new member have an annotated volume that is as large as the smallest of the others. */
+/** Whether the policies allow a new member an annotated volume as large as the smallest existing one. */
 function canJoin({ store, cluster, members, policies }: Stage, name: string): boolean {
   const claimOf = (pod: string) => store.get('PersistentVolumeClaim', NAMESPACE, `data-${pod}`);
   const claim = claimOf(name);

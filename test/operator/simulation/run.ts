@@ -51,30 +51,30 @@ import { PromptCache, StaleCache } from './stale-cache.ts';
 import { FORMER, KEY, NAME, NAMESPACE, StoredCluster } from './stored-cluster.ts';
 
 const START_MS = Date.UTC(2030, 0, 1);
-/** How many steps have faults and changes of mind. */
+/** The number of steps with faults and spec changes. */
 const WILD_STEPS = 90;
 const MOST_CALM_STEPS = 600;
 const LEASE_MS = 10_000;
-/** After this many passes in a row without a write the cluster is at rest. */
+/** The cluster is steady after this many consecutive reconciliations without a write. */
 const STILL_PASSES = 4;
 const SAME_APPLIES = 100;
 /** One in this many runs has a mutating webhook. */
 const MUTATED_EVERY = 5;
-/** In one of this many runs the RaftCluster is deleted, and made anew. */
+/** One in this many runs deletes and recreates the RaftCluster. */
 const MADE_ANEW_EVERY = 3;
-/** In one of this many runs the volumes fill up, and may grow by themselves. */
+/** One in this many runs fills the volumes, with automatic expansion enabled. */
 const FILLING_EVERY = 7;
-/** The smallest volume has room for this after two steps of growth. */
+/** Fits on the smallest volume after two expansions. */
 const FILLED_BYTES = 1.9 * 2 ** 30;
-/** In one of this many runs a second installation of the operator sees the same RaftCluster. */
+/** One in this many runs has a second operator installation that watches the same RaftCluster. */
 const SECOND_EVERY = 4;
-/** In one of this many runs that end whole, calls to the pods are closed, and opened again. */
+/** One in this many runs that end healthy adds and then removes a NetworkPolicy. */
 const CLOSED_EVERY = 5;
 /** The runs with quotas, LimitRanges, webhooks and OOM kills, and those among them whose images a webhook rewrites. */
 const hasPolicies = (seed: number): boolean => seed % 5 === 2 || seed % 10 === 4;
 const hasMirror = (seed: number): boolean => seed % 10 === 4;
 const [FIRST, SECOND] = ['quorate-system/quorate-operator', 'elsewhere/quorate-operator'];
-/** Kinds that an admission webhook may refuse for a while. */
+/** Kinds that an admission webhook may temporarily reject. */
 const refusable = ['Service', 'EndpointSlice', 'PodDisruptionBudget', 'StatefulSet', 'Secret', 'Pod'] as const;
 type Refusable = (typeof refusable)[number];
 
@@ -98,8 +98,8 @@ export class SimulationFailure extends Error {
 }
 
 /**
- * @param trace gets a line for each event
- * @returns why it rests: `whole`, or the reason of the plan
+ * @param trace receives a line for each event
+ * @returns why the cluster is steady: `whole`, or the plan's reason
  * @throws SimulationFailure
  */
 export async function simulate(
@@ -140,7 +140,7 @@ class Run {
   readonly #random: () => number;
   readonly #decide: Decide;
   #nowMs = 0;
-  /** When the next pass is due that was asked for. */
+  /** When the next requeued reconciliation is due. */
   #dueMs = 0;
   readonly #members = new ModelMembers();
   readonly #store = new ObjectStore(() => new Date(START_MS + this.#nowMs).toISOString());
@@ -156,16 +156,16 @@ class Run {
   readonly #applied = new Map<string, Fields>();
   /** The operator's processes; the last one leads. */
   readonly #processes: Process[] = [];
-  /** The name of the installation that these are of. */
+  /** The name of the installation that these processes belong to. */
   #operatorName = FIRST;
-  /** The one process of a second installation; null while there is none. */
+  /** The single process of a second installation; null if there is none. */
   #second: Process | null = null;
-  /** Passes of processes that are stopped in the middle. */
+  /** Unfinished reconciliations of paused processes. */
   readonly #suspended: Promise<unknown>[] = [];
-  /** The kinds of objects that are refused, each with the time until which it is. */
+  /** The rejected kinds, each with the time at which the rejection ends. */
   readonly #refused = new Map<Refusable, number>();
   readonly #mutated: Admission['mutated'];
-  /** What was written in passes without a Kubernetes event. */
+  /** Writes from reconciliations that emitted no Kubernetes event. */
   readonly #silent: string[] = [];
 
   readonly #awaitedGrowths = new Set<string>();
@@ -202,7 +202,7 @@ class Run {
     this.#startProcess(null);
   }
 
-  /** Of a deleted RaftCluster of the same name. */
+  /** Creates the volumes left by a deleted RaftCluster with the same name. */
   #leaveVolumes(): void {
     const names = Array.from({ length: this.#pick([1, 3]) }, (_, ordinal) => `${NAME}-${ordinal}`);
     const claims = names.map((name) =>
@@ -269,7 +269,7 @@ class Run {
     };
   }
 
-  /** Now and then imposes a policy, or lifts all, so that refused actions meet the other faults. */
+  /** Occasionally imposes a policy or lifts all policies, so that rejected actions coincide with other faults. */
   #changePolicies(random: () => number): void {
     const chance = random();
     if (chance < 0.04) this.#trace.push(`policy: ${this.#policies.impose((items) => this.#pick(items, random))}`);
@@ -299,13 +299,13 @@ class Run {
     }
   }
 
-  /** Deletes the RaftCluster, with its pods or without, and makes it anew. Its volumes stay. */
+  /** Deletes the RaftCluster, with or without its pods, and recreates it. Its volumes are kept. */
   async makeAnew(): Promise<void> {
     const { apiVersion, kind } = raftClusterKind;
     const spec = copy(this.#cluster.spec());
     const find = () => this.#store.get(kind, NAMESPACE, NAME);
     const { finalizers = [] } = find()!.metadata;
-    // Without an owner, only its label tells whose a StatefulSet is.
+    // Only its label links an orphaned StatefulSet to its cluster.
     const areKnown = this.#store
       .list('StatefulSet')
       .every(({ metadata }) => metadata.labels?.[labels.cluster] === NAME);
@@ -327,8 +327,8 @@ class Run {
   }
 
   /**
-   * Ends the faults, and runs until the cluster is at rest. Before that a kind of object may be refused until there is
-   * nothing left to do, and all that does not depend on it is done.
+   * Ends the faults and runs until the cluster is steady. One kind of object may be rejected first, until all work that
+   * does not depend on it is done.
    */
   async calm(): Promise<string> {
     this.#endFaults();
@@ -348,12 +348,12 @@ class Run {
     this.#trace.push('from here on nothing happens by itself, and nothing is refused');
     await this.#untilRest();
     const end = this.#checker.mustBeWhole();
-    // Only some runs do this, because so many passes take as long as the run itself.
+    // Only some runs check this, because the extra reconciliations take as long as the run itself.
     if (end === 'whole' && this.#random() < 0.1) await this.#mustStayQuiet();
     return end;
   }
 
-  /** The user asks for a NetworkPolicy, a stranger deletes it, and the user wants none any more. */
+  /** The user requests a NetworkPolicy, another client deletes it, and the user then removes it from the spec. */
   async closeAndOpen(): Promise<void> {
     this.#editSpec({ networkPolicy: { clientsFrom: [] } });
     await this.#untilRest();
@@ -367,7 +367,7 @@ class Run {
     this.#checker.mustFollowNetworkPolicy();
   }
 
-  /** Checks that the same manifest applied again and again gives nothing to write and nothing to say. */
+  /** Checks that reapplying the same manifest causes no writes and no events. */
   async #mustStayQuiet(): Promise<void> {
     const { gate, audit } = this.#leader();
     const before = [gate.writes, audit.events];
@@ -380,7 +380,7 @@ class Run {
     if (String(after) !== String(before)) throw new Error(`writes and events at rest: ${before} became ${after}`);
   }
 
-  /** Makes trouble for one node: for minutes it takes no pods, is tainted, silent or missing; then it is as before. */
+  /** Disrupts one node for several minutes: it is full, tainted, unresponsive or missing. Then it recovers. */
   async #troubleOfNode(): Promise<void> {
     const pods = this.#store.list('Pod');
     if (pods.length === 0) return;
@@ -397,7 +397,7 @@ class Run {
     this.#nodes.mendAll();
   }
 
-  /** Takes one of two installations away, whichever acts: the other has to go on by itself. */
+  /** Uninstalls one of the two installations, active or not. The other must continue unaided. */
   #uninstallOne(): void {
     this.#operatorName = this.#pick([FIRST, SECOND]);
     this.#second = null;
@@ -419,7 +419,7 @@ class Run {
     await this.#settle(() => this.#consented() || this.#madeRoomForRestore() || this.#letTimePass());
   }
 
-  /** @param nudge called at rest; returns whether it has given the operator more to do */
+  /** @param nudge called in the steady state; returns whether it gave the operator more work */
   async #settle(nudge: () => boolean): Promise<void> {
     let still = 0;
     let seen = '';
@@ -430,8 +430,7 @@ class Run {
       const before = this.#store.state;
       this.#world();
       for (const cache of caches) cache.catchUp();
-      // A pass runs only when a watch tells of something, or the last pass has asked for another: a cluster that is
-      // forgotten at this point stays as it is.
+      // A reconciliation runs only on a watch event or a requeue, so a missed requeue leaves the cluster stuck.
       const told = this.#store.state;
       if (told === seen && this.#nowMs < this.#dueMs) {
         if (this.#dueMs === Number.POSITIVE_INFINITY) return;
@@ -459,13 +458,13 @@ class Run {
     throw new Error(`no rest: ${JSON.stringify(this.#cluster.status().plan)}`);
   }
 
-  /** What comes of time alone must come, too. */
+  /** Advances time so that time-triggered work also runs. */
   #letTimePass(): boolean {
     const isLimited =
       this.#cluster
         .status()
         .plan?.blockers.some((blocker) => /in the last hour|six hours after the last one/.test(blocker)) === true;
-    // Each growth is waited for once: another one may follow it at any time.
+    // Wait for each expansion only once, because another may follow at any time.
     const growths = this.#store.list('PersistentVolumeClaim').filter(waitsForRestart).map(growthOf);
     const isGrowing = growths.some((growth) => !this.#awaitedGrowths.has(growth));
     const isShared = this.#cluster.status().operator?.other !== undefined;
@@ -489,7 +488,7 @@ class Run {
     const before = process.gate.writes;
     const inCharge = this.#inCharge();
     process.audit.beginReconcile();
-    // A pass that fails is tried again.
+    // A failed reconciliation is retried.
     this.#dueMs = this.#nowMs;
     const passing = process.reconciler.reconcile(KEY).then(
       ({ againAfterMs }) => {
@@ -527,14 +526,14 @@ class Run {
     return this.#cluster.status().operator?.name;
   }
 
-  /** Checks that a process has done nothing in a pass in which the other operator was in charge. */
+  /** Checks that a process wrote nothing while the other operator managed the cluster. */
   #mustStandBy({ operatorName, audit }: Process, before: string | undefined): void {
     const isOthers = before !== undefined && before !== operatorName && this.#inCharge() === before;
     if (isOthers && audit.actions.length > 0)
       throw new Error(`${operatorName} has written ${audit.actions.join(', ')}, though ${before} is in charge`);
   }
 
-  /** Runs a pass to its end, or until it is stopped before a write; true in the second case. */
+  /** Runs a reconciliation until it completes or pauses before a write. Returns true if it paused. */
   async #untilDoneOrPaused(passing: Promise<unknown>, gate: Gate): Promise<boolean> {
     let isDone = false;
     void passing.then(() => {
@@ -548,7 +547,7 @@ class Run {
     return this.#processes.at(-1)!;
   }
 
-  /** Replaces the leading process, or revives one that was stopped, which then sends what it was about to send. */
+  /** Replaces the leading process, or resumes a paused one, which then sends its pending write. */
   #exchangeProcess(): void {
     for (const { gate } of this.#processes) {
       if (gate.paused === null) continue;
@@ -689,7 +688,7 @@ class Run {
     return log;
   }
 
-  /** Lets each kind's cache hear by itself: a pod may be seen before the volume that it waits for. */
+  /** Updates each kind's cache independently, so a pod may be seen before its volume. */
   #hearSomething(): void {
     for (const cache of this.#leader().caches) if (this.#random() < 0.4) cache.catchUp();
   }
@@ -730,14 +729,14 @@ class Run {
       case 'label': {
         const unlabelled = { metadata: { labels: { [labels.cluster]: null } } };
         for (const set of this.#store.list('StatefulSet')) {
-          // Nothing else tells whose it is while it has no owner.
+          // The label is the only link between an orphaned StatefulSet and its cluster.
           if (set.metadata.ownerReferences === undefined) continue;
           this.#store.patch('StatefulSet', NAMESPACE, set.metadata.name, unlabelled);
         }
         return;
       }
       case 'unshield': {
-        // The volume claim as an older version of the operator has left it.
+        // The PVC as an older operator version left it.
         const bare = {
           metadata: { annotations: Object.fromEntries(Object.keys(argoCdProtection).map((key) => [key, null])) },
         };
@@ -759,7 +758,7 @@ class Run {
     this.#nodes.break(node, fault);
   }
 
-  /** Changes an object of this kind, so that there is one to be written. */
+  /** Modifies an object of this kind so that the operator has to write it. */
   #tamper(kind: Refusable): void {
     const objects = this.#store.list(kind);
     if (objects.length === 0) return;
@@ -775,7 +774,7 @@ class Run {
     if (this.#madeRoomForRestore()) return;
     const leastBytes = largestOf(this.#store.list('PersistentVolumeClaim'));
     const askedBytes = bytesOf(this.#cluster.sizeAskedFor());
-    // A growth is taken back to no less than a little more than the volumes have.
+    // An expansion can be rolled back only to a size above the current capacity.
     const mayAskFor = (bytes: number): boolean => bytes > leastBytes || (bytes === leastBytes && askedBytes === bytes);
     const change = this.#pick<Fields>([
       { storage: { size: this.#pick(sizes.filter((size) => mayAskFor(bytesOf(size)))) } },
@@ -791,7 +790,7 @@ class Run {
     this.#store.patch(raftClusterKind.kind, NAMESPACE, NAME, { spec: change });
   }
 
-  /** Lets the user consent to what is offered at rest; true when that gives work. */
+  /** Acknowledges the quorum recovery offered in the steady state. Returns true if that creates work. */
   #consented(): boolean {
     const { quorumRecovery } = this.#cluster.status();
     const spec = this.#cluster.spec()['quorumRecovery'] as { acknowledge?: string };
@@ -801,7 +800,7 @@ class Run {
     return true;
   }
 
-  /** The user deletes the volumes that keep a snapshot from being restored; true when there are any. */
+  /** Deletes the volumes that block a snapshot restore, as the user would. Returns true if there were any. */
   #madeRoomForRestore(): boolean {
     if (this.#cluster.status().plan?.reason.startsWith('volumes of a deleted RaftCluster') !== true) return false;
     this.#trace.push('user: deletes the volumes of the former RaftCluster');
@@ -821,7 +820,7 @@ class Run {
   }
 }
 
-/** Changes the containers as GKE Autopilot does with resources, and policies do with variables. */
+/** Mutates the containers, as GKE Autopilot does with resources and policies do with environment variables. */
 function withOtherContainer(kind: string, written: Fields): Fields {
   const template = (written as { spec?: { template?: { spec?: { containers?: Fields[] } } } }).spec?.template;
   const [member, ...others] = template?.spec?.containers ?? [];

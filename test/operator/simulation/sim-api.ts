@@ -1,7 +1,7 @@
 /**
- * The Kubernetes API as one operator process meets it. The process can be killed right after any one write, be so slow
- * before one that its leadership is not certain any more, or be stopped there and revived later; whatever it sends then is
- * judged by its preconditions alone.
+ * The Kubernetes API as one operator process sees it. At any write, the process can be killed just afterward, delayed
+ * until its leadership is uncertain, or paused and resumed later. Only preconditions guard a write that it sends after
+ * resuming.
  */
 
 import { KubeError } from '../../../operator/kube/errors.ts';
@@ -26,17 +26,17 @@ import type { Policies } from './policies.ts';
 
 export type Fault = { readonly kind: 'Kill' | 'Pause' | 'Slow'; readonly atWrite: number } | null;
 
-/** Stands before the writes of one process: counts them, and brings its fault about. */
+/** Intercepts the writes of one process, counts them, and injects the process's fault. */
 export class Gate {
   readonly nowMs: () => number;
   readonly #outlastLeadership: () => void;
   fault: Fault = null;
   writes = 0;
   isDead = false;
-  /** Resolves when the process is revived; null while it is not stopped. */
+  /** Resolves when the process resumes; null unless it is paused. */
   paused: { readonly promise: Promise<void>; readonly resolve: () => void } | null = null;
 
-  /** @param outlastLeadership lets more time pass than a lease is valid */
+  /** @param outlastLeadership advances time beyond the lease duration */
   constructor(nowMs: () => number, outlastLeadership: () => void) {
     this.nowMs = nowMs;
     this.#outlastLeadership = outlastLeadership;
@@ -68,14 +68,14 @@ export class Gate {
   }
 }
 
-/** The admission between the operator and the objects. */
+/** Admission control for the operator's writes. */
 export type Admission = {
-  /** Kinds whose objects an admission webhook refuses; of pods it refuses only changes of labels. */
+  /** Kinds that an admission webhook rejects. For pods, it rejects only label changes. */
   readonly refusedKinds: ReadonlySet<string>;
   readonly policies?: Pick<Policies, 'admit'>;
-  /** Returns what a mutating admission webhook makes of an object, or of a change, that is written. */
+  /** Applies the mutating admission webhook to a written object or patch. */
   readonly mutated: (kind: string, written: Fields) => Fields;
-  /** Told of each write that has happened: its kind, or `status`. */
+  /** Called after each write with the object's kind, or `status`. */
   readonly wrote: (what: string) => void;
 };
 
@@ -83,7 +83,7 @@ export class SimApi implements KubeApi {
   readonly #store: ObjectStore;
   readonly #gate: Gate;
   readonly #admission: Admission;
-  /** The fields that each object was last given by apply, by uid: those that are given no more are removed. */
+  /** The last applied fields of each object, by UID. The next apply removes the fields that it omits. */
   readonly #applied: Map<string, Fields>;
   readonly #evict: (pod: Live) => Eviction;
 
@@ -192,7 +192,7 @@ export class SimApi implements KubeApi {
     }, options.notAfterMs);
   }
 
-  /** A refusal changes nothing, so it counts as no write. */
+  /** A rejected request changes nothing, so it does not count as a write. */
   #admit(verb: string, kind: string): void {
     this.#gate.read();
     if (!this.#admission.refusedKinds.has(kind)) return;
@@ -222,7 +222,7 @@ function hasField(object: Live, selected: string): boolean {
   return found === value;
 }
 
-/** The given fields, and null for those that were given before and are not any more. */
+/** The given fields, plus null for each previously applied field that is now omitted. */
 function withRemovals(before: Fields, given: Fields): Fields {
   const patch: Fields = { ...given };
   for (const [key, value] of Object.entries(before)) {

@@ -5,12 +5,12 @@ import { runBatch } from '../../simulation/batch.ts';
 import { replayCommand } from '../../simulation/replay-command.ts';
 
 /**
- * The first ones, two in which volumes grow twice by a restart, one in which a volume of an earlier RaftCluster is scaled away, and one
- * in which a stopped operator goes on to write while another one passes.
+ * The first seeds, plus two in which volumes expand twice through a restart, one in which a scale-down removes a volume
+ * of an earlier RaftCluster, and one in which a paused operator resumes writing while another reconciles.
  */
 const seeds = [...Array.from({ length: 60 }, (_, at) => at + 1), 1106, 2443, 3951, 5465].map(String);
 
-test(`with stale caches, killed and stopped operators, and faults, ${seeds.length} runs break no promise`, async () => {
+test(`${seeds.length} runs with stale caches, killed and paused operators, and faults violate no invariant`, async () => {
   const outcomes = await runBatch({ subject: 'Operator', seeds, root: resolve(import.meta.dirname, '../../..') });
   const failed = outcomes.filter(({ failure }) => failure !== null);
   assert.deepEqual(

@@ -1,4 +1,4 @@
-/** A cache whose watch is late, or lost for a while: it holds what was there when it last heard of anything. */
+/** A cache with a delayed or temporarily lost watch. It holds the state as of its last update. */
 import type { Cache, Kind, KubeObject, Stored } from '../../../operator/kube/types.ts';
 import { copy, type Live, type ObjectStore } from './object-store.ts';
 
@@ -20,7 +20,7 @@ export class StaleCache<T extends KubeObject> implements Cache<T> {
   readonly #label: string | null;
   #objects: readonly Stored<T>[] = [];
 
-  /** @param label that the watch selects objects by; null when it selects all */
+  /** @param label the watch's label selector; null selects all objects */
   constructor(kind: Kind<T>, store: ObjectStore, label: string | null) {
     this.kind = kind;
     this.#store = store;
@@ -53,7 +53,7 @@ export class StaleCache<T extends KubeObject> implements Cache<T> {
   async stop(): Promise<void> {}
 }
 
-/** A cache that hears of everything at once, and so takes no choice from the seed. */
+/** A cache that is always current, and therefore consumes no randomness. */
 export class PromptCache<T extends KubeObject> extends StaleCache<T> {
   override ownedBy(owner: string): readonly Stored<T>[] {
     this.catchUp();

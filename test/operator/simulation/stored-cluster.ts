@@ -1,4 +1,4 @@
-/** The simulated RaftCluster as it is stored: its names, what its user asks for, and what the operator says of it. */
+/** The stored RaftCluster of a simulation: its names, spec and status. */
 import type { RaftClusterStatus } from '../../../operator/api/types.ts';
 import { raftClusterKind } from '../../../operator/observe/cluster-kind.ts';
 import type { Fields, ObjectStore } from './object-store.ts';
@@ -6,7 +6,7 @@ import type { Fields, ObjectStore } from './object-store.ts';
 export const NAMESPACE = 'n';
 export const NAME = 'c';
 export const KEY = `${NAMESPACE}/${NAME}`;
-/** The cluster id in volumes that a deleted RaftCluster has left. */
+/** The cluster ID on volumes left by a deleted RaftCluster. */
 export const FORMER = 'f0f0f0f0f0f0f0f0';
 
 export class StoredCluster {

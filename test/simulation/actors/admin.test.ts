@@ -11,7 +11,7 @@ import { DiskLossBudget } from './disk-loss-budget.ts';
 
 const MAX_WAIT_MS = 60_000;
 
-test('a learner whose emptied machine was told to be its old self is removed, and added once more', () =>
+test('a learner whose wiped machine was given its old member ID is removed and added again', () =>
   synchronously(() => {
     const world = new World('its old self');
     const cluster = new Cluster(world, quietPlan({ founders: 3, machines: 3 }));

@@ -1,6 +1,6 @@
 /**
- * The cluster's administrator. It repairs what was lost, and, if the plan says so, changes who is a member for no
- * reason. It acts as the operator would, by the contract's calls alone and from what it reads at that moment.
+ * The cluster administrator. It replaces lost members and, if the plan says so, makes random membership changes. Like
+ * the operator, it uses only the public API and the state that it has just read.
  */
 import type { MemberRecord, Membership, MembershipChange } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';
@@ -71,8 +71,8 @@ export class Admin {
   }
 
   /**
-   * Whether this machine was told to be another member before it could be invited as this one: it never will be this
-   * one.
+   * Whether this machine was given another member ID before it could be invited with this one. If so, it can never join
+   * with this ID.
    */
   #isSomeoneElse({ id, incarnation }: MemberRecord): boolean {
     const machine = this.#cluster.machines.find((one) => one.incarnation === incarnation);
@@ -86,7 +86,7 @@ export class Admin {
   }
 
   /**
-   * Gives an empty disk to each machine that a linearizable read does not list any more (contract, "Destroying a
+   * Wipes the disk of each machine that a linearizable read no longer lists as a member (contract, "Destroying a
    * volume").
    */
   async #clearAway(view: Membership): Promise<void> {
@@ -137,7 +137,7 @@ export class Admin {
     );
     world.trace.add(`admin ${change.kind} ${describe(answer)}`);
     world.count(`${change.kind} ${answer.kind}`);
-    // While the outcome is not known, the change may still come about; a later one that succeeds makes it void.
+    // A change with an unknown outcome may still take effect, until a later successful change supersedes it.
     if (this.#cluster.clusterId === clusterId) this.#losses.isChanging = answer.kind === 'Unknown';
   }
 }

@@ -1,4 +1,4 @@
-/** A backup that is taken under load, as `GET /v1/snapshot` gives it: one stream that got to its end. */
+/** Takes a backup under load: one complete stream, as from `GET /v1/snapshot`. */
 import type { SnapshotHeader } from '../../../node/storage/types.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Random } from '../random.ts';

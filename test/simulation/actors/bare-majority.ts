@@ -1,7 +1,7 @@
 /**
- * An ordeal: in the middle of a change of membership the power fails everywhere, and only just a majority comes back.
- * It must elect a leader and go on, with nothing from the others: whom the change removes may be gone for good, and so
- * may a minority.
+ * A disaster scenario: all machines lose power during a membership change, and only a bare majority restarts. That
+ * majority must elect a leader and make progress alone, because the removed members and any minority may be gone
+ * permanently.
  */
 import { EntryKind } from '../../../node/raft/types.ts';
 import { membershipAfter } from '../../../node/server/pending-membership.ts';
@@ -16,13 +16,13 @@ import type { DiskLossBudget } from './disk-loss-budget.ts';
 import { Client } from './workload.ts';
 
 const TIMEOUT_MS = 3_000;
-/** How long a change of membership takes, or a little longer. */
+/** Slightly more than the usual duration of a membership change. */
 const CHANGE_MS = 30;
-/** How long a change may take that meets slow disks and links. */
+/** The time allowed for a change with slow disks and links. */
 const MAX_WAIT_MS = 1_000;
 
 export class BareMajority {
-  /** Whether the members that came back have acknowledged a write. */
+  /** Whether the restarted members have acknowledged a write. */
   hasGoneOn = false;
   readonly #cluster: Cluster;
   readonly #losses: DiskLossBudget;
@@ -34,14 +34,14 @@ export class BareMajority {
     this.#random = cluster.random.fork('bare majority');
   }
 
-  /** Begins the ordeal. False when the disks that are whole are no majority to spare. */
+  /** Starts the scenario. Returns false if too few intact disks remain to form a majority. */
   begin(): boolean {
     const { world, machines, network } = this.#cluster;
-    this.#losses.isQuorumLost = true; // nobody repairs anything meanwhile
+    this.#losses.isQuorumLost = true; // suspends repairs
     this.#change();
     const before = this.#inUse();
-    // The power fails either at any step of the change, or at the moment that a leader acts by it and may have
-    // answered.
+    // Power fails either at a random step of the change, or as soon as a leader uses the new membership and may have
+    // responded.
     const forMs = this.#random.chance(0.5) ? this.#random.between(0, CHANGE_MS) : MAX_WAIT_MS;
     this.#cluster.run(world.nowMs + forMs, () => forMs === MAX_WAIT_MS && this.#inUse() !== before);
     const inUse = this.#inUse();
@@ -67,7 +67,7 @@ export class BareMajority {
     return true;
   }
 
-  /** Ends the ordeal: the other machines were only away, and come back. */
+  /** Ends the scenario: the other machines may restart. */
   end(): void {
     this.#losses.isQuorumLost = false;
     for (const machine of this.#cluster.machines) machine.mayRun = true;
@@ -78,12 +78,12 @@ export class BareMajority {
     const leader = machines.find(({ member }) => member?.replica?.leader.isSelf);
     const membership = leader?.member?.replica?.state.membership ?? null;
     if (leader === undefined || membership === null) return;
-    // A voter whose disk is lost leaves first. The leader may have heard of it a moment ago, and would let the quorum depend on it.
+    // Remove a voter with a lost disk first. The leader may still consider it active and let the quorum depend on it.
     const lostFirst = (a: number, b: number): number => Number(this.#losses.isLost(b)) - Number(this.#losses.isLost(a));
     const ids = this.#random.shuffled(membership.voters).toSorted(lostFirst);
     const staying = ids.slice(Math.min(2, ids.length - 1)).sort((a, b) => a - b);
-    // One member can leave an even number of voters, and two an odd number, so that a majority of those who stay was
-    // none before.
+    // Remove one member from an even number of voters, or two from an odd number, so that a majority of the remaining
+    // voters was not a majority before.
     const isOneEnough = (ids.length % 2 === 0) === this.#random.chance(0.9);
     const change: MembershipChange = isOneEnough
       ? { kind: 'Remove', id: ids[0]! }
@@ -93,7 +93,7 @@ export class BareMajority {
     if (this.#random.chance(0.7)) this.#keepNewsFromOthers(leader);
   }
 
-  /** Keeps most of the members that agree to the change from hearing that it is committed. */
+  /** Prevents most members that accept the change from learning that it is committed. */
   #keepNewsFromOthers({ member, address }: Machine): void {
     const { network } = this.#cluster;
     const { lastIndex } = member!.replica!.raftStatus();
@@ -107,8 +107,8 @@ export class BareMajority {
   }
 
   /**
-   * The newest membership that a leader acts by, once it has committed an entry in its term: only then does it answer whoever
-   * asks for the membership, and only then has each quorum a member that knows of the change.
+   * The newest membership in use by a leader that has committed an entry in its term. Only such a leader serves
+   * membership reads, and only then does every quorum include a member that knows of the change.
    */
   #inUse(): Membership | null {
     let newest: Membership | null = null;
@@ -121,7 +121,7 @@ export class BareMajority {
     return newest;
   }
 
-  /** The memberships that the logs may still lead to: a change that is on its way may be finished, or not. */
+  /** The memberships that can still result from the logs: a pending change may or may not complete. */
   #possible(inUse: Membership): readonly Membership[] {
     const possible = [inUse];
     for (const { mirror, clusterId } of this.#cluster.machines) {
@@ -140,7 +140,7 @@ export class BareMajority {
     return [...possible, ...possible.map((membership) => ({ ...membership, leaving: null }))];
   }
 
-  /** @param leaders machines that know most, so they stay away if that can be */
+  /** @param leaders the most up-to-date machines, which stay down if possible */
   #chooseBack(possible: readonly Membership[], leaders: readonly Machine[]): readonly Machine[] | null {
     const { machines, clusterId } = this.#cluster;
     const suffice = (chosen: readonly Machine[]): boolean => {

@@ -1,4 +1,4 @@
-/** A request to a member from outside of the cluster, as a client over a connection experiences it. */
+/** A request to a member, as an external client sees it over a connection. */
 import type { LocalMember } from '../../../node/server/member.ts';
 import { RequestError } from '../../../node/server/request-error.ts';
 import { LogFailed } from '../../../node/storage/errors.ts';
@@ -7,14 +7,14 @@ import type { World } from '../world.ts';
 
 export type Answer<T> =
   | { readonly kind: 'Answered'; readonly value: T }
-  /** The request certainly has no effect, now or later. */
+  /** The request is guaranteed to have no effect, now or later. */
   | { readonly kind: 'Refused'; readonly code: string }
   | { readonly kind: 'Unknown'; readonly code: string };
 
-/** Longer than any request may take by its own timeout. */
+/** Longer than any request's own timeout. */
 export const MAX_WAIT_MS = 6_000;
 
-/** Errors that promise that nothing was done and nothing will be. */
+/** Error codes that guarantee that the request has no effect. */
 const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
   'no_leader',
   'not_leader',
@@ -30,8 +30,7 @@ const WITHOUT_EFFECT: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Makes a call. It never rejects: the connection breaks when the process dies, and the caller gives up after
- * `maxWaitMs`.
+ * Calls a member. Never rejects: the connection breaks if the process dies, and the caller gives up after `maxWaitMs`.
  */
 export function call<T>(
   world: World,
@@ -61,7 +60,7 @@ export function call<T>(
       scheduler.cancel(timeout);
     });
     life.deliver(() => {
-      // Answers of a process that was killed in this very moment reach nobody.
+      // Drop the response if the process has just been killed.
       ask(member).then(
         (value) => life.isAlive && answer({ kind: 'Answered', value }),
         (error: unknown) => {
@@ -70,7 +69,7 @@ export function call<T>(
             answer({ kind: 'Unknown', code: 'disk error' });
             return;
           }
-          // A slow watch may read history of the very state that a snapshot replaces; it breaks off and is resumed.
+          // A slow watch may be reading history from the state that a snapshot replaces. It fails and is resumed.
           if (machine.mirror.isInstalling && !(error instanceof RequestError)) {
             world.count('requests broken by a snapshot');
             answer({ kind: 'Unknown', code: 'state replaced' });
@@ -90,14 +89,14 @@ export function call<T>(
   return promise;
 }
 
-/** Sleeps in the world's time, for those who live outside of the machines. */
+/** Sleeps in simulated time. For actors that do not run on a machine. */
 export function sleep(world: World, delayMs: number): Promise<void> {
   const { promise, resolve } = Promise.withResolvers<void>();
   world.scheduler.after(delayMs, resolve);
   return promise;
 }
 
-/** Whether an error may come from a disk that was told to fail. */
+/** Whether an injected disk fault can explain an error. */
 export function isDiskError(error: unknown): boolean {
   const code = (error as NodeJS.ErrnoException).code ?? '';
   return error instanceof LogFailed || code === 'EIO' || code === 'ENOSPC';

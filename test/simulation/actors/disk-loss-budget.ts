@@ -1,17 +1,17 @@
 /**
- * Decides which disks may be lost without losing the cluster. The faults keep to it: a simulator that destroys a quorum
- * finds nothing but its own doing (TigerBeetle's fault atlas).
+ * Decides which disks may be lost without losing the cluster. Faults stay within this budget, because a simulator that
+ * destroys a quorum finds only failures that it caused itself (see TigerBeetle's fault atlas).
  */
 import type { Cluster } from '../cluster.ts';
 import type { Machine } from '../machine/machine.ts';
 
 export class DiskLossBudget {
-  /** Whether a change of membership is under way, or its outcome is not known. */
+  /** Whether a membership change is in progress or has an unknown outcome. */
   isChanging = false;
-  /** Whether a quorum is gone already, so that what is left must stay. */
+  /** Whether the quorum is already lost, so that no more disks may be lost. */
   isQuorumLost = false;
   readonly #cluster: Cluster;
-  /** Ids whose disk is wiped or damaged. */
+  /** IDs of members whose disk is wiped or damaged. */
   readonly #lost = new Set<number>();
 
   constructor(cluster: Cluster) {
@@ -26,14 +26,14 @@ export class DiskLossBudget {
     this.#lost.add(memberId);
   }
 
-  /** Forgets all losses, because another cluster begins, with one member. */
+  /** Resets the losses when a new single-member cluster starts. */
   forget(): void {
     this.#lost.clear();
     this.isChanging = false;
     this.isQuorumLost = false;
   }
 
-  /** Whether the disk of this machine may be lost for good at this moment. */
+  /** Whether this machine's disk may be permanently lost now. */
   mayLose(machine: Machine): boolean {
     const id = machine.lastMemberId;
     const membership = this.#cluster.newestMembership();

@@ -1,4 +1,4 @@
-/** Makes things go wrong during a run, each kind at its own pace, until it is told to stop. */
+/** Injects faults during a run, each kind at its own rate, until stopped. */
 import type { Message } from '../../../node/raft/types.ts';
 import type { Cluster } from '../cluster.ts';
 import type { DiskOperation } from '../machine/disk.ts';
@@ -9,7 +9,10 @@ import type { Random } from '../random.ts';
 import { call, sleep } from './calls.ts';
 import type { DiskLossBudget } from './disk-loss-budget.ts';
 
-/** Operations at which a crash is interesting: making a file, a cut, installing a snapshot, writing a record. */
+/**
+ * Operations at which a crash is likely to expose bugs: file creation, log truncation, snapshot installation and record
+ * writes.
+ */
 const CRASH_POINTS: readonly DiskOperation[] = [
   'write',
   'sync',
@@ -24,7 +27,7 @@ const CRASH_POINTS: readonly DiskOperation[] = [
   'engineOpen',
 ];
 
-/** Messages at which a fault is interesting: they promise something, or decide who leads. */
+/** Messages at which a fault is likely to expose bugs: they give a guarantee or decide leadership. */
 const MESSAGE_POINTS: readonly { readonly name: string; readonly matches: (message: Message) => boolean }[] = [
   { name: 'a vote', matches: (message) => message.kind === 'VoteResponse' && !message.isPreVote && message.granted },
   { name: 'a request for votes', matches: (message) => message.kind === 'VoteRequest' && !message.isPreVote },
@@ -86,7 +89,7 @@ export class Faults {
     return this.#isOver;
   }
 
-  /** Makes no more faults, and ends those that last. */
+  /** Stops injecting faults and clears the ongoing ones. */
   stop(): void {
     this.#isOver = true;
     const { network, machines } = this.#cluster;
@@ -113,7 +116,7 @@ export class Faults {
     }
   }
 
-  /** Starts machines that are down again, as a supervisor would; in the quiet phase as well. */
+  /** Restarts machines that are down, as a supervisor would. Continues after the faults end. */
   async #superviseAll(): Promise<void> {
     const { world, machines, plan } = this.#cluster;
     const random = this.#random.fork('supervisor');
@@ -133,7 +136,7 @@ export class Faults {
     else machine.losePower();
   }
 
-  /** Crashes a machine at one of its next operations of a kind, before or after its effect. */
+  /** Crashes a machine at an upcoming disk operation of the given kind, before or after the operation takes effect. */
   crashAtPoint(machine: Machine, random: Random, wanted: DiskOperation = random.pick(CRASH_POINTS)): void {
     const moment = random.pick(['Before', 'After'] as const);
     let left = random.pick([1, 1, 2, 5, 20]);
@@ -147,8 +150,8 @@ export class Faults {
   }
 
   /**
-   * Strikes sender or receiver at one of the next messages of a chosen kind: what either has promised by then must
-   * hold.
+   * Injects a fault into the sender or receiver of an upcoming message of a chosen kind. The guarantees that either has
+   * given by then must still hold.
    */
   #strikeAtMessage(random: Random): void {
     const { network, machines, world } = this.#cluster;
@@ -228,10 +231,11 @@ export class Faults {
     machine.disk.failSync(random.integer(1, 10));
   }
 
-  /** Flips a bit in what was synced before the newest write of a file: below the tail, where nothing can be torn. */
+  /** Flips a bit in data synced before a file's latest write, where the damage cannot be a torn write. */
   #flipBit(machine: Machine, random: Random): void {
     if (!this.#losses.mayLose(machine)) return;
-    // A member does not need what it keeps for archives, so damage there is no loss (read-committed.test.ts).
+    // A member does not need the files that it retains for log archiving, so damage there loses nothing
+    // (read-committed.test.ts).
     const files = [...machine.disk.files()].filter(
       ([path, file]) => path.startsWith(DATA_DIRECTORY) && !path.endsWith('.kept') && file.tailPosition > 0,
     );
@@ -255,7 +259,7 @@ export class Faults {
     if (random.chance(0.7)) void this.#pretend(machine, { clusterId, memberId });
   }
 
-  /** Lets somebody who should know better tell the empty machine that it is still the member that it was. */
+  /** Simulates an administrator's mistake: gives the wiped machine its previous member ID. */
   async #pretend(machine: Machine, grant: { readonly clusterId: string; readonly memberId: number }): Promise<void> {
     const { world } = this.#cluster;
     for (let attempt = 0; attempt < 20; attempt++) {

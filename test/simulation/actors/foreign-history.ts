@@ -1,6 +1,6 @@
 /**
- * Has a cluster follow a store that is not there: its revisions are drawn beforehand, and told to whichever member runs until all are
- * acknowledged. Then the cluster goes on by itself.
+ * Makes a cluster follow a fictitious source. The source's revisions are generated in advance and sent to any running
+ * member until all are acknowledged. Then the cluster stops following.
  */
 import { firstFormatOf } from '../../../node/store/commands.ts';
 import { deletionOf } from '../../../node/store/rows/row-values.ts';
@@ -18,10 +18,10 @@ const TTL_SECONDS = 600;
 const MOST_AT_ONCE = 6;
 
 export class ForeignHistory {
-  /** Whether the cluster has all of it and takes writes of its own. */
+  /** Whether the cluster has the whole history and accepts its own writes. */
   isOver = false;
   readonly replays: readonly Replay[];
-  /** What is there at the end: `key=value`. */
+  /** The expected final content, as `key=value`. */
   readonly content: readonly string[];
   readonly #cluster: Cluster;
   readonly #random: Random;
@@ -44,7 +44,7 @@ export class ForeignHistory {
     for (let reached = 1; reached < this.lastRevision; ) {
       const next = this.replays.findIndex(({ revision }) => revision > reached);
       const together = this.replays.slice(next, next + this.#random.integer(1, MOST_AT_ONCE));
-      // Each may go to another member, and overtake those before it: then it is refused.
+      // Each proposal may go to a different member. One that overtakes its predecessors is rejected.
       const results = await Promise.all(together.map((replay) => this.#propose(replay)));
       for (const result of results) if (result?.kind === 'Follow') reached = Math.max(reached, result.revision);
       world.check(
@@ -72,7 +72,7 @@ export class ForeignHistory {
     }
   }
 
-  /** A client that does not know yet whom this cluster follows is told, and nothing is written. */
+  /** Checks that a client write is rejected while the cluster follows a source. */
   async #expectRefusal(): Promise<void> {
     const result = await this.#propose(putOf('a', 'of a client', 0n));
     const isRefused = result === null || (result.kind === 'Failed' && result.code === 'follower');
@@ -94,7 +94,7 @@ function drawHistory(random: Random): { readonly replays: Replay[]; readonly con
   const replays: Replay[] = [];
   let previous = 1;
   for (let n = 0; n < REVISIONS; n += 1) {
-    // The first ones are what a compaction has left.
+    // The first revisions are the remainder of a compacted history.
     const isCompacted = n < REVISIONS / 8;
     const revision = previous + (isCompacted ? random.integer(1, 4) : 1);
     const events = random

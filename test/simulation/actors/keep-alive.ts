@@ -1,4 +1,4 @@
-/** Renews a lease at any member, and notes what its holder may believe then. */
+/** Renews a lease on a random member and records the TTL guaranteed to its holder. */
 import type { LeaseId } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';
 import type { Random } from '../random.ts';

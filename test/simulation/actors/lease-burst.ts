@@ -1,6 +1,6 @@
 /**
- * A client that grants many leases at once, with no key, one or many each, so that they end at the same moment. Some it
- * renews just in time, and at times the leader dies just then.
+ * A client that grants many leases that expire simultaneously, each with zero, one or many keys. It renews some at the
+ * last moment, and sometimes kills the leader at that time.
  */
 import type { LeaseId } from '../../../node/store/types.ts';
 import type { Oracle } from '../checkers/oracle.ts';
@@ -44,7 +44,7 @@ export class LeaseBurst {
     }
   }
 
-  /** The life of one lease, up to about its end. */
+  /** Runs one lease until about its expiry. */
   async #live(ttlSeconds: number, endMs: number): Promise<void> {
     const { world } = this.#cluster;
     const id = BigInt(`0x${this.#random.hex(12)}`) + 1n;
@@ -56,7 +56,7 @@ export class LeaseBurst {
     const renewals = this.#random.pick([0, 0, 1, 2]);
     let dueMs = endMs;
     for (let at = 0; at < renewals && !this.isStopped; at++) {
-      // Just in time, or just too late: the leader counts from a little later on.
+      // Renew just in time or just too late. The leader starts the TTL slightly later than the client.
       await sleep(world, Math.max(0, dueMs + this.#random.between(-20, 80) - world.nowMs));
       dueMs = world.nowMs + ttlSeconds * 1_000;
       await keepAlive(this.#cluster, this.#random, id);

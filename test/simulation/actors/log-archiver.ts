@@ -1,4 +1,4 @@
-/** Reads the log as an archive does: it goes on at any member after the last entry that it has, slowly at times. */
+/** Reads the log like an archiver: it resumes after its last entry on any member, and is sometimes slow. */
 import type { Entry } from '../../../node/raft/types.ts';
 import { RequestError } from '../../../node/server/request-error.ts';
 import { readPieces } from '../../../node/storage/log/piece-codec.ts';
@@ -8,16 +8,16 @@ import { type Answer, call, sleep } from './calls.ts';
 
 const MAX_WAIT_MS = 7_000;
 
-/** What a member has answered: its log from the next entry on, or the first entry that it has. */
+/** A member's response: its log from the requested entry, or the index of its first available entry. */
 type Opened =
   | { readonly kind: 'Log'; readonly clusterId: string; readonly pieces: AsyncIterator<readonly Entry[]> }
   | { readonly kind: 'Gone'; readonly firstIndex: number };
 
 export class LogArchiver {
   isStopped = false;
-  /** The first entry that it has not read yet. */
+  /** The index of the first unread entry. */
   nextIndex = 1;
-  /** What it has read without a gap. */
+  /** The entries read since the last gap. */
   archived: Entry[] = [];
   #clusterId = '';
   readonly #cluster: Cluster;

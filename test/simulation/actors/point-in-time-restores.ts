@@ -1,4 +1,4 @@
-/** Goes back to random revisions as `quorate backup restore` does: by a backup, and the entries that were archived after it. */
+/** Restores random revisions from a backup and the entries archived after it, as `quorate backup restore` does. */
 import { replay } from '../../../backup/log/replay.ts';
 import { loadSnapshot } from '../../../backup/snapshots/scratch-store.ts';
 import { verifiedChunks } from '../../../node/storage/verified-chunks.ts';
@@ -12,7 +12,7 @@ import { ALL_KEYS } from './workload.ts';
 
 const REVISIONS = 3;
 
-/** Has the oracle judge what comes out. Where the archive has a gap after the backup nothing can be restored. */
+/** Checks the restored states against the oracle. Restores nothing if the archive has a gap after the backup. */
 export async function replayAndCheck(
   { world, observers: { oracle } }: Cluster,
   { header, bytes }: NonNullable<Backup['content']>,

@@ -1,6 +1,6 @@
 /**
- * A client that works on whole prefixes: it fills them, deletes them in one command, and asks for pages and counts of
- * them, new and old.
+ * A client that works on whole prefixes: it fills them, deletes them in one command, and reads pages and counts at
+ * current and past revisions.
  */
 import { rangeOf } from '../../../node/store/reads/range-of.ts';
 import type { Keys, Range } from '../../../node/store/types.ts';
@@ -59,7 +59,7 @@ export class PrefixClient {
 
   async #delete(): Promise<void> {
     const keys = this.#someKeys();
-    // A member may have written a part of what it deletes when it dies.
+    // Crash a member when it may have written only part of the delete.
     if (this.#random.chance(0.2) && !this.#faults.isOver)
       this.#faults.crashAtPoint(this.#cluster.someMachine(this.#random), this.#random, 'engineWrite');
     const floor = this.#oracle.floor();
@@ -98,7 +98,7 @@ export class PrefixClient {
     if (answer !== null) this.#cluster.world.count(answer.more ? 'pages' : 'whole ranges');
   }
 
-  /** A folder, a part of one, all of them, or whatever lies between two keys. */
+  /** Picks one prefix, part of a prefix, all prefixes, or the range between two keys. */
   #someKeys(): Keys {
     const random = this.#random;
     const { keysPerPrefix } = this.#cluster.plan.bursts;
@@ -130,7 +130,7 @@ function keyOf(directory: number, name: number): string {
   return `${directoryOf(directory)}${String(name).padStart(2, '0')}`;
 }
 
-/** @param prefix ends with a byte that has one after it */
+/** @param prefix must not end with the byte 0xff */
 export function keysUnder(prefix: string): Keys {
   const key = Buffer.from(prefix);
   const rangeEnd = Buffer.from(key);

@@ -1,7 +1,7 @@
 /**
- * An ordeal: a majority of the voters is lost for good, and the user goes on from what is left, by the contract's
- * steps: one survivor, the others stopped, a new cluster id, the other disks emptied. But the user overlooks that some
- * member comes back with the disk that it had.
+ * A disaster scenario: a majority of voters is permanently lost, and the user follows the recovery procedure: choose
+ * one survivor, stop the others, assign a new cluster ID, and wipe the other disks. The user misses some members, which
+ * restart with their old disks.
  */
 
 import { isQuorum } from '../checkers/invariants.ts';
@@ -20,7 +20,7 @@ const LONGEST_STALL_MS = 15_000;
 type Recovery = { readonly clusterId: string; readonly nonce: string };
 
 export class QuorumLoss {
-  /** Whether nothing is lost yet, or the loss is recovered. */
+  /** Whether the quorum has not been lost yet, or has been recovered. */
   isSettled = true;
   readonly #cluster: Cluster;
   readonly #faults: Faults;
@@ -35,7 +35,7 @@ export class QuorumLoss {
     this.#random = cluster.world.random.fork('quorum loss');
   }
 
-  /** Whether every member that has come back was turned away. */
+  /** Whether every returning member of the old cluster has been rejected. */
   get areLeftOversGone(): boolean {
     return this.#leftOver.size === 0;
   }
@@ -50,7 +50,7 @@ export class QuorumLoss {
     }
   }
 
-  /** Chooses fewer voters than a quorum, each with its data; none while that cannot be. */
+  /** Chooses a minority of voters with intact data. Returns none if that is not yet possible. */
   #chooseSurvivors(): readonly Machine[] {
     const membership = this.#cluster.newestMembership();
     if (membership === null || membership.voters.length < 2 || membership.leaving !== null) return [];
@@ -76,7 +76,7 @@ export class QuorumLoss {
     world.count('quorum lost');
     for (const machine of lost) this.#stop(machine);
     await sleep(world, this.#random.between(0, 3) * plan.electionTimeoutMs);
-    // The survivor has the most advanced log: whatever was committed and any of them has, that one has.
+    // The survivor has the most up-to-date log, so it has every committed entry that any of the remaining members has.
     const [survivor, ...others] = [...survivors].sort(byLog) as [Machine, ...Machine[]];
     for (const machine of others) this.#stop(machine);
     this.#keepSome([...lost, ...others], running);
@@ -96,7 +96,9 @@ export class QuorumLoss {
     machine.mayRun = false;
   }
 
-  /** Removes all disks but those of a few members, who come back later: too few to go on as the old cluster. */
+  /**
+   * Wipes all disks except those of a few members that restart later and are too few for a quorum of the old cluster.
+   */
   #keepSome(stopped: readonly Machine[], mayComeBack: ReadonlySet<Machine>): void {
     for (const machine of this.#random.shuffled(stopped)) {
       const candidates = [...this.#leftOver, machine];
@@ -111,7 +113,7 @@ export class QuorumLoss {
     }
   }
 
-  /** Asks for the recovery until it is done, through crashes at any step of it. */
+  /** Retries the recovery until it succeeds, with crashes at any step. */
   async #recover(survivor: Machine, recovery: Recovery): Promise<void> {
     const { world, clusterId, plan } = this.#cluster;
     for (let attempt = 1; ; attempt++) {
@@ -134,7 +136,7 @@ export class QuorumLoss {
     world.count('quorum recovered');
   }
 
-  /** Checks that no second cluster gets the id of the first. */
+  /** Checks that a recovered cluster cannot reuse the old cluster's ID. */
   async #mustNotRecover(survivor: Machine, recovery: Recovery): Promise<void> {
     const { world } = this.#cluster;
     const answer = await call(world, survivor, MAX_WAIT_MS, (member) => member.recover(recovery));
@@ -143,7 +145,7 @@ export class QuorumLoss {
     if (answer.kind !== 'Answered' && answer.code === 'grant_conflict') await this.#mustGoOn(survivor);
   }
 
-  /** Checks that a refused recovery has changed nothing. */
+  /** Checks that a rejected recovery changed nothing. */
   async #mustGoOn(survivor: Machine): Promise<void> {
     const { world } = this.#cluster;
     const { process } = survivor;
@@ -158,8 +160,8 @@ export class QuorumLoss {
   }
 
   /**
-   * Asks again: the same call does nothing, the same consent for another cluster is refused, and everything can be
-   * read.
+   * Checks that repeating the recovery is a no-op, that reusing its nonce with another cluster ID is rejected, and that
+   * all data is readable.
    */
   async #askAgain(survivor: Machine, recovery: Recovery): Promise<void> {
     const { world } = this.#cluster;
@@ -168,7 +170,7 @@ export class QuorumLoss {
     await checkContent(this.#cluster, survivor);
   }
 
-  /** Waits until a member without company finds out by itself that its cluster is no more; then empties its disk. */
+  /** Waits until a lone leftover member detects that its cluster was replaced, then wipes its disk. */
   async #turnAway(machine: Machine): Promise<void> {
     const { world, plan } = this.#cluster;
     const isAlone = this.#leftOver.size === 1;
@@ -195,7 +197,7 @@ function byLog({ mirror: one }: Machine, { mirror: other }: Machine): number {
   return otherTerm - oneTerm || other.lastIndex - one.lastIndex;
 }
 
-/** Whether these machines together are a quorum by the configuration that the first one knows. */
+/** Whether these machines form a quorum in the configuration known to the first argument. */
 function canGoOn({ mirror }: Machine, machines: readonly Machine[]): boolean {
   const membership = mirror.state.configuration?.membership;
   if (membership === undefined) return false;

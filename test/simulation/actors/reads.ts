@@ -1,4 +1,4 @@
-/** Reads whose answers are judged. */
+/** Reads whose responses are checked against the oracle. */
 import type { ReadOptions } from '../../../node/server/types.ts';
 import type { Range, RangeResult } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';
@@ -6,7 +6,7 @@ import type { Machine } from '../machine/machine.ts';
 import type { Random } from '../random.ts';
 import { call, MAX_WAIT_MS } from './calls.ts';
 
-/** Reads a range from a member. Null when it gave no answer. */
+/** Reads a range from a member. Returns null if there is no response. */
 export async function readChecked(
   { world, observers: { oracle } }: Cluster,
   machine: Machine,
@@ -27,7 +27,7 @@ export async function readChecked(
   return null;
 }
 
-/** Any revision that was, one of a cluster before this one among them. */
+/** Picks a past revision, possibly from a predecessor cluster. */
 export function drawPastRevision({ observers: { oracle } }: Cluster, random: Random): number {
   const oldest = Math.max(1, oracle.history.firstRevision - 3);
   return random.integer(oldest, Math.max(1, oracle.floor()));

@@ -1,4 +1,7 @@
-/** A cluster made of a backup, by either of the ways there are: `quorate snapshot restore`, or a founding record that names it. */
+/**
+ * A cluster restored from a backup, either by `quorate snapshot restore` or by a bootstrap record that names the
+ * backup.
+ */
 import { restoreDirectories } from '../../../node/server/snapshots/restore-data-directories.ts';
 import { Cluster } from '../cluster.ts';
 import { Life } from '../machine/life.ts';
@@ -11,11 +14,11 @@ const MAX_WAIT_MS = 60_000;
 
 export type RestoredCluster = {
   readonly cluster: Cluster;
-  /** Tells the members of the backup, if they were not made of it. */
+  /** Bootstraps the members from the backup, unless they were restored offline. */
   readonly form: () => Promise<void>;
 };
 
-/** Makes the cluster on new machines; those of the first cluster are gone. */
+/** Creates the cluster on new machines. The original cluster's machines are gone. */
 export function restoredCluster(from: Cluster, { header, bytes }: NonNullable<Backup['content']>): RestoredCluster {
   const { world, plan, observers } = from;
   const { history } = observers.oracle;
@@ -46,8 +49,8 @@ export function restoredCluster(from: Cluster, { header, bytes }: NonNullable<Ba
 }
 
 /**
- * Makes the folders as the command does: one process opens all of them, before any member runs. Its word counts once it
- * has ended.
+ * Creates the data directories as the command does: one process opens all of them before any member runs. The result is
+ * guaranteed only after that process exits.
  */
 async function bootstrapOffline(cluster: Cluster, founders: readonly Machine[]): Promise<void> {
   const { scheduler, random } = cluster.world;

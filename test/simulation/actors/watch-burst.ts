@@ -1,6 +1,6 @@
 /**
- * Many watches that hang on one member, each of keys of its own. When its process ends they all go on at another one at
- * nearly the same time, as the clients of a dead member do.
+ * Many watches on one member, each on its own keys. When the member's process exits, they all resume on another member
+ * at nearly the same time, as real clients do.
  */
 import type { Keys } from '../../../node/store/types.ts';
 import type { Cluster } from '../cluster.ts';
@@ -14,7 +14,7 @@ export function watchBurst(cluster: Cluster): Watcher[] {
   const random = cluster.random.fork('watch crowd');
   let home: { readonly machine: Machine; readonly process: ProcessState | null } | null = null;
   const nextMachine = (): Machine => {
-    // A member that parks may do so for good.
+    // A parked member may stay parked permanently.
     const isServing = home?.machine.process === home?.process && home?.machine.member?.replica != null;
     if (home === null || !isServing) {
       const machine = cluster.someMachine(random);

@@ -1,4 +1,4 @@
-/** A client that watches, slowly at times, and goes on elsewhere when its member is gone. */
+/** A watch client that is sometimes slow, and resumes on another member when its member is gone. */
 import type { Watch, WatchBatch } from '../../../node/server/types.ts';
 import type { Watched } from '../checkers/watch-violation.ts';
 import type { Cluster } from '../cluster.ts';
@@ -9,17 +9,17 @@ import { ALL_KEYS } from './workload.ts';
 
 export type WatcherHabits = {
   readonly watched: Watched;
-  /** The machine at which it goes on. */
+  /** Picks the machine to resume on. */
   readonly nextMachine: () => Machine;
-  /** How often it has forgotten what it had seen, and begins again from any time in the past. */
+  /** The probability that the client forgets its position and restarts from a past revision. */
   readonly relapseChance: number;
-  /** How often it asks how far it is; what it watches may change rarely. */
+  /** The probability of requesting a progress notification. The watched keys may rarely change. */
   readonly progressChance: number;
 };
 
 export class Watcher {
   isStopped = false;
-  /** Whether it takes everything at once, without pauses. */
+  /** Whether the client consumes events without pausing. */
   isEager = false;
   /** Everything through this revision has been delivered. */
   seenRevision = 0;
@@ -83,7 +83,7 @@ export class Watcher {
       observers.oracle.watched(watched, this.seenRevision, batch);
       world.count('watch batches');
       this.seenRevision = Math.max(this.seenRevision, batch.revision);
-      // It asks for marks, and would otherwise be answered without end.
+      // Without a pause, progress requests and responses would loop endlessly.
       if (this.isEager && progressChance > 0 && events.length === 0) await sleep(world, this.#random.between(0, 100));
       if (!this.isEager && this.#random.chance(0.1)) await sleep(world, this.#random.between(0, 2_000));
       if (!this.isEager && this.#random.chance(0.02)) return watch.close();

@@ -1,6 +1,6 @@
 /**
- * The clients. Each sends one request after the other to members picked at random, keeps to what it was told, and has
- * every answer judged by the oracle.
+ * The clients. Each sends sequential requests to random members, remembers the responses, and checks each one against
+ * the oracle.
  */
 import { rangeOf } from '../../../node/store/reads/range-of.ts';
 import type { Keys, LeaseId, Txn } from '../../../node/store/types.ts';
@@ -18,16 +18,16 @@ export const KEY_COUNT = 6;
 
 export class Client {
   isStopped = false;
-  /** Whether it pauses for longer, when it only has to be seen that all goes on. */
+  /** Whether the client pauses longer between requests, because only liveness is being checked. */
   isIdle = false;
   readonly #cluster: Cluster;
   readonly #oracle: Oracle;
   readonly #random: Random;
   readonly #writer: Writer;
   #lease: { readonly id: LeaseId; readonly ttlSeconds: number; untilMs: number } | null = null;
-  /** A lease that this client has given back: nobody must say any more that it is held. */
+  /** A lease that this client revoked. No member may report it as live afterward. */
   #revokedLease: LeaseId | null = null;
-  /** The newest modification revision of each key that this client has seen: it compares with that. */
+  /** The newest mod revision that this client has seen for each key, used in compares. */
   readonly #seen = new Map<string, number>();
   readonly #serializableAt = new Map<string, number>();
 
@@ -72,7 +72,7 @@ export class Client {
     }
   }
 
-  /** Puts a key. True when that was acknowledged. */
+  /** Puts a key. Returns true if the put was acknowledged. */
   async put(machine?: Machine): Promise<boolean> {
     const key = this.#key();
     const value = this.#writer.drawValue();
@@ -98,7 +98,7 @@ export class Client {
     this.#seen.set(key, 0);
   }
 
-  /** Puts if the key is as it was last seen, else reads it. */
+  /** Puts the key if it is unchanged since last seen, and reads it otherwise. */
   async #compareAndPut(): Promise<void> {
     const key = this.#key();
     const value = this.#writer.drawValue();
@@ -124,7 +124,7 @@ export class Client {
     }
   }
 
-  /** Puts two keys in one transaction: nobody may ever see one without the other. */
+  /** Puts two keys in one transaction. No read may see only one of them. */
   async #putTwo(): Promise<void> {
     await this.#writer.change([], [this.#key(), `${this.#key()}+`]);
   }
@@ -192,7 +192,7 @@ export class Client {
   }
 }
 
-/** Reads and judges everything that a member holds. */
+/** Reads and checks all keys on a member. */
 export async function checkContent(cluster: Cluster, machine: Machine): Promise<void> {
   await readChecked(cluster, machine, rangeOf(ALL_KEYS), { timeoutMs: MAX_WAIT_MS, consistency: 'serializable' });
 }

@@ -1,6 +1,5 @@
 /**
- * The writes of one client: each puts values that nobody else puts, is sent again where it may be, and has it noted when
- * it was refused.
+ * The writes of one client. Each write puts unique values, is retried when that is safe, and is recorded if rejected.
  */
 import { createHash } from 'node:crypto';
 import type { Command, DeleteRangeResult, Keys, LeaseId, Put, Result } from '../../../node/store/types.ts';
@@ -18,7 +17,7 @@ export class Writer {
   readonly #isStopped: () => boolean;
   #valueCount = 0;
 
-  /** @param isStopped whether the client that it belongs to gives up what is not answered */
+  /** @param isStopped whether the owning client has stopped retrying */
   constructor(cluster: Cluster, name: string, random: Random, isStopped: () => boolean) {
     this.#name = `${cluster.prefix}${name}`;
     this.#cluster = cluster;
@@ -28,9 +27,9 @@ export class Writer {
   }
 
   /**
-   * Sends a write. With an idempotency key it is sent again, elsewhere, until it is answered; without one it is sent
-   * once.
-   * @param values of the puts in it: `key=value`
+   * Sends a write. With an idempotency key, it is retried on other members until there is a response. Without one, it
+   * is sent once.
+   * @param values the write's puts, as `key=value`
    */
   async write(command: Command, values: readonly string[], only?: Machine): Promise<Answer<Result>> {
     const { world } = this.#cluster;
@@ -56,7 +55,7 @@ export class Writer {
     }
   }
 
-  /** Deletes ranges and puts keys in one revision, of which nobody may ever see a part. */
+  /** Deletes ranges and puts keys atomically in one revision. */
   async change(
     deleted: readonly Keys[],
     put: readonly string[],
@@ -77,7 +76,7 @@ export class Writer {
     for (const key of put) this.#oracle.acknowledgedPut(key, value, revision, floor);
   }
 
-  /** @param mostBytes the most that is added to the value's name */
+  /** @param mostBytes the maximum padding after the value's name */
   drawValue(mostBytes: number = this.#cluster.plan.maxValueBytes): string {
     const name = `${this.#name}.${this.#valueCount++}`;
     return name + '.'.repeat(this.#random.below(mostBytes));

@@ -17,8 +17,8 @@ for (const bug of bugs) {
 }
 
 /**
- * Tries first the one seed that has found the bug before, because most changes of the code do not change its run, and
- * then all others.
+ * Tries the seed that last found the bug first, because most code changes do not affect its run. Then tries all other
+ * seeds.
  */
 async function simulateUntil(
   isFound: (outcome: Outcome) => boolean,

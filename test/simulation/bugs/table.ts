@@ -1,19 +1,19 @@
 /**
- * Bugs that other systems had, or that a line of this one prevents. Each is put into a copy of the tree, and the
- * simulation must find it: what it does not find, it does not check. A bug whose text is no longer there fails its
- * test, so that the table follows the code.
+ * Injected bugs: bugs that other systems have had, or that a single line here prevents. Each is applied to a copy of
+ * the tree, and the simulation must detect it, which shows that the checkers work. A bug whose `find` text no longer
+ * exists fails its test, so the table stays in sync with the code.
  */
 export type Bug = {
   readonly name: string;
   readonly file: string;
-  /** The text of the file that the bug replaces, which occurs there exactly once. */
+  /** The text to replace. It must occur exactly once in the file. */
   readonly find: string;
   readonly replace: string;
-  /** The failure that the simulation must report: not just anything that breaks. */
+  /** The failure that the simulation must report. Other failures do not count. */
   readonly finds: RegExp;
   /** The bug must be found within this many seeds. */
   readonly seeds: number;
-  /** The seed that has found the bug before, which is tried first. */
+  /** The seed that last found the bug. It is tried first. */
   readonly lastFoundBy: number;
 };
 

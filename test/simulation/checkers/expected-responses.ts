@@ -1,4 +1,4 @@
-/** Answers as text: what a member has said, and what the model says that it must have been. */
+/** Formats a member's actual response and the model's expected response as text. */
 import type { KeyValue, Range, RangeResult } from '../../../node/store/types.ts';
 import { latin, type ModelItem, type ModelStore } from './model-store.ts';
 
@@ -6,7 +6,7 @@ export function describeRange({ items, count, more }: RangeResult): string {
   return describePage(items.map(describeKeyValue), count, more);
 }
 
-/** The answer to `range` as of a revision. */
+/** The expected response to `range` at a revision. */
 export function expectedRange(model: ModelStore, range: Range, revision: number): string {
   const keys = model.keysAt(range, revision);
   if (range.countOnly) return describePage([], keys.length, false);

@@ -1,6 +1,6 @@
 /**
- * The entries that one cluster has committed, in order, and what they make of the store. A cluster that was recovered
- * or restored begins with another one's history up to some entry, and goes on from there by itself.
+ * The committed entries of one cluster, in order, and the resulting store states. A recovered or restored cluster
+ * shares its predecessor's history up to some entry, then diverges.
  */
 import { EntryKind } from '../../../node/raft/types.ts';
 import { decodeProposal } from '../../../node/store/codec/codec.ts';
@@ -10,22 +10,22 @@ import { type ModelEvent, ModelStore } from './model-store.ts';
 
 export type Step =
   | { readonly kind: 'Entry'; readonly entry: MirroredEntry; readonly atMs: number }
-  /** A new cluster takes the state over; its log goes on after `index`. */
+  /** A new cluster inherits the state. Its log continues after `index`. */
   | { readonly kind: 'TakenOver'; readonly index: number };
 
-/** The end of a lease: when it was committed, in the world's time, and whether the lease had expired. */
+/** The end of a lease: the simulated time of its commit, and whether the lease expired. */
 export type LeaseEnd = { readonly atMs: number; readonly isExpiry: boolean };
 
 export class History {
   readonly clusterId: string;
   readonly model: ModelStore = new ModelStore();
   readonly leaseEnds: Map<LeaseId, LeaseEnd> = new Map();
-  /** The revision that wrote each value. Each is written once, so it tells which request an event comes from. */
+  /** The revision that wrote each value. Values are unique, so a value identifies the request behind an event. */
   readonly revisionOfValue: Map<string, number> = new Map();
-  /** The revision of the state that this cluster has begun with: those below it are another one's. */
+  /** This cluster's initial revision. Lower revisions belong to a predecessor. */
   firstRevision = 1;
   lastIndex = 1;
-  /** Revisions above this one are not those of the cluster before. */
+  /** The last revision shared with the predecessor cluster. */
   readonly sharedRevision: number;
   readonly #steps: Step[] = [];
   /** The store's revision after each entry of this cluster's log. */
@@ -37,7 +37,7 @@ export class History {
     this.sharedRevision = sharedRevision;
   }
 
-  /** @returns the changes that the step has made */
+  /** @returns the events that the step caused */
   append(step: Step): readonly ModelEvent[] {
     this.#steps.push(step);
     const before = this.model.revision;
@@ -53,7 +53,7 @@ export class History {
     return this.#revisionAt.get(index);
   }
 
-  /** Leases that this entry would end because their time is over. */
+  /** The leases that this entry would expire. */
   expiredBy({ entry: { kind, data } }: MirroredEntry): readonly LeaseId[] {
     if (data.length === 0 || kind !== EntryKind.Normal) return [];
     const { command } = decodeProposal(data);
@@ -61,13 +61,13 @@ export class History {
     return command.leases.filter(({ id, epoch }) => this.model.leases.get(id)?.epoch === epoch).map(({ id }) => id);
   }
 
-  /** The steps that a snapshot at `index` holds. */
+  /** The steps included in a snapshot at `index`. */
   through(index: number): readonly Step[] {
     const beganAt = this.#steps.findLastIndex(({ kind }) => kind === 'TakenOver');
     return this.#steps.filter((step, at) => at <= beganAt || (step.kind === 'Entry' && step.entry.index <= index));
   }
 
-  /** The newest revision of this history that a log has too: entries after those that it was cut at. */
+  /** The newest revision that this history shares with a log that has `entries` after `baseIndex`. */
   revisionSharedWith(baseIndex: number, entries: readonly MirroredEntry[]): number {
     let shared = baseIndex;
     for (const { index, digest } of entries) {

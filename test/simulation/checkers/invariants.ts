@@ -1,6 +1,6 @@
 /**
- * Checks Raft's promises after every step, from outside of the production code: by what members send, what they write,
- * and what they say of themselves (thesis figure 3.2, and what Quorate adds to it).
+ * Checks Raft's invariants (thesis figure 3.2) and Quorate's additional ones after every step. It observes only the
+ * messages, disk writes and status of members.
  */
 import type { Configuration, HardState, RaftStatus } from '../../../node/raft/types.ts';
 import type { PeerFrame } from '../../../node/transport/types.ts';
@@ -12,14 +12,17 @@ type Committed = { readonly term: number; readonly digest: string };
 export class Invariants {
   readonly #world: World;
   /**
-   * The log of each member id on its own disk. The log of a lost disk stays as it was: its acknowledgements were true
-   * when they were given, and the faults see to it that enough others remain.
+   * The on-disk log of each member ID. The log of a lost disk is kept: its acknowledgments were valid when sent, and
+   * the fault budget ensures that enough other copies remain.
    */
   readonly #logs = new Map<number, LogMirror>();
   readonly #incarnations = new Map<number, string>();
   readonly #leaders = new Map<number, number>();
   readonly #votes = new Map<string, number>();
-  /** All entries by (index, term). That names one entry, and one before it: by induction, equal logs up to there. */
+  /**
+   * All entries by (index, term). The pair determines the entry and its predecessor, and by induction the whole log
+   * prefix.
+   */
   readonly #entries = new Map<string, { readonly digest: string; readonly previousTerm: number | undefined }>();
   readonly #committed = new Map<number, Committed>();
   #lastCommitted: number;
@@ -29,7 +32,7 @@ export class Invariants {
   /** Called once for each committed entry, in order. */
   onCommitted: (entry: MirroredEntry) => void = () => {};
 
-  /** @param firstIndex the index that the cluster's first state stands for */
+  /** @param firstIndex the log index of the cluster's initial state */
   constructor(world: World, firstIndex: number) {
     this.#world = world;
     this.#lastCommitted = firstIndex;
@@ -39,7 +42,10 @@ export class Invariants {
     return this.#lastCommitted;
   }
 
-  /** Notes the log of the first incarnation that has this id: whoever else claims it must not be believed by anyone. */
+  /**
+   * Records the log of the first incarnation with this ID. Members must not trust any other incarnation that claims the
+   * ID.
+   */
   hasLog(member: number, incarnation: string, log: LogMirror): void {
     const known = this.#incarnations.get(member);
     if (known !== undefined && known !== incarnation) return;
@@ -68,7 +74,7 @@ export class Invariants {
     }
   }
 
-  /** Checks that a member says nothing that a crash could take back (thesis section 3.8). */
+  /** Checks that a member sends nothing that a crash could invalidate (thesis section 3.8). */
   sending(from: number, to: number, frame: PeerFrame): void {
     if (frame.kind !== 'Raft') return;
     const log = this.#logs.get(from);
@@ -81,8 +87,8 @@ export class Invariants {
       else if (message.kind === 'AppendResponse' && !message.rejected) {
         if (hardState.term < message.term)
           this.#fail(`member ${from} answers in term ${message.term}, durable is term ${hardState.term}`);
-        // One write may hold the entries of an earlier term and those of a later leader that replace them. The acknowledgement
-        // of the former leaves after it, and is as true as one that was long on its way.
+        // One write may contain both entries of an earlier term and a later leader's entries that replace them. The
+        // acknowledgment of the earlier entries is sent after that write, and is as valid as a delayed message.
         if (hardState.term === message.term && message.index > log.lastIndex)
           this.#fail(`member ${from} acknowledges entry ${message.index}, durable are those through ${log.lastIndex}`);
       } else if (message.kind === 'AppendRequest' || message.kind === 'Heartbeat' || message.kind === 'TimeoutNow') {
@@ -91,7 +97,7 @@ export class Invariants {
     }
   }
 
-  /** Checks the status of a member after each step of its process; `life` numbers its processes. */
+  /** Checks a member's status after each step of its process. `life` is the process number. */
   observed(member: number, life: number, status: RaftStatus): void {
     const last = this.#lastStatus.get(member);
     const previous = last?.life === life ? last.status : null;
@@ -113,7 +119,9 @@ export class Invariants {
     if (status.commit > (previous?.commit ?? 0) && hasLed) this.#checkQuorum(member, status, previous.configuration);
   }
 
-  /** Checks an applied entry: it must be durable on this member, and the one that all others apply at this index. */
+  /**
+   * Checks that an applied entry is durable on this member and matches the entry that all others apply at this index.
+   */
   applied(member: number, index: number): void {
     const log = this.#logs.get(member);
     if (log === undefined) return;
@@ -128,7 +136,7 @@ export class Invariants {
     }
   }
 
-  /** Checks an entry that a member gives to an archive: it must be the one that all members apply at this index. */
+  /** Checks that an entry served to an archiver matches the entry that all members apply at this index. */
   read(name: string, { index, term, digest }: MirroredEntry): void {
     const committed = this.#committed.get(index);
     if (committed?.digest === digest) return;
@@ -137,7 +145,7 @@ export class Invariants {
     );
   }
 
-  /** Compares the rows of a member right after a batch: equal indexes have equal state. */
+  /** Checks after each batch that members at the same index have the same rows. */
   wrote(member: number, index: number, stateHash: string): void {
     if (!this.#logs.has(member)) return;
     const known = this.#stateAt.get(index);
@@ -145,10 +153,7 @@ export class Invariants {
     else if (known !== stateHash) this.#fail(`member ${member} has another state than the others at index ${index}`);
   }
 
-  /**
-   * Checks that a member votes at most once a term (thesis section 3.4); whoever asks for votes has given its own to
-   * itself.
-   */
+  /** Checks that a member votes at most once per term (thesis section 3.4). A candidate has voted for itself. */
   #voted(voter: number, candidate: number, term: number, durable: HardState): void {
     const name = `${voter}:${term}`;
     const before = this.#votes.get(name);
@@ -202,8 +207,8 @@ export class Invariants {
   }
 
   /**
-   * Checks that a leader counts only entries of its own term, and only voters that have them on disk (thesis section
-   * 3.6.2). In a step that commits and changes the configuration, either may have come first.
+   * Checks that a leader commits directly only entries of its own term, and counts only voters that have them on disk
+   * (thesis section 3.6.2). If one step both commits and changes the configuration, either order is accepted.
    */
   #checkQuorum(member: number, status: RaftStatus, before: Configuration): void {
     const { commit, configuration, term } = status;
@@ -224,7 +229,7 @@ export class Invariants {
   }
 }
 
-/** Whether these members are a quorum: counts them in each half of the configuration. */
+/** Whether these members are a majority in each half of the (possibly joint) configuration. */
 export function isQuorum(members: ReadonlySet<number>, { voters, leaving }: Configuration): boolean {
   return [voters, leaving ?? []].every(
     (half) => half.length === 0 || half.filter((voter) => members.has(voter)).length > half.length / 2,

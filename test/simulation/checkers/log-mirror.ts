@@ -1,13 +1,13 @@
 /**
- * The content that one member's log on disk must have, by what its own process was told: an `append` that has resolved
- * is a promise. It is kept outside of the process, so that it can be compared with what the next process finds.
+ * The expected content of one member's on-disk log: every resolved `append` must be durable. The mirror outlives the
+ * process, so it can be compared with the log that the next process finds.
  */
 import { createHash } from 'node:crypto';
 import type { Entry, HardState } from '../../../node/raft/types.ts';
 import type { DurableConfiguration, LogBatch, LogPosition, RestoredLog } from '../../../node/storage/types.ts';
 import type { Membership } from '../../../node/store/types.ts';
 
-/** An entry without its bytes; `entry` is kept for those that the oracle still has to read. */
+/** An entry's position and digest. `entry` is kept for entries that the oracle has yet to read. */
 export type MirroredEntry = {
   readonly index: number;
   readonly term: number;
@@ -15,7 +15,7 @@ export type MirroredEntry = {
   readonly entry: Entry;
 };
 
-/** One state that the log may have: what a crash leaves must be the last promised state, or one step further. */
+/** A possible state of the log. A crash must leave either the last durable state or the next one. */
 export type LogState = {
   readonly hardState: HardState;
   readonly configuration: DurableConfiguration | null;
@@ -23,10 +23,10 @@ export type LogState = {
   readonly entries: readonly MirroredEntry[];
 };
 
-/** The position and membership that a received snapshot stands for. */
+/** The log position and membership of a received snapshot. */
 export type ReceivedState = { readonly base: LogPosition; readonly membership: Membership };
 
-/** All that the survivor of a lost quorum has, with which the new cluster begins. */
+/** The survivor's log after quorum loss, from which the new cluster starts. */
 export type InheritedLog = { readonly baseIndex: number; readonly entries: readonly MirroredEntry[] };
 
 export const EMPTY_LOG: LogState = {
@@ -37,11 +37,11 @@ export const EMPTY_LOG: LogState = {
 };
 
 export class LogMirror {
-  /** The state that is durable. */
+  /** The durable state. */
   state: LogState = EMPTY_LOG;
-  /** The state that the log will have when the write in flight is done; null when there is none. */
+  /** The state after the in-flight write completes; null if no write is in flight. */
   next: LogState | null = null;
-  /** Whether a snapshot is taking the place of log and rows, one after the other. */
+  /** Whether a snapshot is replacing the log and the rows, which is not atomic. */
   isInstalling = false;
 
   get lastIndex(): number {
@@ -68,7 +68,7 @@ export class LogMirror {
   }
 
   truncating(base: LogPosition): void {
-    // Old entries may stay in their segment, so a cut promises nothing new: it only asks for less.
+    // Old entries may remain in their segment, so truncation only reduces what the log must contain.
     const entries = this.state.entries.filter((entry) => entry.index > base.index);
     this.next = { ...this.state, base, entries };
   }
@@ -79,9 +79,9 @@ export class LogMirror {
   }
 
   /**
-   * Notes that a new cluster is about to take over the log and the rows.
+   * Records that a new cluster is about to inherit the log and the rows.
    *
-   * @param tail entries that the member has not applied; those before them are the log's
+   * @param tail the member's unapplied entries; earlier entries come from the log
    */
   takingOver(tail: readonly Entry[]): InheritedLog {
     this.isInstalling = true;
@@ -97,12 +97,11 @@ export class LogMirror {
   }
 
   /**
-   * Compares the log with what a new process has found. Returns what is wrong, or null. From then on the found log is
-   * the truth.
+   * Compares the mirror with the log that a new process found, then adopts that log. Returns the violation, or null.
    */
   reopened(found: RestoredLog): string | null {
     const actual: LogState = { ...found, entries: found.entries.map(mirrored) };
-    // A founding record makes a log that begins at the founding, without a write of the log.
+    // A bootstrap record creates the initial log without a log write.
     const violation = this.state === EMPTY_LOG ? null : missing(this.state, actual);
     const isNext = this.next !== null && missing(this.next, actual) === null;
     this.state = actual;
@@ -116,7 +115,7 @@ export class LogMirror {
   }
 }
 
-/** Why `actual` does not hold all of `promised`. */
+/** Describes what `actual` lacks of `promised`; null if nothing. */
 function missing(promised: LogState, actual: LogState): string | null {
   const { term, vote, commit } = promised.hardState;
   const found = actual.hardState;
@@ -147,7 +146,7 @@ export function termAt(state: LogState, index: number): number | undefined {
 }
 
 export function mirrored(entry: Entry): MirroredEntry {
-  // The data is copied: the driver stamps times in place before it appends, never after.
+  // Copy the data. The driver writes timestamps in place before it appends, never afterward.
   const data = Buffer.from(entry.data);
   const digest = createHash('sha1').update(`${entry.term}:${entry.kind}:`).update(data).digest('base64');
   return { index: entry.index, term: entry.term, digest, entry: { ...entry, data } };

@@ -1,6 +1,6 @@
 /**
- * A model of the replicated store in its simplest form: everything in memory, every revision kept. It reads the
- * committed entries as the production store does, and says what each revision was.
+ * A minimal model of the replicated store that keeps every revision in memory. It applies the same committed entries as
+ * the production store and defines the expected content of each revision.
  */
 import type {
   Command,
@@ -24,12 +24,12 @@ export type ModelItem = {
 /** A change of one key; `item` is null for a deletion. */
 export type ModelEvent = { readonly revision: number; readonly key: string; readonly item: ModelItem | null };
 
-/** What is refused while another store is followed. */
+/** Commands that are rejected while the cluster follows a source. */
 const KEYS_AND_LEASES = ['Put', 'DeleteRange', 'Txn', 'LeaseGrant', 'LeaseRevoke', 'LeaseExpire'] as const;
 
 type ModelLease = { readonly ttlSeconds: number; readonly epoch: number };
 
-/** The gap between revisions that the contract promises. */
+/** The revision gap that the contract guarantees after a recovery or restore. */
 const REVISION_GAP = 1_000_000_000_000;
 
 export class ModelStore {
@@ -39,12 +39,12 @@ export class ModelStore {
   /** Each key's versions, oldest first. */
   readonly #versions = new Map<string, ModelEvent[]>();
   readonly #events = new Map<number, ModelEvent[]>();
-  /** Those that have events, in order: between two of them may lie a gap of any size. */
+  /** The revisions that have events, in order. Gaps can have any size. */
   readonly #revisions: number[] = [];
   readonly #answered = new Set<string>();
-  /** The id of the cluster that is followed. */
+  /** The ID of the source cluster being followed. */
   #followed: string | null = null;
-  /** Whether the command that is being applied has changed a key; a transaction is one revision. */
+  /** Whether the current command has changed a key. A transaction creates one revision. */
   #changed = false;
 
   apply(index: number, proposal: Proposal): void {
@@ -99,10 +99,7 @@ export class ModelStore {
     if (this.#changed) this.revision++;
   }
 
-  /**
-   * Raises the revision for a cluster that goes on from this one's state: it begins above all revisions that were given
-   * before.
-   */
+  /** Bumps the revision for a successor cluster, which starts above all previously issued revisions. */
   raise(): void {
     this.revision += REVISION_GAP;
     this.compactedRevision = this.revision;
@@ -122,14 +119,14 @@ export class ModelStore {
     return this.#events.get(revision) ?? [];
   }
 
-  /** What was done after one revision and before another, the newest first. */
+  /** The events strictly between two revisions, newest revision first. */
   *eventsBetween(after: number, before: number): Generator<ModelEvent, void> {
     for (let at = this.#revisions.length - 1; at >= 0 && this.#revisions[at]! > after; at--) {
       if (this.#revisions[at]! < before) yield* this.events(this.#revisions[at]!);
     }
   }
 
-  /** Whether the compares held just before this revision was made, or as of it when it made nothing. */
+  /** Whether the compares hold at this revision. */
   holds(compares: readonly Compare[], revision: number): boolean {
     return compares.every((compare) => compareHolds(compare, this.at(latin(compare.key), revision)));
   }
@@ -174,7 +171,7 @@ export class ModelStore {
     return this.#followed !== null && (KEYS_AND_LEASES as readonly string[]).includes(kind);
   }
 
-  /** Takes over a revision of another store as it is told. */
+  /** Applies a revision from the source unchanged. */
   #replay({ revision, events, leases, endedLeases, compactedRevision }: Replay, index: number): void {
     for (const { id, ttlSeconds } of leases)
       if (!this.leases.has(id)) this.leases.set(id, { ttlSeconds, epoch: index });
@@ -197,7 +194,7 @@ export class ModelStore {
     }
   }
 
-  /** Ends leases: the keys of all of them are deleted in one revision, in order. */
+  /** Ends leases and deletes all their keys in one revision, in key order. */
   #end(ids: readonly LeaseId[]): void {
     const ended = ids.filter((id) => this.leases.delete(id));
     for (const key of [...this.#versions.keys()].sort()) {

@@ -1,4 +1,4 @@
-/** Tells what machines do to those who judge it: the invariants of Raft and the oracle of clients' answers. */
+/** Reports machine activity to the checkers: the Raft invariants and the oracle for client responses. */
 
 import type { Entry } from '../../../node/raft/types.ts';
 import type { LocalMember } from '../../../node/server/member.ts';
@@ -20,14 +20,14 @@ import { Oracle } from './oracle.ts';
 
 export class Observers implements MachineObserver {
   readonly oracle: Oracle;
-  /** The invariants by cluster id: those of the first cluster, and of each that has taken over from one. */
+  /** The invariants by cluster ID, for the first cluster and each successor. */
   readonly #invariants = new Map<string, Invariants>();
   readonly #world: World;
 
-  /** @param machines gives all machines, once they are made */
+  /** @param machines returns all machines, once they exist */
   constructor(world: World, network: SimulatedNetwork, plan: Plan, machines: () => readonly Machine[]) {
     this.#world = world;
-    // The oracle looks at all members first: an answer may come in the very step that has committed what it tells of.
+    // The oracle inspects all members first, because a response may arrive in the same step as its commit.
     const look = (): void => this.#look(machines());
     this.oracle = new Oracle(world, plan.clockRateSpread, look);
     network.watcher = (from, to, frame) => this.#of(from.clusterId).sending(from.memberId, to, frame);
@@ -39,7 +39,7 @@ export class Observers implements MachineObserver {
       );
   }
 
-  /** @param steps the steps that all founders begin with */
+  /** @param steps the history that all initial members start with */
   bootstrapped(clusterId: string, steps: readonly Step[]): void {
     this.oracle.bootstrapped(clusterId, steps);
     this.#check(clusterId, 1);
@@ -50,12 +50,12 @@ export class Observers implements MachineObserver {
     for (const { process } of machines) if (process !== null) process.life.hasRun = false;
   }
 
-  /** The machine's process ends in the middle of a step. */
+  /** Called when the machine's process dies in the middle of a step. */
   dying(machine: Machine): void {
     this.#look([machine]);
   }
 
-  /** Judges what the processes that have run in this step say of themselves. */
+  /** Checks the status of the processes that ran in this step. */
   #look(machines: readonly Machine[]): void {
     for (const machine of machines) {
       const process = machine.process;
@@ -74,7 +74,7 @@ export class Observers implements MachineObserver {
     }
   }
 
-  /** A process has read its folder, before it acts on it. */
+  /** Called after a process has read its data directory and before it uses the contents. */
   opened(machine: Machine, directory: DataDirectory): void {
     const { identity, restored } = directory;
     const known = machine.incarnation;
@@ -99,7 +99,7 @@ export class Observers implements MachineObserver {
     machine.lastMemberId = id;
   }
 
-  /** The survivor of a lost quorum has become the first member of a new cluster, with all that its log held. */
+  /** Called when the survivor of a quorum loss has become the first member of a new cluster, with its entire log. */
   #tookOver(machine: Machine, { restored }: DataDirectory, grant: Identity['grant']): void {
     const { inheritedLog, name, clusterId: before } = machine;
     if (grant.kind !== 'Survivor' || inheritedLog?.clusterId !== grant.record.clusterId)
@@ -118,11 +118,11 @@ export class Observers implements MachineObserver {
     );
     this.oracle.recovered(before!, clusterId, baseIndex, entries);
     this.#check(clusterId, lastIndex);
-    // The old mirror stays what it was when that cluster was given up.
+    // The old mirror keeps its state from when the old cluster was abandoned.
     machine.mirror = new LogMirror();
   }
 
-  /** Checks a store that was opened, as far as the newest state of all tells. */
+  /** Checks a newly opened store, if it has the latest committed state. */
   #storeOpened(member: number, process: ProcessState, store: Store): void {
     process.seenStore = store;
     const { clusterId, lastIndex } = this.oracle.history;
@@ -140,7 +140,7 @@ export class Observers implements MachineObserver {
     return this.#invariants.get(clusterId)!;
   }
 
-  /** A member has given this entry to an archive. */
+  /** Called when a member has served this entry to an archiver. */
   read(clusterId: string, name: string, entry: Entry): void {
     this.#of(clusterId).read(name, mirrored(entry));
   }
@@ -149,7 +149,7 @@ export class Observers implements MachineObserver {
     this.#of(machine.clusterId!).appending(machine.mirror, entries);
   }
 
-  /** Checks that a member knows after a crash what it acts on: otherwise an old membership would come back. */
+  /** Checks that the configuration in use is durable. Otherwise a crash would bring back an old membership. */
   #checkConfiguration(machine: Machine, process: ProcessState, configIndex: number): void {
     process.firstConfigIndex ??= configIndex;
     const durable = machine.mirror.state.configuration?.membership.configIndex ?? 0;
@@ -165,7 +165,7 @@ export class Observers implements MachineObserver {
     process.seenWriteCount = rows.writeCount;
     const row = rows.current.get(APPLIED);
     if (row === undefined) return;
-    // Each member makes the history of a large delete at its own pace, some of it before the index that it belongs to.
+    // Each member writes the history of a large delete at its own pace, partly before it reaches the delete's index.
     if (isDeleting(rows)) return this.#world.count('pieces of a delete');
     const { index, revision } = decodeApplied(row);
     this.#of(machine.clusterId!).wrote(id, index, rows.current.hash);
@@ -180,7 +180,7 @@ export class Observers implements MachineObserver {
     }
   }
 
-  /** Judges why a process has ended itself: that may be because of its disk, and for no other reason. */
+  /** Checks that a process exited only because of a disk fault. */
   endedItself(machine: Machine, error: unknown): void {
     this.#world.count('ended by its disk');
     if (isDiskError(error) && machine.mayDiskFail) return;
@@ -205,7 +205,10 @@ function rowsOf(directory: DataDirectory | null): ModelRows | undefined {
   return (directory?.engine as { rows?: ModelRows } | null)?.rows;
 }
 
-/** Whether the engine has a part of what a large delete writes: the store's own row tells that, too (rows/range-tombstones.ts). */
+/**
+ * Whether the engine holds a partially written large delete. The store's applied row also marks this
+ * (rows/range-tombstones.ts).
+ */
 function isDeleting({ current }: ModelRows): boolean {
   const row = current.get(APPLIED);
   const isMarked = row !== undefined && !row.equals(putApplied(decodeApplied(row)).value);

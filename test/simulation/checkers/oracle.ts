@@ -1,7 +1,7 @@
 /**
- * Judges what clients were told against what was committed. Every answer names a revision, so that linearizability
- * can be checked answer by answer: what it says must be the truth of that revision, and that revision must not be
- * older than what anyone knew when the question was asked.
+ * Checks client responses against the committed history. Every response has a revision, so linearizability can be
+ * checked per response: the content must match that revision, and the revision must not be older than any revision seen
+ * before the request started.
  */
 import type {
   Compare,
@@ -20,36 +20,36 @@ import type { MirroredEntry } from './log-mirror.ts';
 import { isIn, latin, type ModelEvent, type ModelStore } from './model-store.ts';
 import { type Watched, watchViolation } from './watch-violation.ts';
 
-/** From how many keys on a deletion is counted as one of many. */
+/** The minimum number of keys for a delete to count as large. */
 const MANY_KEYS = 10;
 
 export class Oracle {
-  /** The histories of the cluster, and of those that were given up before it; the newest first. */
+  /** The histories of the cluster and its predecessors, newest first. */
   #histories: History[] = [];
   readonly #world: World;
   readonly #look: () => void;
   readonly #leastTimeShare: number;
-  /** Newest revision that some finished request has shown to its client. */
+  /** The newest revision that a completed request has returned. */
   #knownRevision = 1;
-  /** Values of requests that were certainly refused. */
+  /** Values of requests that were definitely rejected. */
   readonly #refused = new Set<string>();
-  /** Values of requests that were carried out without effect, as the present history has it. */
+  /** Values of requests that were applied without effect in the current history. */
   #failed = new Set<string>();
-  /** Until when, in the world's time, the holder of each lease may believe in it at the least. */
+  /** The simulated time until which each lease is guaranteed to its holder. */
   readonly #leaseHeldUntilMs = new Map<LeaseId, number>();
 
   /**
-   * @param clockRateSpread clocks run up to this much faster or slower than the world's
-   * @param look tells `committed` of everything that is committed
+   * @param clockRateSpread the maximum drift of a clock's rate from simulated time
+   * @param look calls `committed` for every committed entry
    */
   constructor(world: World, clockRateSpread: number, look: () => void) {
     this.#world = world;
     this.#look = look;
-    // A clock that counts faster ends a lease that much earlier.
+    // A fast clock expires a lease proportionally earlier.
     this.#leastTimeShare = 0.999 / (1 + clockRateSpread);
   }
 
-  /** The cluster's history, as far as it is committed. */
+  /** The cluster's committed history. */
   get history(): History {
     return this.#histories[0]!;
   }
@@ -62,24 +62,24 @@ export class Oracle {
     return this.#histories.find((history) => history.clusterId === clusterId)!;
   }
 
-  /** @param steps the steps that its founders began with */
+  /** @param steps the history that the initial members started with */
   bootstrapped(clusterId: string, steps: readonly Step[]): void {
     this.#begin(new History(clusterId), steps);
     this.#knownRevision = this.model.revision;
   }
 
   /**
-   * Goes on with a cluster under a new id, from all that one member of the old one had: its log, whether it was known
-   * to be committed or not. What only others had is lost.
+   * Starts a cluster with a new ID from one member's entire log, including entries not known to be committed. Entries
+   * that only other members had are lost.
    *
-   * @param cutAt the index that its log had been cut at
+   * @param baseIndex the index at which that log was truncated
    */
   recovered(from: string, clusterId: string, baseIndex: number, entries: readonly MirroredEntry[]): void {
     const before = this.historyOf(from);
     const atMs = this.#world.nowMs;
     const kept = entries.map((entry): Step => ({ kind: 'Entry', entry, atMs }));
     const index = entries.at(-1)?.index ?? baseIndex;
-    // Requests that failed may have failed because of something that is lost.
+    // A request may have failed because of an entry that is now lost.
     this.#failed = new Set();
     this.#begin(new History(clusterId, before.revisionSharedWith(baseIndex, entries)), [
       ...before.through(baseIndex),
@@ -116,12 +116,12 @@ export class Oracle {
     );
   }
 
-  /** The revision that a request that begins now must see at the least. */
+  /** The minimum revision that a request starting now must see. */
   floor(): number {
     return this.#knownRevision;
   }
 
-  /** A client has seen this revision: whoever asks from now on must see it too. */
+  /** Records that a client has seen this revision. All later requests must see it too. */
   learned(revision: number): void {
     this.#look();
     if (revision > this.model.revision)
@@ -129,7 +129,7 @@ export class Oracle {
     this.#knownRevision = Math.max(this.#knownRevision, revision);
   }
 
-  /** A put of `value` to `key` was acknowledged. */
+  /** Checks an acknowledged put of `value` to `key`. */
   acknowledgedPut(key: string, value: string, revision: number, floor: number): void {
     this.#look();
     this.#check(revision, (model) =>
@@ -145,9 +145,9 @@ export class Oracle {
   }
 
   /**
-   * Keys were said to be deleted, and with `previous` what they were.
+   * Checks an acknowledged delete, including the previous values if returned.
    *
-   * @param revision of the whole command, which may have done more
+   * @param revision the revision of the whole command, which may include other operations
    */
   acknowledgedDelete(keys: Keys, { deleted, previous }: DeleteRangeResult, revision: number, floor: number): void {
     this.#look();
@@ -175,10 +175,7 @@ export class Oracle {
     this.learned(revision);
   }
 
-  /**
-   * Judges a transaction that made `revision`, or that made nothing at it, and found that its compares held, or did
-   * not.
-   */
+  /** Checks the compare result of a transaction that either created `revision` or changed nothing at it. */
   compared(compares: readonly Compare[], held: boolean, revision: number): void {
     this.#look();
     const asOf = held ? revision - 1 : revision;
@@ -189,7 +186,7 @@ export class Oracle {
     );
   }
 
-  /** @param floor 0 for a serializable read, which may be old but must have been true */
+  /** @param floor 0 for a serializable read, which may be stale but must match its revision */
   answeredRange(range: Range, result: RangeResult, floor: number): void {
     this.#look();
     const revision = range.revision === 0 ? result.revision : range.revision;
@@ -210,13 +207,13 @@ export class Oracle {
     if (floor > 0) this.learned(result.revision);
   }
 
-  /** Notes a request that was carried out to no effect: its compares did not hold, or its lease was not there. */
+  /** Records a request that was applied without effect, because its compares failed or its lease did not exist. */
   failed(value: string): void {
     this.#failed.add(value);
     this.#checkWithout(value);
   }
 
-  /** Notes a request that was said to have had no effect: it must never have any. */
+  /** Records a request that was reported as having no effect. It must never take effect. */
   refused(value: string): void {
     this.#refused.add(value);
     this.#checkWithout(value);
@@ -229,8 +226,8 @@ export class Oracle {
   }
 
   /**
-   * Judges a batch of a watch: it has all that its revision did of what is watched, and nothing lies between it and
-   * the one before.
+   * Checks that a watch batch has all watched events of its revision, and that no events were skipped since the
+   * previous batch.
    */
   watched(options: Watched, after: number, batch: WatchBatch): void {
     this.#look();
@@ -248,7 +245,7 @@ export class Oracle {
     this.#check(batch.revision, (model) => watchViolation(model, options, after, batch));
   }
 
-  /** Notes that a holder has a lease for its whole time: from when it was asked for, by the slowest clock. */
+  /** Records that a lease is guaranteed for its full TTL from the time of the request, allowing for clock drift. */
   leaseHeld(lease: LeaseId, askedMs: number, ttlSeconds: number): void {
     this.#look();
     const untilMs = this.#promise(lease, askedMs, ttlSeconds);
@@ -276,7 +273,7 @@ export class Oracle {
     this.#histories.unshift(history);
     for (const step of steps) this.#append(history, step);
     if (steps.length === 0) return;
-    // No leader of this cluster counts yet, so each lease has its whole time before it.
+    // No leader of this cluster tracks leases yet, so each lease has its full TTL left.
     for (const [id, { ttlSeconds }] of this.model.leases) this.#promise(id, this.#world.nowMs, ttlSeconds);
   }
 
@@ -306,8 +303,8 @@ export class Oracle {
   }
 
   /**
-   * Revisions tell which cluster they are of, but for those that the survivor of a lost quorum had by itself: then one of
-   * the histories must say that it is true.
+   * A revision identifies its cluster, except for revisions that only the survivor of a quorum loss had. For those, the
+   * check must pass in at least one history.
    */
   #check(revision: number, object: (model: ModelStore) => string | null): void {
     const { firstRevision, model } = this.history;
@@ -316,7 +313,7 @@ export class Oracle {
     if (violations.every((violation) => violation !== null)) this.#world.fail(violations[0]!);
   }
 
-  /** The part of `floor` that an answer with `revision` must know: not what was lost with a quorum. */
+  /** The part of `floor` that a response at `revision` must reflect, which excludes revisions lost with a quorum. */
   #kept(floor: number, revision: number): number {
     let least = floor;
     for (const { firstRevision, sharedRevision } of this.#histories)

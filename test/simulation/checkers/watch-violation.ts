@@ -1,12 +1,12 @@
-/** What is wrong with a batch of a watch, by the model. */
+/** Checks a watch batch against the model. */
 import type { WatchBatch, WatchedEvent, WatchOptions } from '../../../node/store/types.ts';
 import { describeItem, describeKeyValue } from './expected-responses.ts';
 import { isIn, latin, type ModelEvent, type ModelStore } from './model-store.ts';
 
-/** A watch's options without its start: its client goes on after what it has seen. */
+/** Watch options without the start revision. The client resumes after the last revision that it saw. */
 export type Watched = Omit<WatchOptions, 'startRevision'>;
 
-/** @param after the revision through which the watch had told everything */
+/** @param after the revision through which the watch has delivered all events */
 export function watchViolation(model: ModelStore, watched: Watched, after: number, batch: WatchBatch): string | null {
   const isWatched = ({ key, item }: ModelEvent): boolean =>
     isIn(watched, key) && !(item === null ? watched.skipDeletes : watched.skipPuts);
@@ -25,7 +25,7 @@ export function watchViolation(model: ModelStore, watched: Watched, after: numbe
 }
 
 function previousViolation(model: ModelStore, { revision, events }: WatchBatch): string | null {
-  // Until the revision before is compacted, it can be told what it held.
+  // The previous value must be available until the preceding revision is compacted.
   const mayBeAbsent = revision - 1 < model.compactedRevision;
   const violation = ({ item, previous }: WatchedEvent): string | null => {
     const key = latin(item.key);

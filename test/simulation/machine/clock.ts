@@ -4,12 +4,12 @@ import type { Random } from '../random.ts';
 import type { Scheduler } from '../scheduler.ts';
 import type { Life } from './life.ts';
 
-/** What wall clocks show when a run begins. */
+/** The wall-clock time at the start of a run. */
 const WALL_MS = Date.UTC(2026, 0, 1);
 
-/** The time of a machine: its rate stays the same when the process starts again. */
+/** A machine's clock. Its rate persists across process restarts. */
 export class SkewedTime {
-  /** Seconds that this machine counts in one of the world's. */
+  /** Seconds on this clock per simulated second. */
   readonly rate: number;
   readonly #scheduler: Scheduler;
 
@@ -32,7 +32,7 @@ export function processClock(time: SkewedTime, life: Life, random: Random): Cloc
   return {
     nowMs: () => time.monotonicMs(),
     wallMs: () => time.wallMs(),
-    // A timer is a little late, because the process has other things to do.
+    // Timers fire slightly late, as in a busy process.
     after: (delayMs, callback) => life.after(Math.max(0, delayMs) / time.rate + random.between(0, 0.5), callback),
     soon: (callback) => void life.after(random.between(0, 0.02), callback),
   };

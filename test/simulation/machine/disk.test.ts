@@ -13,7 +13,7 @@ type World = {
   use(action: (disk: Disk) => Promise<void>): void;
 };
 
-/** Runs actions on a simulated disk to their end. */
+/** Runs operations on a simulated disk to completion. */
 function world(seed: string, capacityBytes = 1 << 20): World {
   const scheduler = new Scheduler();
   const disk = new SimulatedDisk(scheduler, new Random(seed), {
@@ -45,7 +45,7 @@ function crash(world: World): void {
   world.life = new Life(world.scheduler);
 }
 
-test('what was synced survives every crash; of the rest, any part', () =>
+test('synced data survives every crash, and any part of unsynced data may survive', () =>
   synchronously(() => {
     const outcomes = new Set<string>();
     for (let seed = 0; seed < 200; seed++) {
@@ -73,7 +73,7 @@ test('what was synced survives every crash; of the rest, any part', () =>
     assert.deepEqual([...outcomes].sort(), ['a', 'a,b', 'short', 'torn', 'whole']);
   }));
 
-test('a renaming is there wholly or not at all', () =>
+test('a rename is atomic', () =>
   synchronously(() => {
     const outcomes = new Set<string>();
     for (let seed = 0; seed < 100; seed++) {
@@ -99,7 +99,7 @@ test('a renaming is there wholly or not at all', () =>
     assert.deepEqual([...outcomes].sort(), ['new,old:old', 'old:new']);
   }));
 
-test('a write in flight when the process dies is kept by the kernel, an unfinished sync promises nothing', () =>
+test('an in-flight write survives a process crash, and an unfinished sync guarantees nothing', () =>
   synchronously(() => {
     const at = world('1');
     at.use(async (disk) => {
@@ -120,7 +120,7 @@ test('a write in flight when the process dies is kept by the kernel, an unfinish
     at.use(async (disk) => assert.equal(`${await (await disk.open('/a', 'read')).read(0, 9)}`, 'kept'));
   }));
 
-test('a full disk refuses to grow, a failed sync says EIO, and both pass', () =>
+test('a full disk rejects growth, a failed sync returns EIO, and both faults are transient', () =>
   synchronously(() => {
     const at = world('1', 10_000);
     at.use(async (disk) => {

@@ -1,7 +1,7 @@
 /**
- * The disk of one simulated machine: it outlives the processes that use it. Nothing is durable before it is
- * synced: file contents before `DiskFile.sync`, names before `syncDirectory`. A loss of power keeps any part of the
- * rest. It can be slow, stall, run full, fail a sync, and turn bits over.
+ * The disk of one simulated machine, which outlives its processes. File contents are durable only after
+ * `DiskFile.sync`, and directory entries only after `syncDirectory`. Power loss keeps an arbitrary part of the unsynced
+ * data. The disk can be slow, stall, fill up, fail an fsync, and flip bits.
  */
 import type { Disk, DiskFile } from '../../../node/storage/disk.ts';
 import type { Random } from '../random.ts';
@@ -13,12 +13,12 @@ import type { ModelRows } from './model-rows.ts';
 export class Directory {
   readonly entries: Map<string, Node> = new Map();
   readonly durable: Map<string, Node> = new Map();
-  /** The rows of an engine that keeps them in this folder, else null. */
+  /** The rows of the engine stored in this directory; null if there is none. */
   rows: ModelRows | null = null;
 }
 export type Node = SimulatedFile | Directory;
 
-/** One atomic change of names: a creation, removal or renaming. */
+/** One atomic directory change: a create, remove or rename. */
 type NameChange = readonly { readonly directory: Directory; readonly name: string; readonly node: Node | null }[];
 
 export type DiskOperation =
@@ -41,12 +41,12 @@ export type DiskOperation =
 export type DiskSettings = {
   readonly latencyMs: number;
   readonly syncLatencyMs: number;
-  /** How often an operation takes ten times as long as usual. */
+  /** The probability that an operation takes ten times as long as usual. */
   readonly slowChance: number;
   readonly capacityBytes: number;
 };
 
-/** Called before and after each operation takes effect: this is the place to pull the plug. */
+/** Called before and after each operation takes effect. Crashes are injected here. */
 export type DiskWatcher = (moment: 'Before' | 'After', operation: DiskOperation, path: string) => void;
 
 export class SimulatedDisk {
@@ -55,14 +55,14 @@ export class SimulatedDisk {
   readonly scheduler: Scheduler;
   #root = new Directory();
   #unsyncedNames: NameChange[] = [];
-  /** Counts losses of power: operations that were in flight then never happen. */
+  /** The number of power losses. Operations in flight during a power loss never complete. */
   #epoch = 0;
   #stalledUntilMs = 0;
   #engineStalledUntilMs = 0;
   #failSyncIn = 0;
   #fillerBytes = 0;
   watcher: DiskWatcher = () => {};
-  /** Told of changes of names, and of what a loss of power has kept. */
+  /** Receives trace notes on directory changes and on what survived a power loss. */
   onNote: (what: string) => void = () => {};
 
   constructor(scheduler: Scheduler, random: Random, settings: DiskSettings) {
@@ -71,7 +71,7 @@ export class SimulatedDisk {
     this.settings = settings;
   }
 
-  /** The disk as one process uses it. */
+  /** The disk as one process sees it. */
   mount(life: Life): Disk {
     const perform = <T>(operation: DiskOperation, path: string, effect: () => T): Promise<T> =>
       this.perform(life, operation, path, effect);
@@ -103,7 +103,7 @@ export class SimulatedDisk {
   }
 
   /**
-   * Carries out an operation of a process: it takes effect at once, and is answered after a while. The watcher may kill
+   * Performs an operation for a process. It takes effect immediately and completes after a delay. The watcher may kill
    * the process before or after the effect.
    */
   perform<T>(life: Life, operation: DiskOperation, path: string, effect: () => T): Promise<T> {
@@ -125,7 +125,7 @@ export class SimulatedDisk {
     });
   }
 
-  /** `begin` notes what the sync has to cover; a while later that is durable, or the sync has failed. */
+  /** `begin` records what the sync must cover. After a delay, that data is durable or the sync fails. */
   performSync(
     life: Life,
     operation: DiskOperation,
@@ -155,7 +155,7 @@ export class SimulatedDisk {
     });
   }
 
-  /** The folder at a path; folders that are missing on the way are made. */
+  /** Returns the directory at a path, creating missing directories. */
   directoryAt(path: string): Directory {
     let directory = this.#root;
     for (const name of parts(path)) {
@@ -195,17 +195,17 @@ export class SimulatedDisk {
     this.#stalledUntilMs = Math.max(this.#stalledUntilMs, this.scheduler.nowMs + forMs);
   }
 
-  /** Makes the engine alone slow to answer writes and flushes, as one that has to compact first: files go on. */
+  /** Stalls only the engine's writes and flushes, like a compaction write stall. File operations continue. */
   stallEngine(forMs: number): void {
     this.#engineStalledUntilMs = Math.max(this.#engineStalledUntilMs, this.scheduler.nowMs + forMs);
   }
 
-  /** Lets the sync after the next `count` - 1 fail with EIO; nothing that it covered is known to be durable. */
+  /** Fails the `count`th sync from now with EIO. The data that it covered may not be durable. */
   failSync(count: number): void {
     this.#failSyncIn = count;
   }
 
-  /** Fills the disk with something else until `freeBytes` are left; `release` deletes that again. */
+  /** Fills the disk until `freeBytes` remain. `release` frees the space again. */
   fillUntil(freeBytes: number): void {
     this.#fillerBytes = Math.max(0, this.#fillerBytes + this.freeBytes() - freeBytes);
   }
@@ -214,16 +214,16 @@ export class SimulatedDisk {
     this.#fillerBytes = 0;
   }
 
-  /** Makes all names durable, as if every folder had been synced. */
+  /** Makes all directory entries durable, as if every directory had been synced. */
   makeNamesDurable(): void {
     for (const change of this.#unsyncedNames.splice(0)) makeDurable(change);
   }
 
   /**
-   * Loses the power: writes that wait for a sync survive in some part; operations in flight never happen. The process
-   * must be dead.
+   * Simulates power loss: some unsynced writes survive, and in-flight operations never complete. The process must
+   * already be dead.
    *
-   * @param survival default: a random choice for the directory changes and for each file
+   * @param survival defaults to a random choice for the directory changes and for each file
    */
   losePower(survival?: Survival): void {
     this.#epoch++;
@@ -246,7 +246,7 @@ export class SimulatedDisk {
     settle(this.#root);
   }
 
-  /** Ends the process alone: the kernel keeps what was written, the engine what it had handed to the kernel. */
+  /** Simulates a process crash: all data that reached the kernel survives, including the engine's. */
   loseProcess(): void {
     this.#stalledUntilMs = 0;
     this.#engineStalledUntilMs = 0;
@@ -257,7 +257,7 @@ export class SimulatedDisk {
     visit(this.#root);
   }
 
-  /** Puts a new empty disk into the same machine. */
+  /** Replaces the disk with an empty one. */
   wipe(): void {
     this.#root = new Directory();
     this.#unsyncedNames = [];
@@ -291,7 +291,7 @@ export class SimulatedDisk {
       write: (chunks, position) =>
         perform('write', () => {
           mustBeWritable();
-          // The data is copied, because the caller may use its buffers again.
+          // Copy the data, because the caller may reuse its buffers.
           const data = Buffer.concat(chunks);
           this.#reserve(path, Math.max(0, position + data.length - file.size));
           file.write(position, data);
@@ -360,7 +360,7 @@ export class SimulatedDisk {
     this.#unsyncedNames = this.#unsyncedNames.filter((change) => !covered.has(change));
   }
 
-  /** A change is kept only with those before it that touch one of its names. */
+  /** A directory change survives only if all earlier changes to the same names do. */
   #crashNames(survival: Survival): void {
     const changes = this.#unsyncedNames;
     const prefix = this.random.integer(0, changes.length);
@@ -424,7 +424,7 @@ const CHANGES_NAMES: ReadonlySet<DiskOperation> = new Set([
   'engineOpen',
 ]);
 
-/** Losing nothing and losing everything find as many bugs as the mixtures do. */
+/** Losing nothing or everything finds as many bugs as partial loss does. */
 export const SURVIVALS: readonly Survival[] = ['None', 'All', 'Prefix', 'Sectors'];
 
 function makeDurable(change: NameChange): void {

@@ -1,6 +1,6 @@
 /**
- * One process on the simulated network. For each peer it has a stream that it sends on and one that it receives on.
- * Handshakes are decided by the production rules; dialling, backing off and giving up are modelled here.
+ * One process on the simulated network, with an outgoing and an incoming stream per peer. Handshakes use the production
+ * rules. Dialing, backoff and timeouts are modeled here.
  */
 import { type Expected, refuseAnswerer, refuseCaller } from '../../../node/transport/handshake.ts';
 import type {
@@ -18,12 +18,12 @@ import type { Links } from './links.ts';
 import { SnapshotTransfer } from './snapshot-transfer.ts';
 import { Stream, type StreamEnd } from './stream.ts';
 
-/** The most strangers at once, as in the real transport. */
+/** The maximum number of concurrent unknown peers, as in the real transport. */
 const MAX_UNKNOWN_PEERS = 16;
 
-/** The simulated network, as far as a process that is connected to it knows it. */
+/** The part of the simulated network that an endpoint uses. */
 export type EndpointNetwork = Links & {
-  /** Sees every frame as it is handed over for sending. */
+  /** Called for every frame submitted for sending. */
   watcher(from: Hello, to: number, frame: PeerFrame): void;
   onAccepted(acceptor: Hello, caller: Hello): void;
   onSent(from: string, to: string, frame: PeerFrame): void;
@@ -42,7 +42,7 @@ export class Endpoint implements Network, StreamEnd {
   events: NetworkEvents | null = null;
   #listed: ReadonlyMap<number, Peer> | null = null;
   #lastMemberId = 0;
-  /** Members that this one has not heard of yet; they are answered while their stream lasts. */
+  /** Unknown members. This member responds to them while their stream is open. */
   readonly #strangers = new Map<number, Peer>();
   readonly #outgoing = new Map<number, Stream>();
   readonly #incoming = new Map<number, Stream>();
@@ -216,11 +216,11 @@ export class Endpoint implements Network, StreamEnd {
     if (this.#peer(peer.id) !== undefined && !this.#isClosed) this.#dialSoon(peer.id, attempt + 1);
   }
 
-  /** Lets the acceptor decide when our hello has arrived; its answer then travels back. */
+  /** The acceptor decides when the hello arrives, then its response travels back. */
   #shakeHands(peer: Peer, acceptor: Endpoint, attempt: number): void {
     const network = this.#network;
-    // A paused acceptor answers once it goes on, and a dead one never does: in either case this side may give up
-    // before.
+    // A paused acceptor responds when it resumes, and a dead one never does. In both cases the dialer may time out
+    // first.
     let isSettled = false;
     const giveUp = this.life.after(1000, () => {
       if (isSettled) return;

@@ -1,4 +1,4 @@
-/** The model engine's rows as one file, so that simulated members send each other files, as real ones do. */
+/** Stores the model engine's rows as one file, so that simulated members send snapshots as files, like real members. */
 import { join } from 'node:path';
 import { decodeRecord, encodeRecord, readWholeFile, writeRecordFile } from '../../../node/storage/record-file.ts';
 import type { EngineFiles } from '../../../node/storage/types.ts';
@@ -17,7 +17,7 @@ export function modelEngineFiles(disk: SimulatedDisk, life: Life): EngineFiles {
   const mounted = disk.mount(life);
   return {
     keep: async (from, to, read) => {
-      // RocksDB may have flushed more than it was asked for: all that was written by now.
+      // RocksDB may flush more than requested, so include everything written so far.
       const rows = await disk.perform(life, 'read', from, () => disk.directoryAt(from).rows!.share());
       const table: Table = rows.keysIn('', '\xff').map((key) => [key, rows.get(key)!.toString('latin1')]);
       const bytes = encodeRecord(table, FORMAT);
@@ -28,7 +28,7 @@ export function modelEngineFiles(disk: SimulatedDisk, life: Life): EngineFiles {
   };
 }
 
-/** Has an engine take in the file that has arrived in its folder, if there is one. */
+/** Ingests the file received in the engine's directory, if there is one. */
 export async function takeInFiles(engine: Engine, disk: SimulatedDisk, life: Life, directory: string): Promise<void> {
   if (!disk.directoryAt(directory).entries.has(TABLE)) return;
   const table = await readTable(disk, life, directory);

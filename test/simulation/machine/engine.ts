@@ -1,4 +1,4 @@
-/** The store's `Engine` as a model on a simulated disk. The same conformance suite drives it and RocksDB. */
+/** A model of the store's `Engine` on a simulated disk. It passes the same conformance suite as RocksDB. */
 import type {
   Engine,
   EngineOperation,
@@ -14,7 +14,8 @@ import type { Life } from './life.ts';
 import { ModelRows, type OrderedRows, text } from './model-rows.ts';
 
 /**
- * Opens the engine in a folder, making both when absent. One opener at a time, as RocksDB's lock file has it.
+ * Opens the engine in a directory, creating both if needed. As with RocksDB's lock file, it can be open only once at a
+ * time.
  *
  * @param isHashed see `OrderedRows.hash`
  */
@@ -80,7 +81,7 @@ function open(directory: Directory, isHashed: (key: string) => boolean): ModelRo
   return directory.rows;
 }
 
-/** Reads rows that no write changes any more. */
+/** Creates an engine snapshot over immutable rows. */
 export function snapshotOf(disk: SimulatedDisk, life: Life, path: string, rows: OrderedRows): EngineSnapshot {
   let isOpen = true;
   const perform = <T>(effect: () => T): Promise<T> => {
@@ -101,7 +102,7 @@ export function snapshotOf(disk: SimulatedDisk, life: Life, path: string, rows: 
 
 type Perform = <T>(effect: () => T) => Promise<T>;
 
-/** @param held gives the rows as they are now, which no later write changes */
+/** @param held returns an immutable view of the current rows */
 function reader(perform: Perform, rows: () => OrderedRows, held: () => OrderedRows): EngineReader {
   return {
     get: (key) => {
@@ -120,7 +121,7 @@ function reader(perform: Perform, rows: () => OrderedRows, held: () => OrderedRo
   };
 }
 
-/** The value of a row, as a copy: whoever reads may write into what it got. */
+/** Returns a copy of a row's value, because the caller may modify it. */
 function valueAt(rows: OrderedRows, name: string): Buffer | null {
   const value = rows.get(name);
   return value === undefined ? null : Buffer.from(value);

@@ -1,6 +1,6 @@
 /**
- * Content of one simulated file: what a reader sees, what would survive a loss of power for certain, and the
- * writes between the two, of which a crash keeps any part.
+ * The content of one simulated file: the visible data, the durable data, and the unsynced writes between them. A crash
+ * keeps an arbitrary part of those writes.
  */
 import type { Random } from '../random.ts';
 
@@ -10,7 +10,7 @@ type Change =
   | { readonly kind: 'Write'; readonly position: number; readonly data: Buffer }
   | { readonly kind: 'Truncate'; readonly size: number };
 
-/** How much of what was not synced a crash keeps. */
+/** How much unsynced data survives a crash. */
 export type Survival = 'None' | 'All' | 'Prefix' | 'Sectors';
 
 export class SimulatedFile {
@@ -18,7 +18,7 @@ export class SimulatedFile {
   #durable = new Bytes();
   #unsynced: Change[] = [];
   #syncedThrough = 0;
-  /** Position at which the newest synced write began: everything before it is below the tail. */
+  /** The start position of the latest synced write. The file's tail begins here. */
   #lastSyncedPosition = 0;
 
   get size(): number {
@@ -49,7 +49,7 @@ export class SimulatedFile {
     this.#change({ kind: 'Truncate', size });
   }
 
-  /** A sync covers what was written before it began: `mark` then, `sync` with that mark at its end. */
+  /** A sync covers only earlier writes: call `mark` when it starts, and `sync` with that mark when it ends. */
   mark(): number {
     return this.#syncedThrough + this.#unsynced.length;
   }
@@ -64,8 +64,8 @@ export class SimulatedFile {
   }
 
   /**
-   * A sync that fails may leave what it covered in memory, marked as written: no later sync will write it, and it
-   * is seen until the power is lost (as Linux does, "fsyncgate", 2018).
+   * A failed sync may leave its data in the page cache, marked clean. No later sync writes that data, and it stays
+   * visible until power loss (as on Linux: "fsyncgate", 2018).
    */
   failSync(mark: number): void {
     const count = Math.max(0, mark - this.#syncedThrough);
@@ -73,11 +73,11 @@ export class SimulatedFile {
     this.#syncedThrough += count;
   }
 
-  /** Loses the power. Of each sector some version between the synced and the newest is found again. */
+  /** Simulates power loss. Each sector reverts to some version between the synced one and the newest. */
   crash(survival: Survival, random: Random): void {
     const changes = this.#unsynced;
     const kept = keptCounts(survival, changes.length, random);
-    // The size survives by the same choice as a sector would: data beyond it is gone, a hole reads as zeros.
+    // The file size survives like a sector does. Data beyond it is lost, and holes read as zeros.
     const sizeKept = kept();
     const cutoffs = new Map<number, number>();
     const cutoff = (sector: number): number => {
@@ -109,7 +109,7 @@ export class SimulatedFile {
     this.#unsynced = [];
   }
 
-  /** Damages data at rest, beneath everything: only a checksum finds it. */
+  /** Silently corrupts data at rest. Only a checksum can detect it. */
   flipBit(position: number, bit: number): void {
     this.#durable.flip(position, bit);
     this.#visible.flip(position, bit);
@@ -121,7 +121,9 @@ export class SimulatedFile {
   }
 }
 
-/** How many of `total` changes to a sector survive, in their order: the newest write contains the ones before. */
+/**
+ * How many of a sector's `total` changes survive. They survive in order, because each write includes the earlier ones.
+ */
 function keptCounts(survival: Survival, total: number, random: Random): () => number {
   if (survival === 'None') return () => 0;
   if (survival === 'All') return () => total;
@@ -142,7 +144,7 @@ function* sectors(change: { readonly position: number; readonly data: Buffer }):
   }
 }
 
-/** Writes a part of the first version that is lost, as happens now and then. */
+/** Sometimes writes part of the first lost version (a torn write). */
 function tear(bytes: Bytes, piece: Piece, random: Random): void {
   if (random.chance(0.5)) bytes.write(piece.position, piece.data.subarray(0, random.below(piece.data.length)));
 }
@@ -152,7 +154,7 @@ function apply(bytes: Bytes, change: Change): void {
   else bytes.resize(change.size);
 }
 
-/** A buffer that grows; bytes beyond its size are zero. */
+/** A growable buffer. Bytes beyond its size are zero. */
 class Bytes {
   size = 0;
   #buffer = Buffer.alloc(0);

@@ -1,4 +1,4 @@
-/** Turns frames into the bytes of the real network: members share no memory. */
+/** Serializes frames in the real wire format, so that members share no memory. */
 import { FrameReader } from '../../../node/transport/frame-reader.ts';
 import { FrameWriter } from '../../../node/transport/frame-writer.ts';
 import { readFrame, writeFrame } from '../../../node/transport/frames.ts';
@@ -14,7 +14,7 @@ export function encodeFrame(frame: PeerFrame, messageFormat: number): Buffer {
   return Buffer.concat(writer.take());
 }
 
-/** Reads a frame. Many Raft messages travel in several frames; here they come out as one again. */
+/** Decodes a frame. Raft messages that were split across several frames are merged into one. */
 export function decodeFrame(bytes: Buffer, from: number, to: number): PeerFrame {
   const frames: PeerFrame[] = [];
   new FrameReader(MAX_FRAME_BYTES).push(bytes, (body) => {

@@ -1,13 +1,13 @@
 /**
- * One life of a member's process, from its start until it is killed. Everything that the world wants to tell the
- * process goes through it: nothing reaches a dead process, and what reaches a paused one waits until it goes on.
+ * The lifetime of one member process. All deliveries to the process pass through it: a dead process receives nothing,
+ * and a paused one receives its backlog when it resumes.
  */
 import type { Scheduler } from '../scheduler.ts';
 
 export class Life {
   isAlive = true;
   isPaused = false;
-  /** Whether something was delivered since this was last looked at. */
+  /** Whether anything was delivered since the last check. */
   hasRun = false;
   readonly #scheduler: Scheduler;
   readonly #waiting: (() => void)[] = [];
@@ -17,7 +17,7 @@ export class Life {
     this.#scheduler = scheduler;
   }
 
-  /** Runs `callback` in the process, now or when it goes on; never once it is dead. */
+  /** Runs `callback` in the process, now or when it resumes. Does nothing if the process is dead. */
   deliver(callback: () => void): void {
     if (!this.isAlive) return;
     if (this.isPaused) {
@@ -28,7 +28,7 @@ export class Life {
     }
   }
 
-  /** Does the same as `deliver`, after a while. */
+  /** Like `deliver`, after a delay. */
   after(delayMs: number, callback: () => void): { cancel(): void } {
     let isCancelled = false;
     const event = this.#scheduler.after(delayMs, () => this.deliver(() => !isCancelled && callback()));
@@ -41,8 +41,8 @@ export class Life {
   }
 
   /**
-   * An operation outside of the process (disk, engine): `effect` happens in the world after `delayMs` even if the
-   * process is paused or dead by then, its outcome reaches the process as a promise. A dead process gets no answer.
+   * Runs an operation outside the process (disk, engine). `effect` happens after `delayMs`, even if the process is
+   * paused or dead by then. The promise delivers the outcome, and never settles for a dead process.
    */
   operation<T>(delayMs: number, effect: () => T): Promise<T> {
     const { promise, resolve, reject } = Promise.withResolvers<T>();
@@ -64,19 +64,19 @@ export class Life {
     this.isPaused = true;
   }
 
-  /** Lets the process go on. What waited for it is delivered in order, each as an event of its own. */
+  /** Resumes the process. Queued callbacks are delivered in order, each as a separate event. */
   resume(): void {
     this.isPaused = false;
     for (const callback of this.#waiting.splice(0)) this.#scheduler.after(0, () => this.deliver(callback));
   }
 
-  /** Adds a listener. Returns a function that takes it away again. */
+  /** Adds a listener. Returns a function that removes it. */
   onDeath(listener: () => void): () => void {
     this.#deathListeners.add(listener);
     return () => void this.#deathListeners.delete(listener);
   }
 
-  /** Ends the process at once: whatever it still does in this moment has no effect on the world. */
+  /** Kills the process immediately. Anything that it still does in this step has no external effect. */
   kill(): void {
     if (!this.isAlive) return;
     this.isAlive = false;

@@ -1,4 +1,4 @@
-/** The links between simulated machines: how long a frame takes on them, which are blocked, and how harsh they are. */
+/** The links between simulated machines: latency, partitions and fault rates. */
 import type { Random } from '../random.ts';
 import type { Scheduler } from '../scheduler.ts';
 import type { Trace } from '../trace.ts';
@@ -6,16 +6,16 @@ import type { Trace } from '../trace.ts';
 export type LinkSettings = {
   readonly leastDelayMs: number;
   readonly mostDelayMs: number;
-  /** Chances of faults of single Raft frames; all are 0 but in the harsh mode. */
+  /** Fault probabilities per Raft frame. All are 0 except in harsh mode. */
   readonly lossChance: number;
   readonly duplicateChance: number;
   readonly reorderChance: number;
 };
 
-/** How much longer the slowest frames take than the others, as when TCP has to send a packet again. */
+/** How much longer the slowest frames take, as with a TCP retransmission. */
 const LONG_TAIL_FACTOR = 10;
 
-/** The longest time that a frame may take; those sent after it on the same stream wait behind it. */
+/** The maximum delay of a frame. Later frames on the same stream wait behind it. */
 export function longestDelayMs({ mostDelayMs }: LinkSettings): number {
   return LONG_TAIL_FACTOR * mostDelayMs;
 }
@@ -44,7 +44,7 @@ export class Links {
     return this.#blocked.has(`${from}>${to}`);
   }
 
-  /** Lets nothing pass from one to the other; the way back may stay open. */
+  /** Blocks traffic in one direction only. */
   block(from: string, to: string): void {
     this.#blocked.add(`${from}>${to}`);
   }

@@ -1,6 +1,6 @@
 /**
- * One simulated machine: a disk, clocks and an address that last, and the member's process on it, which does not.
- * The process is the production code from the driver down; only what it stands on is simulated.
+ * One simulated machine. Its disk, clocks and address outlive the member process. The process runs production code from
+ * the driver down; only its environment is simulated.
  */
 
 import { LocalMember } from '../../../node/server/member.ts';
@@ -27,24 +27,24 @@ export type ProcessState = {
   readonly number: number;
   member: LocalMember | null;
   directory: DataDirectory | null;
-  /** Index of the membership that the process began with. */
+  /** The index of the membership that the process started with. */
   firstConfigIndex: number | null;
-  /** How many batches of the engine were looked at. */
+  /** The number of engine batches already checked. */
   seenWriteCount: number;
-  /** The store that was looked at. */
+  /** The store that was last checked. */
   seenStore: Store | null;
 };
 
-/** Told what a machine does, when it does it. */
+/** Receives a machine's events as they happen. */
 export type MachineObserver = {
-  /** A process has read its folder, before it acts on it. */
+  /** Called after a process has read its data directory and before it uses the contents. */
   opened(machine: Machine, directory: DataDirectory): void;
   started(machine: Machine, member: LocalMember): void;
   appending(machine: Machine, entries: readonly MirroredEntry[]): void;
-  /** The machine's process is about to end in the middle of a step. */
+  /** Called just before the machine's process dies in the middle of a step. */
   dying(machine: Machine): void;
   endedItself(machine: Machine, error: unknown): void;
-  /** Makes the observer that the member itself reports to. */
+  /** Creates the observer that the member itself reports to. */
   memberObserver(machine: Machine): Observer;
 };
 
@@ -62,21 +62,21 @@ export class Machine {
   #processCount = 0;
   mirror: LogMirror = new LogMirror();
   #received = new Map<string, ReceivedState>();
-  /** The id that the machine last had in the cluster. */
+  /** The machine's most recent member ID. */
   lastMemberId: number | null = null;
-  /** The cluster that the machine last belonged to, by its disk. */
+  /** The cluster that the machine last belonged to, according to its disk. */
   clusterId: string | null = null;
-  /** The state that the machine was told to make a new cluster of, and that one's id. */
+  /** The log from which the machine was told to recover, and the new cluster's ID. */
   inheritedLog: (InheritedLog & { readonly clusterId: string }) | null = null;
-  /** Whether the machine comes back from a cluster that was given up: nobody has emptied its disk yet. */
+  /** Whether the machine still has the data of an abandoned cluster. */
   isLeftOver = false;
-  /** The incarnation that it last told anyone: it must not change while the disk stays. */
+  /** The last incarnation that the machine reported. It must not change unless the disk is wiped. */
   incarnation: string | null = null;
-  /** Whether the disk has bits that the member cannot know to be wrong until it reads them. */
+  /** Whether the disk has corruption that the member detects only when it reads the data. */
   isDamaged = false;
-  /** Whether the disk was told to run full or to fail a sync. */
+  /** Whether a disk-full or fsync fault was injected. */
   mayDiskFail = false;
-  /** Whether the machine may run. If not, its supervisor has given up, or it is not wanted yet. */
+  /** False if the supervisor has given up on the machine, or the machine is not needed yet. */
   mayRun = true;
 
   constructor(world: World, plan: Plan, network: SimulatedNetwork, observer: MachineObserver, name: string) {
@@ -98,7 +98,7 @@ export class Machine {
     return this.#process;
   }
 
-  /** The member in the running process; null while that is starting, or not there. */
+  /** The member in the running process; null if the process is starting or down. */
   get member(): LocalMember | null {
     return this.#process?.member ?? null;
   }
@@ -139,7 +139,7 @@ export class Machine {
     }, onFatal);
   }
 
-  /** Ends the process by kill -9: the kernel goes on. */
+  /** Kills the process as `kill -9` does. The kernel keeps running. */
   kill(): void {
     const process = this.#die('killed');
     if (process === null) return;
@@ -154,7 +154,7 @@ export class Machine {
     this.disk.losePower();
   }
 
-  /** Stops the member as SIGTERM does; the process then ends. */
+  /** Stops the member as SIGTERM does, then ends the process. */
   async stop(): Promise<void> {
     const process = this.#process;
     if (process?.member == null) return;
@@ -163,7 +163,7 @@ export class Machine {
     if (this.#process === process) this.kill();
   }
 
-  /** Opens the folder for a tool that reads and writes it while no member runs. */
+  /** Opens the data directory for an offline tool. */
   openDirectory(life: Life, random: Random): Promise<DataDirectory> {
     return openDataDirectory({
       disk: this.disk.mount(life),
@@ -182,7 +182,7 @@ export class Machine {
     });
   }
 
-  /** Turns the machine off, and gives it a new empty disk. */
+  /** Powers off the machine and replaces its disk with an empty one. */
   wipe(): void {
     this.losePower();
     this.disk.wipe();
@@ -220,7 +220,7 @@ export class Machine {
   #die(how: string): ProcessState | null {
     const process = this.#process;
     if (process === null) return null;
-    // The observer looks before the end: an answer may have left in this very step.
+    // Notify the observer first, because a response may have been sent in this step.
     this.#observer.dying(this);
     this.#note(`dies, ${how}`);
     this.#process = null;
@@ -233,7 +233,10 @@ export class Machine {
   }
 }
 
-/** Whether a row must be the same on all members. History and its times are not: each clears them away at its own pace. */
+/**
+ * Whether a row must be identical on all members. History and its timestamps may differ, because each member compacts
+ * at its own pace.
+ */
 function isInCommon(rowKey: string): boolean {
   return !'chit'.includes(rowKey[0]!) && rowKey !== 'mcompaction';
 }

@@ -1,4 +1,4 @@
-/** The driver's options in a simulated run: small limits, so that cuts, snapshots and refusals happen often. */
+/** The driver's options in a simulated run. Small limits make log truncation, snapshots and rejections frequent. */
 import type { MemberOptions } from '../../../node/server/options.ts';
 import type { Plan } from '../plan.ts';
 

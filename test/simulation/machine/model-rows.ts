@@ -1,6 +1,5 @@
 /**
- * The rows of a model engine as they lie on a simulated disk: an ordered map, the batches that are not flushed
- * yet, and a hash of all rows that two members can compare.
+ * A model engine's rows on a simulated disk: an ordered map, the unflushed batches, and a hash for comparing members.
  */
 import type { EngineOperation } from '../../../node/store/engine.ts';
 import type { Random } from '../random.ts';
@@ -16,7 +15,7 @@ export class OrderedRows {
   sizeBytes = 0;
   readonly #isHashed: (key: string) => boolean;
 
-  /** @param isHashed which rows two members must have in common */
+  /** @param isHashed selects the rows that must be identical on all members */
   constructor(isHashed: (key: string) => boolean, from?: OrderedRows) {
     this.#isHashed = isHashed;
     this.#keys = from ? [...from.#keys] : [];
@@ -27,7 +26,7 @@ export class OrderedRows {
     this.sizeBytes = from.sizeBytes;
   }
 
-  /** A hash that is the same for equal rows that are in common, however they came to be. */
+  /** A hash of the rows selected by `isHashed`, independent of write order. */
   get hash(): string {
     return `${(this.#hashHigh >>> 0).toString(16)}:${(this.#hashLow >>> 0).toString(16)}`;
   }
@@ -89,7 +88,7 @@ export class OrderedRows {
 export class ModelRows {
   readonly #isHashed: (key: string) => boolean;
   #rows: OrderedRows;
-  /** Whether snapshots hold `#rows` itself: the next write then goes to a copy. */
+  /** Whether snapshots reference `#rows`. If so, the next write goes to a copy. */
   #isShared = false;
   #flushed: OrderedRows;
   #unflushed: Batch[] = [];
@@ -125,7 +124,7 @@ export class ModelRows {
     this.#unflushed.push(batch);
   }
 
-  /** How many batches were written so far; a flush covers those before it began. */
+  /** The number of batches written so far. A flush covers the batches written before it started. */
   mark(): number {
     return this.#flushedThrough + this.#unflushed.length;
   }
@@ -136,7 +135,7 @@ export class ModelRows {
     this.#flushedThrough += count;
   }
 
-  /** Crashes: keeps any prefix of the batches that is not older than the last completed flush. */
+  /** Simulates a crash: keeps the flushed batches and a random prefix of the unflushed ones. */
   crash(random: Random): void {
     const kept = random.pick([0, this.#unflushed.length, random.integer(0, this.#unflushed.length)]);
     for (const batch of this.#unflushed.slice(0, kept)) this.#flushed.apply(batch);
@@ -151,7 +150,7 @@ export function text(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
 }
 
-/** Two FNV-1a sums of different bases over key, a separator and value. */
+/** Two FNV-1a hashes of the key, a separator and the value, with different offset bases. */
 function rowHash(key: string, value: Buffer): [number, number] {
   let high = 0x811c_9dc5;
   let low = 0x9e37_79b9;

@@ -1,9 +1,9 @@
 /**
- * The network between simulated machines: a `Network` for each process, and what a test needs to cut, slow and reset it.
+ * The simulated network: a `Network` for each process, and controls to partition, delay and reset links.
  *
- * A stream is ordered, as a TCP connection is: a blocked link holds what was sent until it heals or until one side gives
- * up, and a reset loses everything that was on its way. In harsh runs single frames of the Raft protocol are also lost,
- * repeated and reordered, which the core promises to bear; all other frames rely on the order.
+ * A stream is ordered, like a TCP connection. A blocked link holds data until it heals or one side times out, and a
+ * reset drops all data in flight. In harsh runs, Raft frames are also dropped, duplicated and reordered, which the Raft
+ * core must tolerate. All other frames rely on ordering.
  */
 import type { Hello, Network, PeerFrame } from '../../../node/transport/types.ts';
 import { Endpoint, type EndpointNetwork } from './endpoint.ts';
@@ -11,19 +11,19 @@ import type { Life } from './life.ts';
 import { Links } from './links.ts';
 import type { SnapshotTransfer } from './snapshot-transfer.ts';
 
-/** Sees every frame as it is handed over for sending. */
+/** Called for every frame submitted for sending. */
 export type FrameWatcher = (from: Hello, to: number, frame: PeerFrame) => void;
 
 export class SimulatedNetwork extends Links implements EndpointNetwork {
   watcher: FrameWatcher = () => {};
-  /** Told who lets whom talk to it. */
+  /** Called when a member accepts a handshake. */
   onAccepted: (acceptor: Hello, caller: Hello) => void = () => {};
-  /** Told the addresses once a frame is on its way; may kill or pause either process on the spot. */
+  /** Called after a frame is sent. It may immediately kill or pause either process. */
   onSent: (from: string, to: string, frame: PeerFrame) => void = () => {};
   readonly #endpoints = new Map<string, Endpoint>();
   readonly #transfers = new Set<SnapshotTransfer>();
 
-  /** The network as one process uses it. */
+  /** The network as one process sees it. */
   join(life: Life, address: string): Network {
     const endpoint = new Endpoint(this, life, address);
     this.#endpoints.set(address, endpoint);
@@ -34,7 +34,7 @@ export class SimulatedNetwork extends Links implements EndpointNetwork {
     return this.#endpoints.get(address);
   }
 
-  /** Lets nothing pass between the two any more, and breaks what connected them. */
+  /** Partitions two addresses and resets their connections. */
   cut(one: string, other: string): void {
     this.block(one, other);
     this.block(other, one);
@@ -51,14 +51,16 @@ export class SimulatedNetwork extends Links implements EndpointNetwork {
     for (const endpoint of this.#endpoints.values()) endpoint.linkHealed();
   }
 
-  /** Breaks the connections between the two; each side hears of it on its own, or only one of them for a while. */
+  /**
+   * Resets the connections between two addresses. Each side notices independently, possibly much later than the other.
+   */
   reset(one: string, other: string): void {
     this.#endpoints.get(one)?.breakStreamsTo(other);
     this.#endpoints.get(other)?.breakStreamsTo(one);
     for (const transfer of this.#transfers) if (transfer.isBetween(one, other)) transfer.cut('connection reset');
   }
 
-  /** Ends a machine without a word: whoever is connected to it finds out by itself. */
+  /** Powers off a machine without closing its connections. Its peers must detect the failure themselves. */
   losePower(address: string): void {
     const endpoint = this.#endpoints.get(address);
     this.#endpoints.delete(address);

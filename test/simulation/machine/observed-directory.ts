@@ -1,4 +1,4 @@
-/** Wraps a member's data folder so that what happens to it can be observed: the folder itself is the production one. */
+/** Wraps a member's production data directory to observe its operations. */
 
 import type { Entry, HardState } from '../../../node/raft/types.ts';
 import type {
@@ -18,7 +18,7 @@ export type DirectoryWatcher = {
   recovering(record: RecoveryRecord, tail: readonly Entry[]): void;
 };
 
-/** @param received positions of snapshots by id, over all lives of the process: a transfer may be gone on with */
+/** @param received snapshot positions by ID, kept across restarts because a transfer may be resumed */
 export function observedDirectory(
   directory: DataDirectory,
   mirror: LogMirror,

@@ -1,6 +1,6 @@
 /**
- * One snapshot on its way over the simulated network: offered, sent chunk by chunk, then installed or refused.
- * It breaks when the connection is reset, when a process dies, or when its link is blocked for too long.
+ * One snapshot transfer over the simulated network: offered, sent in chunks, then installed or rejected. It fails if
+ * the connection is reset, a process dies, or the link is blocked for too long.
  */
 import type { SnapshotOffer, SnapshotReceiver } from '../../../node/transport/types.ts';
 import type { Links } from './links.ts';
@@ -45,7 +45,7 @@ export class SnapshotTransfer {
     this.#broken.reject(new Error(`snapshot transfer broke off: ${reason}`));
   }
 
-  /** Carries out the transfer. Rejects when it failed, on the sender's side. */
+  /** Runs the transfer on the sender's side. Rejects if the transfer fails. */
   async run(): Promise<void> {
     this.#note('offered');
     try {
@@ -54,7 +54,7 @@ export class SnapshotTransfer {
       const receiver = await this.#atReceiver(async () => {
         const accepted = await this.#to.events!.snapshotOffered(from, this.#offer);
         this.#receiver = accepted;
-        // The transfer has broken off meanwhile: a receiver that has accepted must hear of it.
+        // If the transfer has already failed, notify a receiver that accepted it.
         if (this.#isOver) accepted?.aborted(new Error('the transfer broke off before it began'));
         return accepted;
       });
@@ -74,10 +74,10 @@ export class SnapshotTransfer {
     const chunks = this.#chunks(receiver.firstChunk)[Symbol.asyncIterator]();
     try {
       for (;;) {
-        // The disk of a sender that has died gives no chunk any more; the receiver must hear that nothing comes.
+        // A dead sender's disk returns no more chunks, and the receiver must be notified.
         const chunk = await Promise.race([chunks.next(), this.#broken.promise]);
         if (chunk.done === true) break;
-        // Chunks have a connection of their own, which a harsh network breaks instead of losing one chunk.
+        // Chunks use their own connection, which a harsh network resets instead of dropping a chunk.
         if (this.#links.random.chance(this.#links.settings.lossChance)) this.cut('connection reset');
         const bytes = Buffer.from(chunk.value);
         await this.#hop(this.#from, this.#to);
@@ -94,7 +94,7 @@ export class SnapshotTransfer {
     });
   }
 
-  /** Breaks the transfer off. The receiver hears of it too, unless it has everything. */
+  /** Aborts the transfer, and notifies the receiver unless it already has all chunks. */
   #abort(error: Error): void {
     if (this.#isOver) return;
     this.#isOver = true;
@@ -108,7 +108,7 @@ export class SnapshotTransfer {
     return Promise.race([promise, this.#broken.promise]);
   }
 
-  /** Resolves when something has travelled from one side to the other, however long that takes. */
+  /** Resolves after one network hop, however long that takes. */
   #hop(from: StreamEnd, to: StreamEnd): Promise<void> {
     const { promise, resolve } = Promise.withResolvers<void>();
     const { scheduler } = this.#links;

@@ -1,6 +1,6 @@
 /**
- * Frames from one process to another, in order, until the stream ends. Each side hears of the end on its own, and not
- * at the same time. Only Raft frames may be lost, repeated or reordered, as the network's settings say.
+ * An ordered stream of frames from one process to another. Each side detects the end of the stream independently. Only
+ * Raft frames may be dropped, duplicated or reordered, according to the network settings.
  */
 import type { Hello, NetworkEvents, PeerFrame } from '../../../node/transport/types.ts';
 import { describeFrame } from './describe-frame.ts';
@@ -37,7 +37,7 @@ export class Stream {
     this.to = to;
   }
 
-  /** Notes that the dialler knows that it was accepted. False when the stream has broken before. */
+  /** Records that the dialer has seen the handshake succeed. Returns false if the stream has already ended. */
   opened(): boolean {
     this.#isOpen = !this.#hasEnded;
     return this.#isOpen;
@@ -62,7 +62,7 @@ export class Stream {
     }
   }
 
-  /** Delivers what is at the head of the queue when it is due, unless the link is blocked. */
+  /** Delivers the head of the queue when it is due, unless the link is blocked. */
   move(): void {
     const head = this.#queue[0];
     if (head === undefined || this.#isMoving || this.#hasEnded) return;
@@ -90,11 +90,11 @@ export class Stream {
     this.#tell(this.to, 'Broken', this.#links.random.between(0, this.#links.random.pick([20, 3000])));
   }
 
-  /** Closes the stream from one side; the other reads what was sent before, then the end. */
+  /** Closes the stream from one side. The other side reads the remaining data, then the end of the stream. */
   end(how: 'Deliberate' | 'Broken', by: StreamEnd): void {
     if (this.#hasEnded) return;
     const other = by === this.from ? this.to : this.from;
-    // A kernel sends what a dead process had written, unless something unread makes it reset the connection.
+    // The kernel sends a dead process's buffered data, unless unread data makes it reset the connection.
     const isFlushed = how === 'Deliberate' || this.#links.random.chance(0.5);
     const remaining = by === this.from && isFlushed ? this.#queue.splice(0) : [];
     this.#close();
@@ -113,11 +113,11 @@ export class Stream {
   otherSideVanished(vanished: StreamEnd): void {
     const other = vanished === this.from ? this.to : this.from;
     this.#close();
-    // The other side hears of the end late; until then what it sends goes nowhere.
+    // The other side notices late. Until then, the data that it sends is dropped.
     this.#tell(other, 'Broken', this.#links.random.between(200, 4000));
   }
 
-  /** Ends this stream because a newer one of the same peer takes its place: neither side is told. */
+  /** Ends this stream without notifying either side, because a newer stream from the same peer replaces it. */
   discard(): void {
     this.#close();
   }
