@@ -101,9 +101,13 @@ test('bootstrap is rejected if a member belongs to a cluster but has no bootstra
 });
 
 for (const [why, statuses, message] of [
-  ['another name', [empty('m1'), empty('other')], /is member 'other', not 'm2'/],
-  ['the same folder twice', [empty('m1'), { ...empty('m2'), incarnation: 'incarnation of m1' }], /same incarnation/],
-  ['the same peer address', [empty('m1'), { ...empty('m2'), peer_address: 'm1:2380' }], /same peer address/],
+  ['an unexpected name', [empty('m1'), empty('other')], /is member 'other', not 'm2'/],
+  [
+    'a duplicate data directory',
+    [empty('m1'), { ...empty('m2'), incarnation: 'incarnation of m1' }],
+    /same incarnation/,
+  ],
+  ['a duplicate peer address', [empty('m1'), { ...empty('m2'), peer_address: 'm1:2380' }], /same peer address/],
   ['damaged data', [empty('m1'), { ...empty('m2'), reason: 'Damaged', message: 'look' }], /parked \(Damaged\): look/],
   [
     'two clusters',
@@ -114,7 +118,7 @@ for (const [why, statuses, message] of [
     /http:\/\/m1 belongs to cluster a+, http:\/\/m2 to cluster b+/,
   ],
   [
-    'another list',
+    'different member lists',
     [
       { ...empty('m1'), initial_cluster: ['m1=a', 'm2=b'] },
       { ...empty('m2'), initial_cluster: ['m2=b', 'm3=c'] },

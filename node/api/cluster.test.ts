@@ -115,21 +115,27 @@ test('leadership is transferred to the requested member, or to one that the lead
 });
 
 for (const [what, method, path, body, message] of [
-  ['a cluster id of another length', 'POST', '/v1/recover', { cluster_id: 'c2', nonce: 'n' }, /cluster_id: must be 16/],
-  ['the cluster id zero', 'POST', '/v1/recover', { cluster_id: '0'.repeat(16), nonce: 'n' }, /must not be zero/],
-  ['a misspelt field', 'POST', '/v1/cluster/transfer-leader', { too: 1 }, /too/],
-  ['a founding without founders', 'POST', '/v1/bootstrap', { cluster_id, founders: [] }, /^body\.founders/],
   [
-    'an incarnation that is none',
+    'a cluster ID of the wrong length',
+    'POST',
+    '/v1/recover',
+    { cluster_id: 'c2', nonce: 'n' },
+    /cluster_id: must be 16/,
+  ],
+  ['a zero cluster ID', 'POST', '/v1/recover', { cluster_id: '0'.repeat(16), nonce: 'n' }, /must not be zero/],
+  ['a misspelled field', 'POST', '/v1/cluster/transfer-leader', { too: 1 }, /too/],
+  ['a bootstrap without initial members', 'POST', '/v1/bootstrap', { cluster_id, founders: [] }, /^body\.founders/],
+  [
+    'an invalid incarnation',
     'POST',
     '/v1/cluster/members',
     { name: 'a', peer_address: 'h', incarnation: 'x' },
     /^body\.incarnation: must be 32/,
   ],
-  ['a voter twice', 'PUT', '/v1/cluster/members', { voters: [1, 1] }, /twice/],
+  ['a duplicate voter', 'PUT', '/v1/cluster/members', { voters: [1, 1] }, /twice/],
   ['an empty voter set', 'PUT', '/v1/cluster/members', { voters: [] }, /voters/],
-  ['a member id that is none', 'DELETE', '/v1/cluster/members/x', {}, /'x'; it must be a positive integer/],
-  ['a list', 'POST', '/v1/join', [], /^body/],
+  ['an invalid member ID', 'DELETE', '/v1/cluster/members/x', {}, /'x'; it must be a positive integer/],
+  ['an array body', 'POST', '/v1/join', [], /^body/],
 ] as const) {
   test(`${what} is rejected before it reaches the member`, async (t) => {
     const { request, member } = await startTestApi(t);

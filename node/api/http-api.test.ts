@@ -103,9 +103,9 @@ test('a transaction rejected by the store returns the store’s error', async (t
 
 for (const [what, body, message] of [
   ['no body', '', /the request body is empty/],
-  ['no JSON', '{', /the request body is not JSON/],
-  ['no UTF-8', Buffer.from([0x22, 0xff, 0x22]), /not UTF-8/],
-  ['a number', '7', /must be a JSON object/],
+  ['invalid JSON', '{', /the request body is not JSON/],
+  ['invalid UTF-8', Buffer.from([0x22, 0xff, 0x22]), /not UTF-8/],
+  ['a number as its body', '7', /must be a JSON object/],
 ] as const) {
   test(`a transaction request with ${what} is rejected`, async (t) => {
     const { request } = await startTestApi(t);

@@ -45,18 +45,18 @@ test('compares and operations are converted to a store command', () => {
 });
 
 for (const [what, json, message] of [
-  ['a list', [], /^body must be a JSON object/],
+  ['an array body', [], /^body must be a JSON object/],
   ['an unknown field', { fi: [] }, /unknown field 'fi'; allowed fields are if, then, else/],
   ['an operation of two kinds', { then: [{ put: { key: 'k', value: '' }, get: { key: 'k' } }] }, /exactly one of put/],
-  ['an operation of no kind', { then: [{}] }, /^body\.then\[0\] must contain exactly one/],
-  ['a misspelt field of an operation', { then: [{ delete: { key: 'k', prefx: true } }] }, /unknown field 'prefx'/],
+  ['an empty operation', { then: [{}] }, /^body\.then\[0\] must contain exactly one/],
+  ['a misspelled operation field', { then: [{ delete: { key: 'k', prefx: true } }] }, /unknown field 'prefx'/],
   ['a put without a value', { then: [{ put: { key: 'k' } }] }, /then\[0\]\.put\.value is missing/],
   ['a put without a key', { then: [{ put: { value: 'v' } }] }, /put\.key is missing/],
   ['an empty key', { then: [{ get: { key: '' } }] }, /the key is empty/],
   ['two encodings of one field', { then: [{ get: { key: 'k', key_base64: 'aw==' } }] }, /not both/],
-  ['half a surrogate pair', { then: [{ get: { key: '\ud800' } }] }, /well-formed/],
-  ['a compare of nothing', { if: [{ key: 'k' }] }, /exactly one of value/],
-  ['a compare of two things', { if: [{ key: 'k', version: 1, exists: true }] }, /exactly one of value/],
+  ['a lone surrogate', { then: [{ get: { key: '\ud800' } }] }, /well-formed/],
+  ['a compare without a target', { if: [{ key: 'k' }] }, /exactly one of value/],
+  ['a compare with two targets', { if: [{ key: 'k', version: 1, exists: true }] }, /exactly one of value/],
   ['an unknown comparison', { if: [{ key: 'k', version: 1, comparison: '>=' }] }, /comparison must be one of = != > </],
   [
     'exists with a comparison',

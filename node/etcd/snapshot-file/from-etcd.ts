@@ -40,7 +40,7 @@ export type MovedIn = {
 };
 
 export type MoveOptions = {
-  /** Whether the new cluster continues from etcd's last revision, without a revision bump. */
+  /** Whether the new cluster keeps etcd's revisions and history, without a revision bump. */
   readonly goesOn: boolean;
   /** Must not exist. It is removed afterward. */
   readonly scratchDirectory: string;
